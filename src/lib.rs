@@ -75,7 +75,7 @@
 //! use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
 //!
 //! let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
-//! assert!(evidence.unreadable.is_empty(), "a node that cannot be read could change any conclusion");
+//! assert!(evidence.read_errors.is_empty(), "a node that cannot be read could change any conclusion");
 //! let cluster = &evidence.clusters[0];
 //! assert_eq!(cluster.nodes.len(), 3);
 //!

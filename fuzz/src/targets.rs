@@ -149,7 +149,7 @@ fn read_frames(path: &Path, options: &LogOptions) {
     let Ok(log) = Log::open(path, options) else {
         return;
     };
-    black_box(log.check_records());
+    black_box(log.check_record_frames());
     for batch in log.batches() {
         for record in batch.records().filter_map(Result::ok) {
             assert_eq!(
@@ -593,8 +593,12 @@ pub fn bundle(data: &[u8]) {
         return;
     };
     let log = LogOptions::default();
-    let options =
-        BundleOptions { reveal: choice & 1 != 0, top_dir_name: "b".into(), created_at: Timestamp(0), log: log.clone() };
+    let options = BundleOptions {
+        reveal: choice & 1 != 0,
+        top_dir_name: "b".into(),
+        created_at: Timestamp(0),
+        log_options: log.clone(),
+    };
     let logs = |path: &Path| {
         let evidence = collect(&[path.into()], &[], &LogOptions::default());
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log.dir().is_some());
@@ -602,7 +606,7 @@ pub fn bundle(data: &[u8]) {
             .map(|node| (node.log.end_offset(), node.log.batches().filter(|batch| batch.may_be_applied()).count()))
             .collect();
         ends.sort();
-        (ends, evidence.unreadable.len())
+        (ends, evidence.read_errors.len())
     };
     let files =
         named_files(choice, rest).into_iter().map(|(name, bytes)| (format!("node/__cluster_metadata-0/{name}"), bytes));
@@ -619,7 +623,7 @@ pub fn bundle(data: &[u8]) {
         let evidence = collect(&[path], &[], &LogOptions::default());
         let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().has_damage_errors();
         assert!(
-            !evidence.unreadable.is_empty() || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))
+            !evidence.read_errors.is_empty() || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))
         );
     });
 }
@@ -709,7 +713,7 @@ pub fn filter(data: &[u8]) {
             black_box(select(&table, table.rows(), &[filter], &|_| true));
         }),
         Err(error) => {
-            black_box(error.underline());
+            black_box(error.text_and_carets());
         }
     }
 }

@@ -80,8 +80,7 @@ impl From<serde_json::Error> for Failure {
 
 pub(crate) type CommandResult = Result<Outcome, Failure>;
 
-/// A usage error.
-pub(crate) fn usage(message: impl Into<String>) -> Failure {
+pub(crate) fn usage_error(message: impl Into<String>) -> Failure {
     Failure::Error(Error::new(ErrorKind::Usage(message.into()), Location::default()))
 }
 
@@ -93,7 +92,7 @@ pub(crate) fn interrupted_error() -> Failure {
 /// Prints errors and damage to stderr, and returns the exit status. `command` is empty for the browser.
 pub(crate) fn report_result(result: CommandResult, command: &str, is_strict: bool, err: &mut dyn Write) -> u8 {
     match result {
-        Ok(outcome) => exit_status(&outcome, is_strict, err),
+        Ok(outcome) => report_outcome(&outcome, is_strict, err),
         Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => broken_pipe_status(command),
         Err(failure) => {
             failure.print(err);
@@ -145,7 +144,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
     let _ = writeln!(err, "kraftlens: {}", Escaped(&error.to_string()));
     let hint = match error.kind() {
         ErrorKind::NotMetadata { hint, .. } if !hint.is_empty() => &Escaped(hint).to_string(),
-        ErrorKind::Denied(_) => PermissionDenied::ADVICE,
+        ErrorKind::PermissionDenied(_) => PermissionDenied::ADVICE,
         ErrorKind::AmbiguousCopies { choices, .. } => {
             let width = choices.iter().map(|(dir, _)| dir.to_string_lossy().len()).max().unwrap_or(0);
             for (dir, description) in choices.iter().take(MAX_LISTED) {
@@ -160,7 +159,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
         ErrorKind::NoMetadata => {
             "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of its log.dirs"
         }
-        ErrorKind::Schema(_) => {
+        ErrorKind::InvalidSchema(_) => {
             "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, or record schemas as \
              .json files"
         }
@@ -191,7 +190,7 @@ pub(crate) fn report_damage(defects: &Defects, err: &mut dyn Write) -> bool {
 }
 
 /// The exit status of a command that completed.
-fn exit_status(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8 {
+fn report_outcome(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8 {
     let is_damaged = report_damage(&outcome.defects, err);
     // An unknown tag is only a note, but it is unknown data all the same.
     if is_strict && (is_damaged || outcome.defects.counts().any(|(code, ..)| code == Code::UnknownTag)) {

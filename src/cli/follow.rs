@@ -1,7 +1,7 @@
 //! `--follow`: polls a log until the user interrupts or stdout is closed.
 
 use super::args::global::GlobalArgs;
-use super::exit_status::{Failure, usage};
+use super::exit_status::{Failure, usage_error};
 use super::signal::set_flag_on_signal;
 use crate::image::{LiveState, LiveUpdate};
 use crate::log::{BaseSnapshot, LogOptions, Moment};
@@ -21,7 +21,7 @@ impl FollowSession {
     /// Opens a log without reading it.
     pub(crate) fn open(path: &Path, global: &GlobalArgs, base: BaseSnapshot) -> Result<Self, Failure> {
         if global.as_kafka {
-            return Err(usage("--as-kafka simulates a restart and cannot be used with --follow"));
+            return Err(usage_error("--as-kafka simulates a restart and cannot be used with --follow"));
         }
         let options = LogOptions { base, ..global.log_options() };
         let followed = LiveState::new(&global.resolve_copy(path)?, options)?;

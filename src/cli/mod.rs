@@ -112,7 +112,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let mut out = DiscardingWriter { out: &mut pager, is_discarded: &global.is_output_discarded, ignores_broken_pipe };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
-        Ok(()) if is_at_misplaced => Err(exit_status::usage("--at goes after the command")),
+        Ok(()) if is_at_misplaced => Err(exit_status::usage_error("--at goes after the command")),
         Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
         Err(error) => Err(error),
     };
@@ -211,7 +211,7 @@ fn is_text_format(matches: &ArgMatches) -> bool {
 }
 
 fn print_usage_hint(tokens: &[String], console: &mut Console<'_>) {
-    if let Some(hint) = usage_hints::hint(&Cli::command(), tokens) {
+    if let Some(hint) = usage_hints::usage_hint(&Cli::command(), tokens) {
         let _ = writeln!(console.err, "hint: {}", escape_keeping_commands(&hint));
     }
 }
@@ -233,9 +233,10 @@ fn shell_clap_command() -> clap::Command {
 
 fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
     match (cli.command, cli.browse.path.first()) {
-        (Some(_), Some(path)) => {
-            Err(exit_status::usage(format!("PATH goes after the command, but {} comes before it", path.display())))
-        }
+        (Some(_), Some(path)) => Err(exit_status::usage_error(format!(
+            "PATH goes after the command, but {} comes before it",
+            path.display()
+        ))),
         (Some(command), None) => command.run(&cli.global, console),
         (None, Some(_)) => commands::default_command::run(cli.browse, &cli.global, console),
         (None, None) => {

@@ -7,7 +7,7 @@ use clap::{ArgAction, Command};
 use std::path::Path;
 
 /// A hint, for arguments without the program's own name.
-pub(super) fn hint(program: &Command, args: &[String]) -> Option<String> {
+pub(super) fn usage_hint(program: &Command, args: &[String]) -> Option<String> {
     hint_with_path_check(program, args, &|arg| Storage::Disk.size(Path::new(arg)).is_some())
 }
 

@@ -46,7 +46,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let lacks_dirs = |index: &NodeIndex| {
         let (node, own) = (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
         own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
-            || node.config.as_ref().is_some_and(|file| file.log_dirs().len() > node.log_dirs.len().max(1))
+            || node.config.as_ref().is_some_and(|file| file.all_dirs().len() > node.log_dirs.len().max(1))
     };
     let partial = cluster.node_indexes().filter(lacks_dirs).filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();

@@ -124,7 +124,9 @@ impl Situation {
     pub(crate) fn problems_heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");
         match self {
-            Self::Running { last, .. } | Self::SingleFile { last } => format!("{count} {}", format_time(last)),
+            Self::Running { last, .. } | Self::SingleFile { last } => {
+                format!("{count} {}", on_date_at_time(last))
+            }
             Self::LogMissing | Self::NeverStarted => count,
             _ => format!("{count}. {}", self.describe()),
         }
@@ -134,7 +136,7 @@ impl Situation {
     pub fn describe(&self) -> String {
         match self {
             Self::LogMissing => "The metadata log is gone.".to_owned(),
-            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_time(last)),
+            Self::LogTruncated { last } => format!("What is left of the log ends {}.", on_date_at_time(last)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -148,30 +150,36 @@ impl Situation {
             Self::AwaitingLeader => {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }
-            Self::SingleFile { last } if last.offset < Offset(0) => format!("This is the state {}.", format_time(last)),
+            Self::SingleFile { last } if last.offset < Offset(0) => {
+                format!("This is the state {}.", on_date_at_time(last))
+            }
             Self::SingleFile { last } => {
-                format!("This is the state {} (up to offset {}).", format_time(last), last.offset)
+                format!("This is the state {} (up to offset {}).", on_date_at_time(last), last.offset)
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
                  the next start.",
-                format_time(since)
+                on_date_at_time(since)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
-                format_time(since),
+                on_date_at_time(since),
                 Utc(last.time)
             ),
-            Self::Stopped { since, how: StopKind::Clean, .. } => format!("Shut down cleanly {}.", format_time(since)),
-            Self::Stopped { since, how: StopKind::Unknown, .. } => format!("Stopped {}.", format_time(since)),
+            Self::Stopped { since, how: StopKind::Clean, .. } => {
+                format!("Shut down cleanly {}.", on_date_at_time(since))
+            }
+            Self::Stopped { since, how: StopKind::Unknown, .. } => {
+                format!("Stopped {}.", on_date_at_time(since))
+            }
             Self::Starting { since } => {
-                format!("The cluster was starting {}: no broker was serving clients yet.", format_time(since))
+                format!("The cluster was starting {}: no broker was serving clients yet.", on_date_at_time(since))
             }
             Self::Running { last, brokers: 0, has_later_records: false, .. } => {
-                format!("The log ends {}.", format_time(last))
+                format!("The log ends {}.", on_date_at_time(last))
             }
             Self::Running { last, brokers: 0, has_later_records: true, .. } => {
-                format!("No broker was up {}.", format_time(last))
+                format!("No broker was up {}.", on_date_at_time(last))
             }
             Self::Running { last, brokers, closed, has_later_records } => {
                 let were = counted(brokers, "broker was", "brokers were");
@@ -180,7 +188,7 @@ impl Situation {
                     (_, true) => "when this node was stopped ",
                     _ => "when this node was copied or killed ",
                 };
-                format!("{were} up {when}{}.", format_time(last))
+                format!("{were} up {when}{}.", on_date_at_time(last))
             }
         }
     }
@@ -195,7 +203,7 @@ fn last_record(log: &Log) -> Option<PointInTime> {
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.
-fn format_time(PointInTime { time, .. }: &PointInTime) -> String {
+fn on_date_at_time(PointInTime { time, .. }: &PointInTime) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }

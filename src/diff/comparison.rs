@@ -35,7 +35,7 @@ impl Totals {
             DifferenceOutcome::Change(change) => {
                 self.changes += 1;
                 *self.by_kind.entry((change.difference.kind(), change.difference.action)).or_default() += 1;
-                if let Some(level) = change.risk_level() {
+                if let Some(level) = change.worst_risk_level() {
                     *self.by_risk_level.entry(level).or_default() += 1;
                 }
                 for risk in &change.risks {

@@ -32,7 +32,7 @@ impl Describer<'_> {
             (Id::Partition(..), Action::Changed) => {
                 self.describe_partition(change, true).into_iter().map(|(_, message)| message).join("; ")
             }
-            (Id::Partition(..), action) => self.describe_partition_action(action).to_owned(),
+            (Id::Partition(..), action) => self.describe_partition_presence(action).to_owned(),
             (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => "in the quorum".to_owned(),
             (_, Action::Removed) if self.is_cross_cluster => {
                 let mut added = Difference { action: Action::Added, ..difference.clone() };
@@ -61,7 +61,7 @@ impl Describer<'_> {
     }
 
     /// What it means that a partition is in one image only, or was recreated.
-    pub(super) fn describe_partition_action(self, action: Action) -> &'static str {
+    pub(super) fn describe_partition_presence(self, action: Action) -> &'static str {
         match (self.is_cross_cluster, action) {
             (true, Action::Added) => "only in the second",
             (true, _) => "only in the first",
@@ -112,7 +112,7 @@ impl Describer<'_> {
             let config =
                 Object::new(image.log(), Id::Config(resource.clone(), key.clone()), ObjectData::SingleRecord(*record));
             message +=
-                &format!(", {key}={}", self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).inline());
+                &format!(", {key}={}", self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).to_line());
         }
         match configs.len().saturating_sub(MAX_CONFIGS) {
             0 => message,
@@ -127,7 +127,7 @@ impl Describer<'_> {
         AssessedDifference { difference, risks }: &AssessedDifference,
         is_in_both_states: bool,
     ) -> Vec<(Option<RiskCode>, String)> {
-        let events = if is_in_both_states { self.partition_events(difference) } else { Vec::new() };
+        let events = if is_in_both_states { self.describe_partition_events(difference) } else { Vec::new() };
         let worst = |codes: &[RiskCode]| risks.iter().map(|risk| risk.code).find(|code| codes.contains(code));
         let mut all: Vec<_> = events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
         for code in risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High) {
@@ -148,7 +148,7 @@ impl Describer<'_> {
     }
 
     /// Messages about a partition that is in both images, each with the risks that it expresses.
-    fn partition_events(self, difference: &Difference) -> Vec<(&'static [RiskCode], String)> {
+    fn describe_partition_events(self, difference: &Difference) -> Vec<(&'static [RiskCode], String)> {
         use RiskCode as R;
         let mut events: Vec<(&[R], String)> = Vec::new();
         let mut is_offline = false;
@@ -217,7 +217,7 @@ impl Describer<'_> {
     fn describe_other_object(self, difference: &Difference) -> String {
         let text = |name: &str| {
             let [before, after] = difference.old_and_new(name);
-            after.or(before).map(|value| self.reveal_if_allowed(value).inline()).unwrap_or_default()
+            after.or(before).map(|value| self.reveal_if_allowed(value).to_line()).unwrap_or_default()
         };
         let setting = |key: &str| self.describe_values(key, difference.old_and_new("value"));
         match (&difference.id, difference.action) {
@@ -265,7 +265,7 @@ impl Describer<'_> {
             (Id::Token(_), Action::Added) => format!("issued to {}", text("owner")),
             (Id::Token(_), Action::Removed) => format!("removed; it was issued to {}", text("owner")),
             (Id::ZkMigration, _) => {
-                difference.old_and_new("state").into_iter().flatten().map(Value::inline).join(" -> ")
+                difference.old_and_new("state").into_iter().flatten().map(Value::to_line).join(" -> ")
             }
             _ => self.describe_fields(difference),
         }
@@ -363,7 +363,7 @@ pub(super) fn format_subject(kind: Kind, name: &str) -> String {
 }
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
-pub(crate) fn describe_change(difference: &Difference, image: &Image, reveal: bool) -> String {
+pub(crate) fn describe_as_sentence(difference: &Difference, image: &Image, reveal: bool) -> String {
     let message = Describer { before: image, after: image, reveals_secrets: reveal, is_cross_cluster: false }
         .describe_other_object(difference);
     let subject = format_subject(difference.kind(), &object_name(difference));
@@ -404,7 +404,7 @@ fn describe_new_status(broker: &Broker) -> &'static str {
 
 /// `86400000 (1 day)`, for the value of a config or quota.
 pub(crate) fn format_setting_value(key: &str, value: &Value) -> String {
-    let text = value.inline();
+    let text = value.to_line();
     match humanize_config_value(key, &text) {
         Some(readable) => format!("{text} ({readable})"),
         None if text.is_empty() => "\"\"".to_owned(),

@@ -55,9 +55,9 @@ impl<'a> ImagePair<'a> {
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
         kinds.into_iter().flat_map(move |kind| -> Box<dyn Iterator<Item = ObjectPair<'a>> + 'a> {
             match kind {
-                Kind::Topic => Box::new(self.topic_pairs(true, partitions)),
+                Kind::Topic => Box::new(self.topic_and_partition_pairs(true, partitions)),
                 Kind::Partition if topics => Box::new(std::iter::empty()),
-                Kind::Partition => Box::new(self.topic_pairs(false, true)),
+                Kind::Partition => Box::new(self.topic_and_partition_pairs(false, true)),
                 Kind::Acl => Box::new(self.acl_pairs()),
                 kind => Box::new(self.pairs_of_kind(kind)),
             }
@@ -121,7 +121,7 @@ impl<'a> ImagePair<'a> {
     }
 
     /// The topics that may differ, and their partitions, ordered by name.
-    fn topic_pairs(self, topics: bool, partitions: bool) -> impl Iterator<Item = ObjectPair<'a>> {
+    fn topic_and_partition_pairs(self, topics: bool, partitions: bool) -> impl Iterator<Item = ObjectPair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));

@@ -14,7 +14,7 @@ mod summary;
 
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
-pub(crate) use describe::{describe_change, describe_setting_change, format_ids, format_setting_value};
+pub(crate) use describe::{describe_as_sentence, describe_setting_change, format_ids, format_setting_value};
 pub(crate) use record_losses::damage_defects;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
@@ -23,7 +23,7 @@ pub use summary::SummaryRow;
 
 use crate::base::text::named;
 use crate::image::{self, Image, State};
-use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_change};
+use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_changed_object};
 use crate::source::RecordRef;
 use matching::{ImagePair, ObjectPair};
 use rayon::prelude::*;
@@ -159,8 +159,8 @@ fn for_each_difference<T: Send, E>(
 
 /// The differences that one record caused, each with whether it is a side effect, such as a config of a deleted topic.
 /// `image` is any image of the same log; with an empty one, topic names are unknown.
-pub(crate) fn for_each_difference_in(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference, bool)) {
-    for_each_change(change, image.records(), &mut |change| {
+pub(crate) fn for_each_record_diff(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference, bool)) {
+    for_each_changed_object(change, image.records(), &mut |change| {
         // A deleted topic has any number of partitions, and they say no more than the topic does.
         if change.is_side_effect && change.id.kind() == Kind::Partition {
             return;
@@ -206,7 +206,7 @@ fn compare_pair<T>(
     }
     let object = new.as_ref().or(old.as_ref())?;
     let difference = Difference {
-        topic_name: id.topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
+        topic_name: id.reachable_topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
         action,
         before_record: old.as_ref().and_then(Object::origin_record),
         after_record: new.as_ref().and_then(Object::origin_record),

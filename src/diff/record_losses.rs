@@ -15,7 +15,7 @@ fn loses_records(defect: &Defect, state: &State) -> bool {
     match defect.code {
         Code::TruncatedBatch | Code::ZeroTail => defect.severity == Severity::Error,
         // Some types were withdrawn from Kafka and never changed the state.
-        Code::UnknownRecordType | Code::UnknownRecordVersion => state.unapplied().count > 0,
+        Code::UnknownRecordType | Code::UnknownRecordVersion => state.newer_kafka_records().count > 0,
         Code::NoFooter
         | Code::EmptySnapshot
         | Code::LoneSegment

@@ -46,7 +46,7 @@ impl SummaryRow {
 /// The most objects that a group names, and the most rows of a class.
 const MAX_LISTED: usize = 20;
 /// The most groups of a class that are kept while the largest are not known yet.
-const MAX_GROUPS: usize = 1000;
+const MAX_GROUPS_PER_CLASS: usize = 1000;
 
 /// Changes that compete for rows. Routine changes cannot crowd out risky ones, which are in a different class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -99,7 +99,7 @@ pub(super) struct SummaryBuilder<'a> {
     /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
     created_or_deleted_topics: HashSet<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
-    static_config_brokers: HashSet<i32>,
+    reporting_changed_brokers: HashSet<i32>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
@@ -111,7 +111,7 @@ impl<'a> SummaryBuilder<'a> {
         Self {
             describer,
             created_or_deleted_topics: HashSet::new(),
-            static_config_brokers: HashSet::new(),
+            reporting_changed_brokers: HashSet::new(),
             pending_resize: None,
             groups: Vec::new(),
             group_indexes: HashMap::new(),
@@ -139,7 +139,7 @@ impl<'a> SummaryBuilder<'a> {
             }
             Id::StaticConfig(broker, _) => {
                 if let Some(message) = self.describer.describe_static_config_reporting(*broker) {
-                    if self.static_config_brokers.insert(*broker) {
+                    if self.reporting_changed_brokers.insert(*broker) {
                         self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
                     }
                     return;
@@ -175,8 +175,11 @@ impl<'a> SummaryBuilder<'a> {
         let Some(TopicResize { first_change, partition_ids }) = self.pending_resize.take() else { return };
         let action = first_change.difference.action;
         let risk = first_change.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
-        let message =
-            format!("{} {}", format_ids("partition", &partition_ids), self.describer.describe_partition_action(action));
+        let message = format!(
+            "{} {}",
+            format_ids("partition", &partition_ids),
+            self.describer.describe_partition_presence(action)
+        );
         self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first_change);
     }
 
@@ -185,7 +188,7 @@ impl<'a> SummaryBuilder<'a> {
         if !self.group_indexes.contains_key(&key) && !class.lists_every_object() {
             let groups = self.group_count_by_class.entry(class).or_default();
             *groups += 1;
-            if *groups > MAX_GROUPS {
+            if *groups > MAX_GROUPS_PER_CLASS {
                 key.1 = None;
             }
         }

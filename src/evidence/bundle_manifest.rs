@@ -29,8 +29,7 @@ pub(crate) struct Manifest {
     pub disk_owners: BTreeMap<String, String>,
 }
 
-/// The SHA-256 of some bytes, as `sha256sum` prints it.
-pub(crate) fn sha256(bytes: &[u8]) -> String {
+pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
     Hex(&Sha256::digest(bytes)).to_string()
 }
 
@@ -79,7 +78,7 @@ impl Manifest {
                 Some(expected) => {
                     let source = SourceBuffers::default();
                     match files.load(&source, &entry.path, true, &mut Defects::default()) {
-                        Ok(buffer) if Some(sha256(source.bytes(buffer))) == expected => continue,
+                        Ok(buffer) if Some(sha256_hex(source.bytes(buffer))) == expected => continue,
                         Ok(_) => "was changed".to_owned(),
                         Err(error) => format!("cannot be read ({})", error.kind()),
                     }

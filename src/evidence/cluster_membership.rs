@@ -61,7 +61,8 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
         let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
-        let verdicts = groups.iter().map(|group| group.iter().find_map(|other| records_show_one_cluster(&node, other)));
+        let verdicts =
+            groups.iter().map(|group| group.iter().find_map(|other| is_same_cluster_by_records(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
             let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
@@ -92,10 +93,10 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
 }
 
 /// Whether the records of two nodes show one cluster or two. `None` if they have no offset in common.
-fn records_show_one_cluster(one: &Node, other: &Node) -> Option<bool> {
+fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
-    let diverge = shared.first_difference.is_some() || shared.harmless_difference.is_some();
+    let diverge = shared.first_difference.is_some() || shared.first_harmless_difference.is_some();
     match shared.first_difference {
         // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are two clusters.
         _ if diverge && ids.is_some_and(|(one, other)| one != other) => Some(false),

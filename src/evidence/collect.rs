@@ -9,7 +9,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::redact_free_text;
 use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR,
+    BUNDLE_MANIFEST, BUNDLE_MARKER, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
     ServerProperties, discover,
 };
 use crate::source::Storage;
@@ -34,9 +34,9 @@ pub struct Evidence {
     /// Clusters that share a cluster.id.
     pub collisions: Vec<IdCollision>,
     /// Paths that may hold a node, but could not be read. They could contradict any conclusion about the others.
-    pub unreadable: Vec<Error>,
+    pub read_errors: Vec<Error>,
     /// Given paths that hold nothing of Kafka's, each with the reason.
-    pub ignored: Vec<Error>,
+    pub ignored_input_errors: Vec<Error>,
 }
 
 impl Evidence {
@@ -76,7 +76,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         group_by_cluster(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
     evidence.collisions = find_id_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {
-        evidence.unreadable.append(&mut evidence.ignored);
+        evidence.read_errors.append(&mut evidence.ignored_input_errors);
     }
     evidence
 }
@@ -89,7 +89,7 @@ struct Collector<'a> {
 
 impl Collector<'_> {
     /// Refuses a damaged bundle: what it lacks would be reported as missing on the nodes.
-    fn open_undamaged_storage(&self, path: &Path) -> Result<Storage, Error> {
+    fn open_unless_damaged_bundle(&self, path: &Path) -> Result<Storage, Error> {
         let files = self.options.open_storage(path)?;
         let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
         let Some(damage) = is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten() else {
@@ -108,9 +108,9 @@ impl Collector<'_> {
     }
 
     fn search(&mut self, path: &Path) {
-        let files = match self.open_undamaged_storage(path) {
+        let files = match self.open_unless_damaged_bundle(path) {
             Ok(files) => files,
-            Err(error) => return self.evidence.unreadable.push(error),
+            Err(error) => return self.evidence.read_errors.push(error),
         };
         // The path may be a part of a bundle.
         let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
@@ -122,15 +122,15 @@ impl Collector<'_> {
         }
         let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
             Some(Ok(found)) => found,
-            Some(Err(error)) => return self.evidence.unreadable.push(error),
+            Some(Err(error)) => return self.evidence.read_errors.push(error),
             None => DiscoveredPaths::default(),
         };
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
             // Most archives near a Kafka installation are something else.
-            match self.open_undamaged_storage(&archive).and_then(|files| discover(&files, &archive)) {
+            match self.open_unless_damaged_bundle(&archive).and_then(|files| discover(&files, &archive)) {
                 Ok(inside) => found.append(inside),
-                Err(error) => self.evidence.unreadable.push(error),
+                Err(error) => self.evidence.read_errors.push(error),
             }
         }
         if found.has_kafka_data() || !found.unreadable_dirs.is_empty() {
@@ -142,8 +142,8 @@ impl Collector<'_> {
             Ok(log) => {
                 self.discovery.standalone_snapshots.push(log.files().first().map_or(path, |file| &file.path).to_owned())
             }
-            Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored.push(error),
-            Err(error) => self.evidence.unreadable.push(error),
+            Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored_input_errors.push(error),
+            Err(error) => self.evidence.read_errors.push(error),
         }
     }
 
@@ -152,7 +152,7 @@ impl Collector<'_> {
         let found: HashSet<_> = self.discovery.log_dirs.iter().map(|dir| Storage::Disk.canonical(dir)).collect();
         let is_formatted = |dir: &&Path| dir.is_absolute() && Storage::Disk.is_file(&dir.join("meta.properties"));
         let (given, others): (Vec<_>, Vec<_>) = config
-            .log_dirs()
+            .all_dirs()
             .into_iter()
             .filter(is_formatted)
             .partition(|dir| found.contains(&Storage::Disk.canonical(dir)));
@@ -162,19 +162,19 @@ impl Collector<'_> {
     fn load_nodes(&mut self) -> Vec<Node> {
         let found = std::mem::take(&mut self.discovery);
         let denied = found.unreadable_dirs.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
-        self.evidence.unreadable.extend(denied);
+        self.evidence.read_errors.extend(denied);
         let mut logs =
             self.deduplicate([found.metadata_dirs, found.empty_metadata_dirs, found.standalone_snapshots].concat());
         if let Some(first) = logs.get(MAX_NODES) {
             let message = format!("more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest");
-            self.evidence.unreadable.push(Error::io(io::Error::other(message), first));
+            self.evidence.read_errors.push(Error::io(io::Error::other(message), first));
             logs.truncate(MAX_NODES);
         }
         let mut log_dirs = found.log_dirs;
         log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
         let read = self.deduplicate(log_dirs).into_par_iter().map(|path| LogDir::read(&path, self.options));
         let (mut dirs, errors): (Vec<LogDir>, Vec<Error>) = read.collect::<Vec<_>>().into_iter().partition_result();
-        self.evidence.unreadable.extend(errors);
+        self.evidence.read_errors.extend(errors);
         let mut nodes = Vec::new();
         for path in &logs {
             let index = self.parent_log_dir(path).and_then(|parent| dirs.iter().position(|dir| *dir.path == parent));
@@ -186,7 +186,7 @@ impl Collector<'_> {
         dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
         sort_by_key(&mut dirs, |dir| dir.properties().is_none());
         for dir in dirs {
-            match find_owner(&nodes, &dir) {
+            match find_owner_index(&nodes, &dir) {
                 Some(owner) => nodes[owner].log_dirs.push(dir),
                 None if nodes.len() < 2 * MAX_NODES => self.load_node(None, vec![dir], &mut nodes),
                 None => {}
@@ -224,25 +224,25 @@ impl Collector<'_> {
                         if first == Some(files.canonical(&root.join(owner)))
                             && (is_inside(&disk) || is_below && files.is_missing(&disk))
                         {
-                            self.add_disk(node, &disk);
+                            self.add_unformatted_disk(node, &disk);
                         }
                     }
                 }),
                 Err(message) => {
                     let defect = Defect::new(Code::BadArchive, Location::file(&*path), message.clone());
                     own.for_each(|node| node.bundle_defect = Some(defect.clone()));
-                    self.evidence.unreadable.push(Error::io(io::Error::other(message), root));
+                    self.evidence.read_errors.push(Error::io(io::Error::other(message), root));
                 }
             }
         }
     }
 
     /// Adds a log directory that has no identity, unless the node has it already.
-    fn add_disk(&mut self, node: &mut Node, path: &Path) {
+    fn add_unformatted_disk(&mut self, node: &mut Node, path: &Path) {
         let files = self.options.open_storage(path).unwrap_or_else(|_| node.log.storage().clone());
         if node.log_dirs.iter().all(|own| files.canonical(&own.path) != files.canonical(path)) {
             node.log_dirs.extend(LogDir::read_from(files, path, self.options));
-            self.evidence.ignored.retain(|error| error.location().file.as_deref() != Some(path));
+            self.evidence.ignored_input_errors.retain(|error| error.location().file.as_deref() != Some(path));
         }
     }
 
@@ -258,11 +258,11 @@ impl Collector<'_> {
                 let (markers, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_disk_marker);
                 others.iter().all(|entry| !markers.is_empty() && !files.is_dir(entry))
             };
-            if self.evidence.ignored.iter().any(|error| error.location().file.as_deref() == Some(path))
+            if self.evidence.ignored_input_errors.iter().any(|error| error.location().file.as_deref() == Some(path))
                 && files.list(path).is_ok_and(is_empty)
                 && registered_dirs(node.state().image(), id.0).len() > node.log_dirs.len()
             {
-                self.add_disk(node, path);
+                self.add_unformatted_disk(node, path);
             }
         }
     }
@@ -270,7 +270,7 @@ impl Collector<'_> {
     fn load_node(&mut self, metadata: Option<&Path>, dirs: Vec<LogDir>, nodes: &mut Vec<Node>) {
         match Node::load(metadata, dirs, self.options) {
             Ok(node) => nodes.push(node),
-            Err(error) => self.evidence.unreadable.push(error),
+            Err(error) => self.evidence.read_errors.push(error),
         }
     }
 
@@ -337,7 +337,7 @@ impl Collector<'_> {
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
         if let Ok(given) =
-            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(BUNDLED_CONFIG_FILE))
+            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(GIVEN_CONFIG_IN_BUNDLE))
         {
             return Some(given);
         }
@@ -348,9 +348,9 @@ impl Collector<'_> {
         let mut paths = candidates.into_iter().flatten().map(|dir| dir.join("server.properties"));
         let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
         let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
-        let is_named = config.log_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
+        let is_named = config.all_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
         let is_alone = || is_named && self.sibling_log_dirs(dir).iter().all(is_own);
-        (config.node_id() == node.id().map(|id| id.0) && (is_named || config.log_dirs().is_empty()) || is_alone())
+        (config.node_id() == node.id().map(|id| id.0) && (is_named || config.all_dirs().is_empty()) || is_alone())
             .then_some(config)
     }
 
@@ -366,7 +366,7 @@ impl Collector<'_> {
             return;
         };
         let files = self.storage_for(&first);
-        let dirs: Vec<PathBuf> = config.log_dirs().into_iter().map(Path::to_owned).collect();
+        let dirs: Vec<PathBuf> = config.all_dirs().into_iter().map(Path::to_owned).collect();
         let is_in_place = dirs.iter().any(|dir| dir.is_absolute() && files.canonical(dir) == files.canonical(&first));
         for dir in dirs {
             let path = if is_in_place { dir } else { first.with_file_name(dir.file_name().unwrap_or_default()) };
@@ -379,7 +379,7 @@ impl Collector<'_> {
                 let known = path.ancestors().find(|dir| files.is_dir(dir)).map_or(0, |dir| dir.as_os_str().len());
                 let text = path.to_string_lossy();
                 let (known, rest) = text.split_at_checked(known).unwrap_or((&text, ""));
-                self.add_disk(node, Path::new(&format!("{known}{}", redact_free_text(rest))));
+                self.add_unformatted_disk(node, Path::new(&format!("{known}{}", redact_free_text(rest))));
             }
         }
     }
@@ -388,7 +388,7 @@ impl Collector<'_> {
     fn add_unformatted_node(&mut self, path: &Path, nodes: &mut Vec<Node>) {
         let files = self.storage_for(path);
         let Ok(config) = ServerProperties::load(&files, path) else { return };
-        let dir = config.log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
+        let dir = config.all_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
         let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
         // A node with other disks gets its blank ones in `add_configured_disks`.
         let is_taken = nodes
@@ -411,7 +411,7 @@ fn is_not_kafka_data(error: &Error, files: &Storage, path: &Path) -> bool {
 }
 
 /// The node to which a log directory without a metadata log belongs: the nearest one with its node id.
-fn find_owner(nodes: &[Node], dir: &LogDir) -> Option<usize> {
+fn find_owner_index(nodes: &[Node], dir: &LogDir) -> Option<usize> {
     let cluster_id = dir.properties().and_then(|file| file.cluster_id.as_deref());
     let is_sibling = |node: &Node| node.path().parent() == dir.path.parent();
     let is_same_machine = |node: &Node| is_sibling(node) && nodes.iter().filter(|other| is_sibling(other)).count() == 1;

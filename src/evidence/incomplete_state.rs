@@ -5,7 +5,7 @@ use crate::base::text::{Thousands, counted, join_and};
 use crate::image::{DecodedRecord, State};
 use crate::log::Log;
 use crate::model::TopicNames;
-use crate::record::{self, Frame, decode_as_newest, reencode_as_builtin};
+use crate::record::{self, Frame, decode_with_newest_layout, reencode_as_builtin};
 use crate::source::RecordRef;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -31,7 +31,7 @@ impl IncompleteState {
     /// None for a complete state.
     pub(crate) fn from_state(state: &State) -> Option<Self> {
         const MAX_LISTED: usize = 3;
-        let unapplied = state.unapplied();
+        let unapplied = state.newer_kafka_records();
         if unapplied.count == 0 {
             return None;
         }
@@ -92,7 +92,7 @@ impl IncompleteState {
 fn describe_object(state: &State, log: &Log, reference: RecordRef) -> Option<String> {
     let value = log.record_value(reference)?;
     let schemas = log.schemas();
-    let decoded = decode_as_newest(schemas, Frame::parse(value).ok()?, value).ok()?;
+    let decoded = decode_with_newest_layout(schemas, Frame::parse(value).ok()?, value).ok()?;
     let known = reencode_as_builtin(schemas, &decoded).ok()??;
     let parsed = record::read(&known).ok()?;
     let subject = TopicNames::from_image(state.image()).record_subject(&parsed.record);

@@ -10,7 +10,7 @@ use tempfile::NamedTempFile;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OutputOptions {
     /// Whether an existing regular file may be replaced (`--force`).
-    pub replace: bool,
+    pub overwrite: bool,
     /// Whether only the owner may read the file (mode 0600). Otherwise the umask decides.
     pub has_secrets: bool,
 }
@@ -22,13 +22,13 @@ pub struct OutputOptions {
 pub struct OutputFile {
     writer: BufWriter<NamedTempFile>,
     path: PathBuf,
-    replace: bool,
+    overwrite: bool,
 }
 
 impl OutputFile {
     /// Starts writing. Fails if the directory is not writable, or if `path` exists and may not be replaced.
     pub fn create(path: &Path, options: OutputOptions) -> Result<Self> {
-        if Storage::Disk.size(path).is_some() && !(options.replace && Storage::Disk.is_file(path)) {
+        if Storage::Disk.size(path).is_some() && !(options.overwrite && Storage::Disk.is_file(path)) {
             return Err(already_exists(path));
         }
         let mut builder = tempfile::Builder::new();
@@ -42,20 +42,24 @@ impl OutputFile {
             kind @ io::ErrorKind::NotFound => write_error(io::Error::new(kind, "no such directory"), dir),
             kind => write_error(kind.into(), dir),
         })?;
-        Ok(Self { writer: BufWriter::with_capacity(1 << 16, file), path: path.to_owned(), replace: options.replace })
+        Ok(Self {
+            writer: BufWriter::with_capacity(1 << 16, file),
+            path: path.to_owned(),
+            overwrite: options.overwrite,
+        })
     }
 
     /// Adds this file's path to an error from writing it.
-    pub fn error(&self, error: io::Error) -> Error {
+    pub fn error_with_path(&self, error: io::Error) -> Error {
         write_error(error, &self.path)
     }
 
     /// Syncs the file and renames it. Fails if the disk is full, or if the name was taken in the meantime.
     pub fn commit(self) -> Result<()> {
-        let Self { writer, path, replace } = self;
+        let Self { writer, path, overwrite } = self;
         let file = writer.into_inner().map_err(|error| write_error(error.error().kind().into(), &path))?;
         file.as_file().sync_all().map_err(|error| write_error(error, &path))?;
-        let renamed = if replace { file.persist(&path) } else { file.persist_noclobber(&path) };
+        let renamed = if overwrite { file.persist(&path) } else { file.persist_noclobber(&path) };
         match renamed {
             Ok(_) => Ok(()),
             Err(failed) if failed.error.kind() == io::ErrorKind::AlreadyExists => Err(already_exists(&path)),
@@ -65,12 +69,12 @@ impl OutputFile {
 
     /// Commits files of which the last marks all as complete. An old marker goes first, or a kill would leave it on a
     /// mix of old and new files.
-    pub fn commit_all(files: Vec<Self>) -> Result<()> {
-        if let Some(marker) = files.last().filter(|marker| marker.replace)
+    pub fn commit_with_marker_last(files: Vec<Self>) -> Result<()> {
+        if let Some(marker) = files.last().filter(|marker| marker.overwrite)
             && let Err(error) = std::fs::remove_file(&marker.path)
             && error.kind() != io::ErrorKind::NotFound
         {
-            return Err(marker.error(error));
+            return Err(marker.error_with_path(error));
         }
         files.into_iter().try_for_each(Self::commit)
     }

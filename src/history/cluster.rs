@@ -17,7 +17,7 @@ pub struct ClusterHistory {
     /// How many partitions are offline from each point on.
     pub offline_counts: Vec<(LogPoint, u64)>,
     /// The first and the last record that was replayed. `None` for a snapshot without a log.
-    pub range: Option<(LogPoint, LogPoint)>,
+    pub replayed_range: Option<(LogPoint, LogPoint)>,
 }
 
 /// What to include in a [`ClusterHistory`].
@@ -49,14 +49,14 @@ pub struct Interval {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IntervalKind {
     /// A controller led the metadata log.
-    Leader {
+    QuorumLeader {
         /// The controller; `None` if it was elected before the log begins.
         id: Option<NodeId>,
         /// The epoch that it led.
         epoch: Epoch,
     },
     /// No leader wrote a record, although an idle one writes two a second (KIP-835).
-    NoLeader,
+    NoQuorumLeader,
     /// A broker's intervals follow each other without a gap for as long as it is registered.
     Broker {
         /// Its node.id.
@@ -103,8 +103,8 @@ impl Interval {
     /// The name of its kind in JSON and CSV.
     pub fn kind_name(&self) -> &'static str {
         match self.kind {
-            IntervalKind::Leader { .. } => "leader",
-            IntervalKind::NoLeader => "no-leader",
+            IntervalKind::QuorumLeader { .. } => "leader",
+            IntervalKind::NoQuorumLeader => "no-leader",
             IntervalKind::Broker { state, .. } => match state {
                 BrokerPhase::Up => "broker-up",
                 BrokerPhase::ShuttingDown => "broker-shutting-down",
@@ -123,10 +123,10 @@ impl Interval {
         match self.kind {
             IntervalKind::Offline { .. } => Some(Severity::Error),
             IntervalKind::Broker { state: BrokerPhase::Down, .. }
-            | IntervalKind::NoLeader
+            | IntervalKind::NoQuorumLeader
             | IntervalKind::OutOfSync { .. }
             | IntervalKind::Unknown => Some(Severity::Warning),
-            IntervalKind::Leader { .. } | IntervalKind::Broker { .. } => None,
+            IntervalKind::QuorumLeader { .. } | IntervalKind::Broker { .. } => None,
         }
     }
 
@@ -159,7 +159,7 @@ impl ClusterHistory {
             spanning
                 .find_map(|event| if event.is_aggregate() { containing(&event.children, offset) } else { Some(event) })
         }
-        let has_cause = !interval.began_before_log && interval.kind != IntervalKind::NoLeader;
+        let has_cause = !interval.began_before_log && interval.kind != IntervalKind::NoQuorumLeader;
         containing(&self.events, interval.start.offset).filter(|_| has_cause)
     }
 }

@@ -15,7 +15,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
         (file.kind == "checkpoint" && end > log.first_applied_offset())
             .then(|| ObjectEvent::log_event(ObjectEventKind::SnapshotTaken, end, text))
     };
-    let missing = missing_offsets(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
+    let missing = missing_offset_ranges(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
         let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
         ObjectEvent::log_event(ObjectEventKind::MissingOffsets, first, text)
     });
@@ -23,7 +23,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
 }
 
 /// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its defect.
-pub(super) fn missing_offsets(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
+pub(super) fn missing_offset_ranges(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
     let lost = log.defects().stored().iter().filter_map(|defect| {
         let (first, last) = defect.lost.as_ref()?.first_and_last_offset?;
         (log.is_within_cutoff(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))

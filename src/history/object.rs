@@ -9,7 +9,7 @@ use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
     FieldChange, Id, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames, diff_fields,
-    for_each_change,
+    for_each_changed_object,
 };
 use crate::record::schema::Schemas;
 use crate::record::{self, MetadataRecord};
@@ -264,7 +264,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         }
         // Skip side effects, such as a deleted topic's partitions, if the main object was reported.
         let mut is_reported = false;
-        for_each_change(change, records, &mut |change| {
+        for_each_changed_object(change, records, &mut |change| {
             if change.is_side_effect && is_reported {
                 return;
             }

@@ -71,7 +71,7 @@ pub struct ObjectEvent<'a> {
 
 impl ObjectEvent<'_> {
     /// The object that it is about, if its record names one.
-    pub(crate) fn key(&self) -> Option<ObjectKey> {
+    pub(crate) fn object_key(&self) -> Option<ObjectKey> {
         Some(ObjectKey::new(self.subject.id.as_ref()?, self.subject.topic.map(Text::to_str).as_deref()))
     }
 

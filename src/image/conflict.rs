@@ -77,8 +77,7 @@ impl Conflict {
         self.0.is_applied
     }
 
-    /// The record that caused the conflict.
-    pub(crate) fn record(&self) -> RecordRef {
+    pub(crate) fn offending_record(&self) -> RecordRef {
         self.0.record
     }
 

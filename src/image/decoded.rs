@@ -9,7 +9,7 @@ use crate::log::{Log, Record};
 use crate::record::dynamic::{self, DynamicRecord};
 use crate::record::schema::{Field, Schemas, Type};
 use crate::record::{
-    self, EncodeError, Frame, FrameError, MetadataRecord, ParseError, ParsedRecord, decode_as_newest,
+    self, EncodeError, Frame, FrameError, MetadataRecord, ParseError, ParsedRecord, decode_with_newest_layout,
     reencode_as_builtin,
 };
 
@@ -26,9 +26,9 @@ pub(crate) enum DecodedRecord<'a> {
     /// A type that only a user-supplied schema knows. It has no effect on the image.
     SuppliedOnlyType(Box<DynamicRecord<'a>>),
     /// Decoded with a user-supplied schema, but the values do not fit the built-in fields.
-    Incompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
+    SuppliedIncompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
     /// Decoded with a user-supplied schema, with trailing bytes.
-    TrailingBytes(Box<DynamicRecord<'a>>),
+    SuppliedTrailingBytes(Box<DynamicRecord<'a>>),
     /// Could not be decoded.
     Undecodable(ParseError<'a>),
 }
@@ -37,7 +37,7 @@ impl<'a> DecodedRecord<'a> {
     /// Decodes a record with the log's schemas.
     pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
         let value = record.value.unwrap_or_default();
-        if log.has_only_built_in_schemas() {
+        if log.uses_only_typed_readers() {
             return Self::decode_builtin(value);
         }
         let Ok(frame) = Frame::parse(value) else { return Self::decode_builtin(value) };
@@ -49,13 +49,13 @@ impl<'a> DecodedRecord<'a> {
         let (decoded, assumed) = if schemas.metadata_for_version(key, version).is_some() {
             (dynamic::decode(schemas, value), None)
         } else if log.options().assume_compatible {
-            (decode_as_newest(schemas, frame, value), Some(frame))
+            (decode_with_newest_layout(schemas, frame, value), Some(frame))
         } else {
             return Self::decode_builtin(value);
         };
         let decoded = match decoded {
             Ok(decoded) if decoded.leftover.is_empty() => Box::new(decoded),
-            Ok(decoded) => return Self::TrailingBytes(Box::new(decoded)),
+            Ok(decoded) => return Self::SuppliedTrailingBytes(Box::new(decoded)),
             Err(_) if assumed.is_some() => return Self::decode_builtin(value),
             Err(error) => return Self::Undecodable(error),
         };
@@ -65,7 +65,7 @@ impl<'a> DecodedRecord<'a> {
             None => match reencode_as_builtin(schemas, &decoded) {
                 Ok(Some(bytes)) => log.set_reencoded_value(handle, bytes),
                 Ok(None) => return Self::SuppliedOnlyType(decoded),
-                Err(error) => return Self::Incompatible(decoded, Box::new(error)),
+                Err(error) => return Self::SuppliedIncompatible(decoded, Box::new(error)),
             },
         };
         match (record::read(reencoded), assumed) {
@@ -99,8 +99,8 @@ impl<'a> DecodedRecord<'a> {
             Self::SuppliedSchema(_, decoded)
             | Self::AssumedCompatible(_, decoded, _)
             | Self::SuppliedOnlyType(decoded)
-            | Self::Incompatible(decoded, _)
-            | Self::TrailingBytes(decoded) => Some(decoded),
+            | Self::SuppliedIncompatible(decoded, _)
+            | Self::SuppliedTrailingBytes(decoded) => Some(decoded),
             Self::Builtin(_) | Self::Undecodable(_) => None,
         }
     }
@@ -112,8 +112,8 @@ impl<'a> DecodedRecord<'a> {
             Self::AssumedCompatible(_, _, frame) => Some(*frame),
             Self::SuppliedSchema(_, decoded)
             | Self::SuppliedOnlyType(decoded)
-            | Self::Incompatible(decoded, _)
-            | Self::TrailingBytes(decoded) => Some(decoded.frame),
+            | Self::SuppliedIncompatible(decoded, _)
+            | Self::SuppliedTrailingBytes(decoded) => Some(decoded.frame),
             Self::Undecodable(ParseError::Frame(_)) => None,
             Self::Undecodable(
                 ParseError::UnknownType(frame)
@@ -128,7 +128,7 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn unknown_tag_count(&self) -> u32 {
         match (self, self.dynamic()) {
             (Self::Builtin(parsed), _) => parsed.unknown_tag_count,
-            (_, Some(decoded)) => decoded.data.count_unknown_tags(),
+            (_, Some(decoded)) => decoded.data.count_unknown_tags_recursive(),
             _ => 0,
         }
     }
@@ -146,11 +146,11 @@ impl<'a> DecodedRecord<'a> {
                 let applied = format!("applied with the layout of version {}, as requested", decoded.frame.version);
                 (Code::UnknownRecordVersion, format!("{} is newer than any known version; {applied}", record(frame)))
             }
-            Self::Incompatible(decoded, error) => (
+            Self::SuppliedIncompatible(decoded, error) => (
                 Code::UnknownRecordVersion,
                 format!("{} is described by --schema, but cannot be applied: {error}", record(&decoded.frame)),
             ),
-            Self::TrailingBytes(decoded) => {
+            Self::SuppliedTrailingBytes(decoded) => {
                 let (record, bytes) = (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
                 (Code::LeftoverBytes, format!("{record} with {bytes} after its end, according to --schema"))
             }

@@ -35,8 +35,8 @@ pub enum LiveUpdate {
         /// The new snapshots, as indexes into [`Log::ignored_files`].
         snapshots: Range<usize>,
     },
-    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::has_lost_records`]).
-    Diverged(Divergence),
+    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::has_truncation_or_gap`]).
+    Reopened(Divergence),
 }
 
 impl LiveState {
@@ -98,7 +98,7 @@ impl LiveState {
                 let log = Arc::new(log);
                 self.paused = PausedPass::new(&log, |_| true);
                 self.applied_batches = 0;
-                (log, LiveUpdate::Diverged(divergence))
+                (log, LiveUpdate::Reopened(divergence))
             }
         };
         self.log = log;

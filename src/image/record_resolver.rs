@@ -37,7 +37,7 @@ impl<'a> RecordResolver<'a> {
         let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
         for handle in all {
             if buffer.replace(handle.buffer()) != Some(handle.buffer()) {
-                bytes = self.0.source().bytes(handle.buffer());
+                bytes = self.0.buffers().bytes(handle.buffer());
             }
             if let Some(record) = bytes.get(handle.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>) {
                 sum ^= record[0] ^ record[N / 2] ^ record[N - 1];
@@ -95,7 +95,7 @@ impl<'a> RecordResolver<'a> {
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their names may be
     /// corrupt, so none of their values is safe to show.
     pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {
-        self.0.trust() != TrustMode::AllReadable
+        self.0.trust_mode() != TrustMode::AllReadable
             || self.0.batch_of_record(handle).is_some_and(|batch| batch.has_valid_crc())
     }
 }

@@ -212,7 +212,7 @@ impl AdminCommand {
             Self::AddPartitions { topic, partitions, assignment } => topics("--alter")
                 .option("--topic", pattern(topic))
                 .option("--partitions", partitions)
-                .optional("--replica-assignment", assignment.as_ref()),
+                .option_if_some("--replica-assignment", assignment.as_ref()),
             Self::DeleteTopic(topic) => topics("--delete").option("--topic", pattern(topic)),
             Self::AddAcl(acl) => tool("kafka-acls.sh").args(&["--add"]).acl(acl),
             Self::RemoveAcl(acl) => tool("kafka-acls.sh").args(&["--remove"]).acl(acl),
@@ -236,7 +236,7 @@ impl Argv {
         if value.starts_with('-') { self.args(&[&format!("{name}={value}")]) } else { self.args(&[name, &value]) }
     }
 
-    fn optional(self, name: &str, value: Option<impl ToString>) -> Self {
+    fn option_if_some(self, name: &str, value: Option<impl ToString>) -> Self {
         value.into_iter().fold(self, |argv, value| argv.option(name, value))
     }
 
@@ -249,9 +249,9 @@ impl Argv {
             if value.contains(',') { format!("{key}=[{value}]") } else { format!("{key}={value}") }
         };
         let list = |items: &[String]| (!items.is_empty()).then(|| items.join(","));
-        argv.optional("--add-config", list(&change.set.iter().map(pair).collect::<Vec<_>>()))
-            .optional("--add-config-file", change.add_config_file.as_ref())
-            .optional("--delete-config", list(&change.delete))
+        argv.option_if_some("--add-config", list(&change.set.iter().map(pair).collect::<Vec<_>>()))
+            .option_if_some("--add-config-file", change.add_config_file.as_ref())
+            .option_if_some("--delete-config", list(&change.delete))
     }
 
     fn acl(self, acl: &AclBinding) -> Self {

@@ -35,11 +35,11 @@ pub struct FeatureLevel {
     /// The first release in which this is a production level; `None` if there is none yet.
     pub production_since: Option<Release>,
     /// The minimum levels of other features that this level requires.
-    pub requires: &'static [(&'static str, i16)],
+    pub dependencies: &'static [(&'static str, i16)],
 }
 
 const fn feature_level(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
-    FeatureLevel { level, bootstrap_metadata_version: bootstrap, production_since: Some(since), requires: &[] }
+    FeatureLevel { level, bootstrap_metadata_version: bootstrap, production_since: Some(since), dependencies: &[] }
 }
 
 /// Every feature that releases up to 4.5 know above level 0, other than metadata.version.
@@ -47,7 +47,7 @@ const fn feature_level(level: i16, bootstrap: i16, since: Release) -> FeatureLev
 pub const FEATURES: &[Feature] = &[
     Feature {
         name: ELR_VERSION,
-        levels: &[FeatureLevel { requires: &[(METADATA_VERSION, 23)], ..feature_level(1, 26, Release::new(4, 0)) }],
+        levels: &[FeatureLevel { dependencies: &[(METADATA_VERSION, 23)], ..feature_level(1, 26, Release::new(4, 0)) }],
     },
     Feature { name: "group.version", levels: &[feature_level(1, 22, Release::new(4, 0))] },
     Feature { name: KRAFT_VERSION, levels: &[feature_level(1, 21, Release::new(3, 9))] },
@@ -58,7 +58,7 @@ pub const FEATURES: &[Feature] = &[
             level: 1,
             bootstrap_metadata_version: CLUSTER_MIRRORS,
             production_since: None,
-            requires: &[(METADATA_VERSION, CLUSTER_MIRRORS)],
+            dependencies: &[(METADATA_VERSION, CLUSTER_MIRRORS)],
         }],
     },
     Feature {

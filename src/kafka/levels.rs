@@ -119,7 +119,7 @@ pub(crate) const NEXT_RELEASE: Release = Release::new(4, 5);
 
 /// The candidates for the latest production level of the upcoming release. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub(crate) const NEXT_RELEASE_MAX_LEVELS: &[i16] = &[33, 34, 35];
+pub(crate) const NEXT_MAX_LEVEL_CANDIDATES: &[i16] = &[33, 34, 35];
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
@@ -157,7 +157,7 @@ pub(crate) const EXPLICIT_LEADER_EPOCHS: i16 = 35;
 
 /// From this release on, a feature change requires all live voters to be registered, rather than all static voters.
 // Kafka: KAFKA-20865.
-pub(crate) const DYNAMIC_VOTER_CHECK_SINCE: Release = Release::new(4, 5);
+pub(crate) const LIVE_VOTER_CHECK_SINCE: Release = Release::new(4, 5);
 
 /// From this level on, topics may be in a cluster mirror: 4.5-IV1.
 pub(crate) const CLUSTER_MIRRORS: i16 = 35;
@@ -181,7 +181,7 @@ pub(crate) fn parse_release_level(text: &str) -> Option<i16> {
 
 /// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
 pub(crate) fn latest_production_level(release: Release) -> Option<i16> {
-    releases_with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
+    latest_levels_with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
 }
 
 /// The lowest level that a release reads.
@@ -194,7 +194,7 @@ pub fn first_production_release(level: i16) -> Option<Release> {
     if level < 1 {
         return None;
     }
-    releases_with_next().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
+    latest_levels_with_next().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
 }
 
 /// The first release that knows the level at all, even as unstable.
@@ -203,19 +203,19 @@ pub(crate) fn first_release_knowing(number: i16) -> Option<Release> {
 }
 
 /// The releases that read a log at this level: the first, and the last when a later one refuses it.
-pub(crate) fn releases_reading(level: i16) -> Option<(Release, Option<Release>)> {
+pub(crate) fn release_range_reading(level: i16) -> Option<(Release, Option<Release>)> {
     let first = first_production_release(level)?;
     Some((first, (level < MIN_LEVEL_FOR_4X).then_some(Release::new(3, 9))))
 }
 
 /// The published releases with their latest production levels, oldest first.
-pub fn releases() -> impl Iterator<Item = (Release, i16)> {
+pub fn latest_level_by_release() -> impl Iterator<Item = (Release, i16)> {
     LATEST_LEVEL_BY_RELEASE.iter().copied()
 }
 
 /// Like `releases`, plus the upcoming release with its highest candidate level.
-pub(crate) fn releases_with_next() -> impl Iterator<Item = (Release, i16)> {
-    releases().chain(NEXT_RELEASE_MAX_LEVELS.last().map(|&level| (NEXT_RELEASE, level)))
+pub(crate) fn latest_levels_with_next() -> impl Iterator<Item = (Release, i16)> {
+    latest_level_by_release().chain(NEXT_MAX_LEVEL_CANDIDATES.last().map(|&level| (NEXT_RELEASE, level)))
 }
 
 /// The lowest level above `target` and up to `current` that changed metadata records and so blocks the downgrade.
@@ -283,7 +283,7 @@ pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bo
 
 /// The release whose highest metadata.version is `max`.
 pub(crate) fn infer_release(max: i16) -> Option<String> {
-    if let Some((release, _)) = releases().find(|(_, latest)| *latest == max) {
+    if let Some((release, _)) = latest_level_by_release().find(|(_, latest)| *latest == max) {
         return Some(release.to_string());
     }
     // No release ends at this level: it is a development build, or unstable versions are enabled.
@@ -350,10 +350,10 @@ mod tests {
             [33, 34, 35, 36].map(first_production_release),
             [Some(Release::new(4, 4)), Some(NEXT_RELEASE), Some(NEXT_RELEASE), None]
         );
-        assert_eq!(releases().last(), Some((Release::new(4, 4), 33)));
+        assert_eq!(latest_level_by_release().last(), Some((Release::new(4, 4), 33)));
         assert_eq!(first_production_release(0), None);
-        assert_eq!(releases_reading(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
-        assert_eq!(releases_reading(7), Some((Release::new(3, 3), None)));
+        assert_eq!(release_range_reading(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
+        assert_eq!(release_range_reading(7), Some((Release::new(3, 3), None)));
         assert_eq!(MetadataVersionText(33).to_string(), "4.4-IV2 (33)");
         assert_eq!(MetadataVersionText(99).to_string(), "unknown level (99)");
     }

@@ -8,7 +8,7 @@ use super::batch::header::HEADER_SIZE;
 use super::batch::scan::{ScannedFile, scannable_length};
 use super::checks::continuity::check_continuity;
 use super::damage::salvage::salvage_tail;
-use super::damage::trust_mode::mark_applicable_in_log;
+use super::damage::trust_mode::mark_and_find_truncation;
 use super::directory::listing::DirListing;
 use super::directory::side_files::SideFiles;
 use super::file_selection::MAX_READ_ATTEMPTS;
@@ -53,7 +53,7 @@ pub struct Divergence {
 
 impl Divergence {
     /// Whether the new log lacks records of the previous one, or does not continue from it.
-    pub fn has_lost_records(&self) -> bool {
+    pub fn has_truncation_or_gap(&self) -> bool {
         self.diverges_at < self.old_log_end_offset || self.start_after_gap.is_some()
     }
 }
@@ -121,28 +121,28 @@ impl LogFollower {
         };
         for (index, (_, path)) in later.iter().enumerate() {
             let buffer = if index + 1 == later.len() {
-                open_growing(log.source(), path)?
+                open_growing(log.buffers(), path)?
             } else {
-                log.storage().load(log.source(), path, log.options.mmap, &mut Defects::default())?
+                log.storage().load(log.buffers(), path, log.options.mmap, &mut Defects::default())?
             };
-            appended.push(ScannedFile::scan(log.source(), buffer, path, &mut self.limits, (Position(0), None)));
+            appended.push(ScannedFile::scan(log.buffers(), buffer, path, &mut self.limits, (Position(0), None)));
         }
         if appended.is_empty() && snapshots.is_empty() {
             return Ok(None);
         }
         appended.iter_mut().for_each(|file| salvage_tail(file, false, &mut self.limits));
-        let truncation = mark_applicable_in_log(&mut appended, None, log.trust());
+        let truncation = mark_and_find_truncation(&mut appended, None, log.trust_mode());
         // What `format` wrote is state only while the log holds no data.
         if log.snapshot().is_some_and(|file| file.kind.is_bootstrap())
             && appended.iter().any(ScannedFile::has_data_batches)
         {
             return self.reopen(log).map(Some);
         }
-        let mut grown = Log { record_cache: Arc::default(), ..log.clone() };
+        let mut grown = Log { last_record_lookup: Arc::default(), ..log.clone() };
         check_continuity(log.segment_batches_reversed().next().map(|batch| batch.entry), &appended, &mut grown.defects);
         grown.add_files(appended);
         grown.ignored_files.extend(snapshots);
-        grown.truncation = grown.truncation.or(truncation);
+        grown.startup_truncation = grown.startup_truncation.or(truncation);
         // A side file that is being replaced keeps its previous value.
         let mut defects = Defects::default();
         let side_files = SideFiles::load(log.storage(), log.dir(), log.path(), &mut defects);
@@ -187,10 +187,10 @@ impl LogFollower {
         let ready = |bytes: &[u8]| {
             if is_sealed { bytes.len() } else { scannable_length(bytes, from, &mut self.bad_crc_position) }
         };
-        let added = current.append_to(log.source(), file.buffer, ready)?;
+        let added = current.read_new_bytes_into(log.buffers(), file.buffer, ready)?;
         let previous = last.map(|batch| batch.entry);
         Ok((added > 0)
-            .then(|| ScannedFile::scan(log.source(), file.buffer, &file.path, &mut self.limits, (from, previous))))
+            .then(|| ScannedFile::scan(log.buffers(), file.buffer, &file.path, &mut self.limits, (from, previous))))
     }
 }
 

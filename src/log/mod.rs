@@ -32,12 +32,12 @@ pub use damage::kafka_log_loader::simulate_dir_recovery;
 pub(crate) use damage::kafka_truncation::Truncation;
 pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{
-    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_FILES,
-    discover, is_discovery_marker,
+    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths,
+    LOG_DIR_ONLY_FILES, discover, is_discovery_marker,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;
-pub(crate) use directory::server_properties::{BUNDLED_CONFIG_FILE, STATIC_VOTERS_KEY};
+pub(crate) use directory::server_properties::{GIVEN_CONFIG_IN_BUNDLE, STATIC_VOTERS_KEY};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::{
     EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles, is_valid_side_file,
@@ -156,7 +156,7 @@ pub struct Log {
     path: PathBuf,
     dir: Option<PathBuf>,
     storage: Storage,
-    source: Arc<SourceBuffers>,
+    buffers: Arc<SourceBuffers>,
     /// Reserves the budget for its decompressed data until dropped.
     _lease: Arc<BudgetLease>,
     /// The snapshot, if any, then the segments.
@@ -170,11 +170,11 @@ pub struct Log {
     cutoff: Option<Offset>,
     /// How it was opened.
     options: LogOptions,
-    truncation: Option<Truncation>,
+    startup_truncation: Option<Truncation>,
     /// Explains how damage affected the choice of snapshot.
     snapshot_damage_note: Option<String>,
     reencoded: Arc<reencoded::ReencodedValues>,
-    record_cache: Arc<Mutex<record_at_location::LastLookup>>,
+    last_record_lookup: Arc<Mutex<record_at_location::LastLookup>>,
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,
@@ -241,8 +241,8 @@ impl Log {
     }
 
     /// The bytes of all its files.
-    pub fn source(&self) -> &Arc<SourceBuffers> {
-        &self.source
+    pub fn buffers(&self) -> &Arc<SourceBuffers> {
+        &self.buffers
     }
 
     /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the snapshot covers are
@@ -327,8 +327,7 @@ impl Log {
         &self.options
     }
 
-    /// Which batches are applied when there is damage.
-    pub(crate) fn trust(&self) -> TrustMode {
+    pub(crate) fn trust_mode(&self) -> TrustMode {
         self.options.trust
     }
 
@@ -337,14 +336,13 @@ impl Log {
         self.options.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
-    /// Whether records are decoded by the built-in typed readers alone.
-    pub(crate) fn has_only_built_in_schemas(&self) -> bool {
+    pub(crate) fn uses_only_typed_readers(&self) -> bool {
         self.options.schemas.is_none() && !self.options.assume_compatible
     }
 
     /// Where Kafka would truncate the log at start, if anywhere.
-    pub fn truncation(&self) -> Option<&Truncation> {
-        self.truncation.as_ref()
+    pub fn startup_truncation(&self) -> Option<&Truncation> {
+        self.startup_truncation.as_ref()
     }
 
     /// Whether the offset is at or before [`Log::cutoff_offset`], even if the snapshot covers it.
@@ -398,7 +396,7 @@ impl Log {
     pub(crate) fn batch(&self, index: usize) -> Option<Batch<'_>> {
         let entry = self.batch_entries.get(index)?;
         let file = self.files.get(entry.file_index as usize)?;
-        let header = entry.header(self.source.bytes(file.buffer))?;
+        let header = entry.header(self.buffers.bytes(file.buffer))?;
         Some(Batch { log: self, file, entry, index, header })
     }
 
@@ -447,7 +445,7 @@ impl Log {
     }
 
     /// The trusted batch of the segments that holds an offset.
-    pub(crate) fn batch_at_offset(&self, offset: Offset) -> Option<Batch<'_>> {
+    pub(crate) fn trusted_batch_at(&self, offset: Offset) -> Option<Batch<'_>> {
         let first = self.segments().first()?.batch_indexes.start;
         let after = self.batch_entries.partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
@@ -474,7 +472,7 @@ impl Log {
     #[inline(always)]
     pub(crate) fn record_value(&self, reference: RecordRef) -> Option<&[u8]> {
         let position = usize::try_from(reference.position().0).ok()?;
-        let bytes = self.source.bytes(reference.buffer());
+        let bytes = self.buffers.bytes(reference.buffer());
         batch::records::read_value_fast(bytes, position).or_else(|| {
             let parser = batch::records::RecordParser::without_header(reference.buffer());
             let read = parser.read(bytes, position, 0);
@@ -489,7 +487,7 @@ impl Log {
         if parser.buffer != reference.buffer() {
             return None;
         }
-        let (bytes, start) = batch.entry.record_buffer_and_start(&self.source);
+        let (bytes, start) = batch.entry.record_buffer_and_start(&self.buffers);
         let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
         parser.read(bytes, position, 0).ok().map(|(record, _)| record)
     }

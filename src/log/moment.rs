@@ -37,7 +37,7 @@ impl Moment {
     }
 
     /// Whether the snapshot is at or before this moment. `last_offset` is the result of [`Moment::last_offset_in`].
-    pub(super) fn includes_snapshot(self, snapshot: &ScannedFile, last_offset: Option<Offset>) -> bool {
+    pub(super) fn is_at_or_after_snapshot(self, snapshot: &ScannedFile, last_offset: Option<Offset>) -> bool {
         match (self, last_offset, snapshot.kind.snapshot_end()) {
             (_, Some(last_offset), Some(end)) => end <= last_offset.plus(1),
             (Self::Time(time), None, _) => snapshot.last_contained_time.is_some_and(|h| h <= time),
@@ -46,11 +46,15 @@ impl Moment {
     }
 
     /// Returns the last offset to apply, or a message if the moment is before the earliest available state.
-    pub(super) fn resolve(self, snapshot: Option<&ScannedFile>, segments: &[ScannedFile]) -> Result<Offset, String> {
+    pub(super) fn resolve_cutoff(
+        self,
+        snapshot: Option<&ScannedFile>,
+        segments: &[ScannedFile],
+    ) -> Result<Offset, String> {
         let last = self.last_offset_in(ScannedFile::applicable_headers(segments).rev());
         let first = segments.iter().find_map(|file| file.entries.first()).map(|entry| entry.base_offset);
         let (earliest, is_available) = match snapshot {
-            Some(file) => (file.kind.snapshot_end().map(|end| end.plus(-1)), self.includes_snapshot(file, last)),
+            Some(file) => (file.kind.snapshot_end().map(|end| end.plus(-1)), self.is_at_or_after_snapshot(file, last)),
             None => (first, last.is_some() && last >= first),
         };
         match earliest {

@@ -46,7 +46,7 @@ impl Log {
 
     /// Finds a record by offset in a compressed batch.
     fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
-        let mut last = self.record_cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last_record_lookup.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
         if last.batch_index == batch.index && last.offset <= offset {
             records = records.resume_at(last.position, last.record_index);

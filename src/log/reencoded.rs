@@ -23,15 +23,15 @@ impl Log {
         }
         let by_record = self.reencoded.by_record.read();
         let buffer = *by_record.unwrap_or_else(PoisonError::into_inner).get(&reference)?;
-        Some(self.source.bytes(buffer))
+        Some(self.buffers.bytes(buffer))
     }
 
     /// Sets the record's substitute value unless it has one, and returns the value in effect.
     pub(crate) fn set_reencoded_value(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
         let by_record = self.reencoded.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);
-        let buffer = *by_record.entry(reference).or_insert_with(|| self.source.add(value));
+        let buffer = *by_record.entry(reference).or_insert_with(|| self.buffers.add(value));
         self.reencoded.has_values.store(true, Ordering::Release);
-        self.source.bytes(buffer)
+        self.buffers.bytes(buffer)
     }
 }

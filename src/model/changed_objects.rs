@@ -18,7 +18,7 @@ pub(crate) struct ObjectChange<'a> {
 
 /// Calls `visit` for every object that `change` affects, starting with the record's main object.
 #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
-pub(crate) fn for_each_change<'a>(
+pub(crate) fn for_each_changed_object<'a>(
     change: &'a Change,
     records: RecordResolver<'a>,
     visit: &mut dyn FnMut(ObjectChange<'a>),

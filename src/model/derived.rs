@@ -21,7 +21,7 @@ pub struct DerivedState<'a> {
     unfenced_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
     broker_load: OnceLock<foldhash::HashMap<i32, BrokerLoad>>,
     server_properties: &'a [ServerProperties],
-    configs: OnceLock<BrokerConfigs<'a>>,
+    broker_configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
     controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
@@ -33,8 +33,8 @@ pub struct DerivedState<'a> {
 /// A broker's leader and replica counts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct BrokerLoad {
-    pub(super) leaders: u64,
-    pub(crate) replicas: u64,
+    pub(super) leader_count: u64,
+    pub(crate) replica_count: u64,
 }
 
 impl<'a> DerivedState<'a> {
@@ -51,7 +51,7 @@ impl<'a> DerivedState<'a> {
             unfenced_brokers: OnceLock::new(),
             broker_load: OnceLock::new(),
             server_properties: files,
-            configs: OnceLock::new(),
+            broker_configs: OnceLock::new(),
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
             full_replay: None,
@@ -105,8 +105,8 @@ impl<'a> DerivedState<'a> {
     /// The ids of all objects of a kind, in order.
     pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
         match kind {
-            Kind::EffectiveConfig => effective_config_ids(self.state.image(), self.configs()),
-            Kind::ConfigDifference => config_difference_ids(self.configs()),
+            Kind::EffectiveConfig => effective_config_ids(self.state.image(), self.broker_configs()),
+            Kind::ConfigDifference => config_difference_ids(self.broker_configs()),
             _ => ids(self.state, kind),
         }
     }
@@ -118,7 +118,8 @@ impl<'a> DerivedState<'a> {
     /// Looks up an object. For an effective config, also finds the record that sets it.
     pub(crate) fn object(&self, id: Id) -> Option<Object<'a>> {
         if let Id::EffectiveConfig(broker, key) = &id
-            && let Some(record) = self.configs().effective(*broker, key).and_then(|setting| setting.record)
+            && let Some(record) =
+                self.broker_configs().effective_setting(*broker, key).and_then(|setting| setting.record)
         {
             return Some(Object::new(self.state.image().log(), id, ObjectData::SingleRecord(record)));
         }
@@ -144,9 +145,9 @@ impl<'a> DerivedState<'a> {
             let image = self.state.image();
             let mut all = foldhash::HashMap::<i32, BrokerLoad>::default();
             for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-                all.entry(partition.leader().0).or_default().leaders += 1;
+                all.entry(partition.leader().0).or_default().leader_count += 1;
                 for replica in image.partition_view(partition).replicas.iter() {
-                    all.entry(replica).or_default().replicas += 1;
+                    all.entry(replica).or_default().replica_count += 1;
                 }
             }
             all
@@ -154,8 +155,8 @@ impl<'a> DerivedState<'a> {
         all.get(&broker).copied().unwrap_or_default()
     }
 
-    pub(crate) fn configs(&self) -> &BrokerConfigs<'a> {
-        self.configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
+    pub(crate) fn broker_configs(&self) -> &BrokerConfigs<'a> {
+        self.broker_configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
     }
 
     /// The first call reads the log again.

@@ -95,7 +95,7 @@ impl Id {
     }
 
     /// The topic's name, if that name resolves to this topic. Two topics can share a name.
-    pub fn topic_name<'a>(&self, image: &'a Image) -> Option<&'a str> {
+    pub fn reachable_topic_name<'a>(&self, image: &'a Image) -> Option<&'a str> {
         let topic = image.topics().by_id(self.topic()?)?;
         image.topics().is_reachable_by_name(topic).then(|| &**topic.name())
     }
@@ -212,7 +212,7 @@ impl Id {
             }
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),
-            Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_name(*mechanism), user]),
+            Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_dir_name(*mechanism), user]),
             Self::Token(id) => visit_all(&["image", "delegationToken", id]),
             Self::File(n) | Self::IgnoredFile(n) => visit_all(&["files", &n.to_string()]),
             Self::SideFile(file) => visit_all(&["files", file.name()]),
@@ -235,7 +235,7 @@ impl Id {
 }
 
 /// The directory of a SCRAM mechanism in the tree.
-pub(crate) fn mechanism_name(code: i8) -> String {
+pub(crate) fn mechanism_dir_name(code: i8) -> String {
     ScramMechanism(code).name().map_or_else(|| format!("unknown-{code}"), str::to_owned)
 }
 

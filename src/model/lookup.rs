@@ -87,7 +87,7 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
         Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),
         Kind::File => {
             let read = (0..image.log().files().len()).map(Id::File);
-            let side = SideFile::ALL.into_iter().filter(|file| file.content(image.log().side_files()).is_some());
+            let side = SideFile::ALL.into_iter().filter(|file| file.fields(image.log().side_files()).is_some());
             let ignored = (0..image.log().ignored_files().len()).map(Id::IgnoredFile);
             read.chain(ignored).chain(side.map(Id::SideFile)).collect()
         }

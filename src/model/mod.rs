@@ -17,7 +17,7 @@ mod selector;
 mod side_file;
 mod value;
 
-pub(crate) use changed_objects::{ObjectChange, for_each_change};
+pub(crate) use changed_objects::{ObjectChange, for_each_changed_object};
 pub use derived::DerivedState;
 pub use fields::diff::FieldChange;
 pub(crate) use fields::diff::diff_fields;
@@ -26,7 +26,7 @@ pub(crate) use fields::problems::problem_fields;
 pub(crate) use fields::{Column, UnknownField};
 pub use fields::{Field, FieldType};
 pub use id::Id;
-pub(crate) use id::{mechanism_name, quota_entity_name};
+pub(crate) use id::{mechanism_dir_name, quota_entity_name};
 pub use kind::Kind;
 pub use lookup::ids;
 pub(crate) use lookup::{find_data, find_data_in_image, ids_in_image, static_config_ids};

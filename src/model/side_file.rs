@@ -21,7 +21,7 @@ named! {
 
 impl SideFile {
     /// The file's path and contents, or `None` if it was not found.
-    pub(crate) fn content(self, files: &SideFiles) -> Option<Fields> {
+    pub(crate) fn fields(self, files: &SideFiles) -> Option<Fields> {
         Some(match self {
             Self::MetaProperties => {
                 let file = files.meta_properties.as_ref()?;

@@ -16,7 +16,7 @@ pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Command, Fix, Severity};
-use crate::base::text::{sentence, serialize_path, serialize_paths};
+use crate::base::text::{serialize_path, serialize_paths, to_sentence};
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
@@ -269,6 +269,6 @@ impl Assessment {
         let first = || {
             self.plan.steps.iter().find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
         };
-        self.plan.do_not_start_warning(&self.cluster).or_else(|| Some(sentence(&first()?.describe(&self.cluster))))
+        self.plan.do_not_start_warning(&self.cluster).or_else(|| Some(to_sentence(&first()?.describe(&self.cluster))))
     }
 }

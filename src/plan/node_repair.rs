@@ -24,8 +24,7 @@ pub(super) fn repair_node(mut simulation: Simulation, node: NodeIndex, causes: &
     // A file that is in the wrong place may be the one that another problem misses.
     sort_by_key(&mut edits, |edit| !matches!(edit, FileEdit::Rename { .. }));
     for edit in edits {
-        let next =
-            simulation.with_edit(node, edit).filter(|next| loses_nothing(simulation.node(node), next.node(node)));
+        let next = simulation.with_edit(node, edit).filter(|next| is_no_worse(simulation.node(node), next.node(node)));
         simulation = next.unwrap_or(simulation);
     }
     simulation
@@ -69,7 +68,7 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
         .then(|| FileEdit::MoveAway { paths: vec![path.into()] })
 }
 
-fn loses_nothing(before: &Node, after: &Node) -> bool {
+fn is_no_worse(before: &Node, after: &Node) -> bool {
     let has_error = |node: &Node, code| {
         node.defects().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
     };

@@ -162,8 +162,8 @@ impl Planner<'_> {
     /// The metadata needs no repair, but a start may still cost partitions.
     fn plan_start_without_repair(&mut self) {
         let best = self.cluster.best_node();
-        self.plan.loss = self.add_replica_loss(best.state(), Loss::default());
-        if !self.forbid_lossy_start(best.state())
+        self.plan.loss = self.with_replica_loss(best.state(), Loss::default());
+        if !self.try_forbid_lossy_start(best.state())
             && self.startable_nodes.len() > 1
             && self.diagnosis.worst_severity().is_none()
         {
@@ -271,7 +271,7 @@ impl Planner<'_> {
     /// enough: it may lack records that only these nodes have.
     fn plan_with_absent_voters(&mut self, election: &Election<'_>, to_refetch: &[NodeIndex]) {
         let affected = self.startable_where(|node| {
-            let (own, end) = (&self.cluster.nodes[node], election.startups[node].log_end.1);
+            let (own, end) = (&self.cluster.nodes[node], election.startups[node].recovered_log_end.1);
             let repaired = &election.cluster.nodes[node];
             let is_empty_voter =
                 self.voters.contains(own) && !repaired.has_records() && self.cluster.best_node().has_records();
@@ -288,7 +288,7 @@ impl Planner<'_> {
         if all.is_empty() {
             return self.plan_start_without_repair();
         }
-        self.push(Action::Stop { nodes: self.startable_copies(&all) }, None);
+        self.push(Action::Stop { nodes: self.current_copies(&all) }, None);
         self.push_backup(&all);
         let mut condition = None;
         if !affected.is_empty() {
@@ -300,7 +300,7 @@ impl Planner<'_> {
         }
         self.push_edits(to_refetch, condition.as_ref());
         self.push_drop_log_steps(to_refetch, condition.clone());
-        self.push(Action::Start { nodes: self.startable_copies(&all) }, condition);
+        self.push(Action::Start { nodes: self.current_copies(&all) }, condition);
         self.handled_nodes = all;
     }
 
@@ -316,8 +316,7 @@ impl Planner<'_> {
         self.cluster.node_indexes().filter(|node| self.simulation.edits().iter().any(|(own, _)| own == node)).collect()
     }
 
-    /// The current copies of these nodes.
-    fn startable_copies(&self, nodes: &[NodeIndex]) -> Vec<NodeIndex> {
+    fn current_copies(&self, nodes: &[NodeIndex]) -> Vec<NodeIndex> {
         let id = |node: NodeIndex| self.cluster.nodes[node].id();
         self.startable_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
     }
@@ -343,7 +342,7 @@ impl Planner<'_> {
         let mut to_refetch = self.nodes_needing_refetch(election);
         let mut intact = election.voting_nodes();
         intact.retain(|node| !to_refetch.contains(node) && election.cluster.nodes[*node].has_records());
-        let is_complete = |node: &NodeIndex| election.first_missing_offset(*node, source).is_none();
+        let is_complete = |node: &NodeIndex| election.first_missing_change(*node, source).is_none();
         let majority = self.voters.majority();
         // A voter that has forgotten its vote joins later, if the others can do without it.
         let with_vote_state: Vec<NodeIndex> =
@@ -355,7 +354,7 @@ impl Planner<'_> {
             let mut first = intact;
             if !election.possible_leaders(&first).iter().all(is_complete) {
                 // A bare majority cannot elect a leader without the vote of its newest log.
-                sort_by_key(&mut first, |&node| std::cmp::Reverse(election.startups[node].log_end));
+                sort_by_key(&mut first, |&node| std::cmp::Reverse(election.startups[node].recovered_log_end));
                 first.truncate(majority);
                 first.sort_unstable();
             }
@@ -369,7 +368,7 @@ impl Planner<'_> {
                     || self.startable_voters().contains(node) && (must_stop_all || !first.contains(node))
             };
             let stopped: Vec<NodeIndex> = self.cluster.node_indexes().filter(is_stopped).collect();
-            return RestartOrder { to_stop: self.startable_copies(&stopped), voters_to_start_first: first, to_refetch };
+            return RestartOrder { to_stop: self.current_copies(&stopped), voters_to_start_first: first, to_refetch };
         }
         // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
         let first = self.startable_voters();
@@ -398,7 +397,7 @@ impl Planner<'_> {
             let paths =
                 self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
             self.simulate_edit(node, FileEdit::MoveAway { paths });
-            restart.to_stop = self.startable_copies(&[restart.to_stop.clone(), self.startable_voters()].concat());
+            restart.to_stop = self.current_copies(&[restart.to_stop.clone(), self.startable_voters()].concat());
         }
     }
 
@@ -415,7 +414,7 @@ impl Planner<'_> {
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
         // A leader that lacks nothing that matters stands for the newest log.
         let source =
-            election.newest_usable_node().filter(|&source| election.first_missing_offset(leader, source).is_none());
+            election.newest_usable_node().filter(|&source| election.first_missing_change(leader, source).is_none());
         let (mut loss, surviving) = self.predict_metadata_loss(&election, source.unwrap_or(leader));
         let loads_entire_log = |node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty();
         let is_harmless = |cause: &Cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum;
@@ -425,10 +424,10 @@ impl Planner<'_> {
         {
             loss = Loss::default();
         }
-        self.plan.loss = self.add_replica_loss(&surviving, loss);
+        self.plan.loss = self.with_replica_loss(&surviving, loss);
         let mut remaining_nodes = self.nodes_to_start();
         remaining_nodes.retain(|node| !restart.voters_to_start_first.contains(node));
-        let is_refused = self.forbid_lossy_start(&surviving);
+        let is_refused = self.try_forbid_lossy_start(&surviving);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.to_stop.is_empty()
             || self.diagnosis.actionable_causes().any(|cause| cause.problem.lost.is_some());
@@ -466,7 +465,7 @@ impl Planner<'_> {
         let first = if waits_for_leader { restart.voters_to_start_first.clone() } else { self.nodes_to_start() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits_for_leader {
-            let offset = election.startups[leader].log_end.1.plus(-1);
+            let offset = election.startups[leader].recovered_log_end.1.plus(-1);
             let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(surviving.image()));
             self.push(Action::WaitForLeader { offset, command }, condition.clone());
             self.push_drop_log_steps(&restart.to_refetch, condition.clone());
@@ -479,11 +478,11 @@ impl Planner<'_> {
     fn plan_without_usable_log(&mut self, election: &Election<'_>) {
         let best = election.cluster.best_node_index;
         let (loss, surviving) = self.predict_metadata_loss(election, best);
-        self.plan.loss = self.add_replica_loss(&surviving, loss);
+        self.plan.loss = self.with_replica_loss(&surviving, loss);
         let is_lost = |node: NodeIndex| {
             !election.has_usable_log(node) || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
         };
-        if !self.forbid_lossy_start(&surviving) && self.startable_nodes.iter().copied().any(is_lost) {
+        if !self.try_forbid_lossy_start(&surviving) && self.startable_nodes.iter().copied().any(is_lost) {
             self.plan_do_not_start(self.startable_nodes.clone(), true);
         } else if self.plan.safety == Safety::Safe {
             let nodes = self.edited_nodes();
@@ -506,7 +505,7 @@ impl Planner<'_> {
         (loss, surviving)
     }
 
-    fn add_replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
+    fn with_replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
         let may_lose_replicas =
             self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if may_lose_replicas || !self.cluster.forks.is_empty() {
@@ -526,7 +525,7 @@ impl Planner<'_> {
     }
 
     /// Turns the plan into "do not start" if its loss is one that nobody asked for.
-    fn forbid_lossy_start(&mut self, surviving: &State) -> bool {
+    fn try_forbid_lossy_start(&mut self, surviving: &State) -> bool {
         let brokers = self.diagnosis.audited_state.image().cluster().brokers();
         // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
         let was_up =

@@ -49,14 +49,18 @@ impl<'a> Election<'a> {
             own.has_records() && own.log.dir().is_some() && cluster.agrees_with_best(node) && self.has_usable_log(node)
         };
         let rank = |&node: &NodeIndex| {
-            (self.startups[node].log_end, self.startups[node].events.is_empty(), node == cluster.best_node_index)
+            (
+                self.startups[node].recovered_log_end,
+                self.startups[node].events.is_empty(),
+                node == cluster.best_node_index,
+            )
         };
         cluster.node_indexes().rev().filter(is_usable).max_by_key(rank)
     }
 
     /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if they are too few.
     pub(crate) fn possible_leaders(&self, running: &[NodeIndex]) -> Vec<NodeIndex> {
-        let log_end = |node: NodeIndex| self.startups[node].log_end;
+        let log_end = |node: NodeIndex| self.startups[node].recovered_log_end;
         let mut nodes = running.to_vec();
         sort_by_key(&mut nodes, |&node| Reverse(log_end(node)));
         // The majority with the oldest logs elects the newest of these.
@@ -67,10 +71,10 @@ impl<'a> Election<'a> {
 
     /// The offset from which `node` lacks changes that `source` has, after both have started. `None` if all that it
     /// lacks is idle records, elections, or the last records of an orderly shutdown.
-    pub(crate) fn first_missing_offset(&self, node: NodeIndex, source: NodeIndex) -> Option<Offset> {
+    pub(crate) fn first_missing_change(&self, node: NodeIndex, source: NodeIndex) -> Option<Offset> {
         let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
         let fork = (!self.cluster.lineage_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
-        let (from, end) = (self.startups[node].log_end.1, self.startups[source].log_end.1);
+        let (from, end) = (self.startups[node].recovered_log_end.1, self.startups[source].recovered_log_end.1);
         let from = fork.flatten().map_or(from, |fork| fork.min(from));
         if from >= end {
             return None;
@@ -92,8 +96,9 @@ impl<'a> Election<'a> {
     /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the leader's batches.
     // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
     pub(crate) fn fails_to_fetch_from(&self, node: NodeIndex, leader: NodeIndex) -> bool {
-        let end = self.startups[node].log_end.1;
-        let batch = self.cluster.nodes[leader].log.batch_at_offset(end).filter(|_| self.cluster.agrees_with_best(node));
+        let end = self.startups[node].recovered_log_end.1;
+        let batch =
+            self.cluster.nodes[leader].log.trusted_batch_at(end).filter(|_| self.cluster.agrees_with_best(node));
         batch.is_some_and(|batch| batch.header.base_offset < end)
     }
 }

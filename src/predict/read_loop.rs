@@ -9,7 +9,7 @@ use crate::log::{Log, file_name};
 // Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
 // same segment again. In the last segment, that offset is the end of the log.
 pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
-    let truncation = log.truncation().and_then(|truncation| truncation.location.file.as_ref());
+    let truncation = log.startup_truncation().and_then(|truncation| truncation.location.file.as_ref());
     let later = log.segments().iter().skip(1);
     let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind.base_offset()));
     pairs.find_map(|(file, next)| {

@@ -18,7 +18,7 @@ pub struct StartupPrediction {
     /// In order. Empty if Kafka would load everything.
     pub events: Vec<StartupEvent>,
     /// The end of its log after Kafka's recovery, which is what it stands for election with.
-    pub log_end: LogEnd,
+    pub recovered_log_end: LogEnd,
 }
 
 /// Something that Kafka does at a start, besides loading.
@@ -60,7 +60,8 @@ impl StartupPrediction {
     /// Predicts the next start of a node from its files.
     pub fn predict(node: &Node) -> Self {
         let recovery = node.log.simulate_recovery().and_then(Result::ok);
-        let events = startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.drops_log));
+        let events =
+            startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.is_dropped_for_snapshot));
         let (epoch, end) = match recovery {
             Some(recovery) if node.log.cutoff_offset().is_none() => (recovery.epoch, recovery.end),
             _ => node.log_end(),
@@ -69,8 +70,8 @@ impl StartupPrediction {
         let truncations = events.iter().filter(|event| event.effect == StartupEffect::Truncates);
         let lost = truncations.filter_map(|event| event.lost.as_ref()?.first_and_last_offset);
         let end = lost.map(|(first, _)| first).fold(end, Offset::min);
-        let epoch = node.log.batch_at_offset(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
-        Self { events, log_end: (epoch, end) }
+        let epoch = node.log.trusted_batch_at(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
+        Self { events, recovered_log_end: (epoch, end) }
     }
 
     /// Whether no release of Kafka comes up on this log with all that is in it.
@@ -88,7 +89,7 @@ impl StartupPrediction {
             event.location.file.as_ref().is_some_and(|file| file.extension().is_some_and(|end| end == "log"))
         };
         let events = self.events.iter().filter(is_at_record).filter(in_log);
-        events.filter_map(|event| event.location.offset).fold(self.log_end.1, Offset::min)
+        events.filter_map(|event| event.location.offset).fold(self.recovered_log_end.1, Offset::min)
     }
 
     /// The events that keep the node from starting, or cost it records. `problems` are those of its files.
@@ -173,7 +174,7 @@ fn prevents_start(log: &Log, defect: &Defect) -> bool {
 
 /// The event for the first damage in the segments, at which Kafka truncates the log.
 fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
-    let truncation = log.truncation()?;
+    let truncation = log.startup_truncation()?;
     let location = &truncation.location;
     let position = location.position.unwrap_or_default();
     let last = log.segments().iter().flat_map(|file| log.file_batches(file)).rfind(Batch::has_valid_crc);
@@ -270,7 +271,7 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
 /// The events for the first batch and record that stop a node before the truncation point. `drops_log` means that
 /// Kafka deletes the whole log.
 fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
-    let truncation = log.truncation().map(|truncation| &truncation.location);
+    let truncation = log.startup_truncation().map(|truncation| &truncation.location);
     let is_segment = |file: &Arc<Path>| log.has_segment(file);
     let latest = latest_snapshot_by_name(log).map(|(.., path)| path);
     // Kafka loads only the newest snapshot.

@@ -32,7 +32,7 @@ pub use generated::control::*;
 pub use generated::metadata::*;
 pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
-pub(crate) use reencode::{decode_as_newest, reencode_as_builtin};
+pub(crate) use reencode::{decode_with_newest_layout, reencode_as_builtin};
 pub(crate) use value::{Array, Decode, Text};
 pub use value::{Field, SpanSink};
 

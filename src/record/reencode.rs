@@ -34,13 +34,13 @@ pub(crate) fn reencode_as_builtin(
 ///
 /// # Errors
 /// When the body cannot be decoded or has trailing bytes.
-pub(crate) fn decode_as_newest<'a>(
+pub(crate) fn decode_with_newest_layout<'a>(
     schemas: &'a Schemas,
     frame: Frame<'a>,
     value: &'a [u8],
 ) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let newest = schemas
-        .newest_metadata(frame.api_key)
+        .newest_metadata_schema(frame.api_key)
         .filter(|newest| newest.versions.highest() < frame.version)
         .ok_or(ParseError::UnknownVersion(frame))?;
     let known = Frame { version: newest.versions.highest(), ..frame };

@@ -54,7 +54,7 @@ macro_rules! record_structs {
                     $(, tag $(since $tag_since)? else $tag_default)?
                 );)*
                 let mut tags = TagReader::new(cursor, KNOWN_TAGS)?;
-                while let Some(tag) = tags.next(cursor, spans)? {
+                while let Some(tag) = tags.next_known(cursor, spans)? {
                     match tag.number {
                         $($($tag $(if version >= $tag_since)? => {
                             $field = Field::Present(tag.read(version, spans, $schema_name)?)

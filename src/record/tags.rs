@@ -8,7 +8,7 @@ use std::fmt;
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub struct UnknownTags<'a> {
     /// The section after its count, known fields included.
-    bytes: &'a [u8],
+    section_bytes: &'a [u8],
     /// Bit n is set when the schema knows tag n.
     known_mask: u32,
     unknown_count: u32,
@@ -17,7 +17,7 @@ pub struct UnknownTags<'a> {
 impl<'a> UnknownTags<'a> {
     /// Each tag and its bytes, in their order in the record.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
-        let mut cursor = Cursor::new(if self.unknown_count == 0 { &[] } else { self.bytes });
+        let mut cursor = Cursor::new(if self.unknown_count == 0 { &[] } else { self.section_bytes });
         let known = self.known_mask;
         std::iter::from_fn(move || {
             let tag = cursor.uvarint().ok()?;
@@ -66,7 +66,7 @@ impl TagReader {
 
     /// Returns the next known field, reporting unknown ones to `spans`.
     #[inline(always)]
-    pub(super) fn next<'a, S: SpanSink>(
+    pub(super) fn next_known<'a, S: SpanSink>(
         &mut self,
         cursor: &mut Cursor<'a>,
         spans: &mut S,
@@ -90,7 +90,7 @@ impl TagReader {
     #[inline(always)]
     pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
         UnknownTags {
-            bytes: cursor.bytes_since(self.first_tag_position),
+            section_bytes: cursor.bytes_since(self.first_tag_position),
             known_mask: self.known_mask,
             unknown_count: self.unknown_count,
         }

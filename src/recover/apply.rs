@@ -166,7 +166,7 @@ impl DiskRepair<'_> {
     }
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
-    fn check_matches_plan(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
+    fn check_unchanged(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
         let (old, moved_in) = (self.backup_dir.join("old"), self.completed_moves_into_dir());
         let links =
             [self.log_dir.join(METADATA_DIR), self.backup_dir.clone(), self.backup_dir.join("new"), old.clone()];
@@ -327,7 +327,7 @@ impl<'a> NodeRepair<'a> {
                 return Err(Reason::DiskMismatch.refuse(message, "check the path, or pass a symlink with that name"));
             }
             let chosen = repair(&best[0]);
-            chosen.check_matches_plan(plan, sums)?;
+            chosen.check_unchanged(plan, sums)?;
             unmatched_disks.retain(|(index, _)| *index != best[0].0);
             disk_repairs.push(chosen);
         }

@@ -26,10 +26,10 @@ pub(super) fn feature_levels(
             .refuse(format!("a repair is not proven with {what}"), "`kraftlens audit` has the steps by hand")
     };
     // A log that was begun after the loss has feature levels too, but not those of the data.
-    let is_replaced =
-        copies.source_lacks_all_disk_topics() || options.release.is_some() && copies.source_lacks_any_disk_topic();
+    let is_replaced = copies.source_lacks_all_disk_topics()
+        || options.fallback_release.is_some() && copies.source_lacks_any_disk_topic();
     let image = copies.source_image().filter(|image| image.features().metadata_version().is_some() && !is_replaced);
-    let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.release) {
+    let (number, others): (i16, BTreeMap<String, i16>) = match (image, &options.fallback_release) {
         (Some(image), None) => {
             let others = image.features().non_metadata_features().map(|(name, level, _)| (name.to_string(), level));
             (image.features().level(METADATA_VERSION), others.collect())
@@ -54,7 +54,8 @@ pub(super) fn feature_levels(
             );
         }
     };
-    let is_released = number >= levels::MIN_LEVEL_FOR_4X && levels::releases().any(|(_, latest)| latest >= number);
+    let is_released =
+        number >= levels::MIN_LEVEL_FOR_4X && levels::latest_level_by_release().any(|(_, latest)| latest >= number);
     let level = levels::level(number)
         .filter(|_| is_released)
         .ok_or_else(|| unsupported(format!("metadata.version {}", MetadataVersionText(number))))?;

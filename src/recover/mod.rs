@@ -42,7 +42,7 @@ pub struct RecoverOptions {
     /// Keys of dynamic configs to remove from all resources.
     pub drop_configs: Vec<String>,
     /// The release or metadata.version to use if no copy has a feature level.
-    pub release: Option<String>,
+    pub fallback_release: Option<String>,
     /// Nodes that will never return with their disks.
     pub lost_nodes: Vec<i32>,
     /// Whether the retention in outdated metadata is known to be right.
@@ -146,7 +146,7 @@ impl Recovery {
 /// # Errors
 /// When no safe repair is possible with these files and options.
 pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions) -> Result<Recovery, Refusal> {
-    if let Some(error) = evidence.unreadable.iter().chain(&backups.unreadable).next() {
+    if let Some(error) = evidence.read_errors.iter().chain(&backups.read_errors).next() {
         return Err(Reason::Unreadable.refuse(
             error,
             "a repair has to see every file: check the path and its permissions, or pack the bundle again",

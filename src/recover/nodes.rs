@@ -76,7 +76,7 @@ impl<'a> NodePlanner<'a> {
         self.disk_indexes_by_node.get(&id).map_or(&[], |range| &self.disks[range.clone()])
     }
 
-    pub(super) fn config(&self, id: i32) -> Option<&'a ServerProperties> {
+    pub(super) fn server_properties(&self, id: i32) -> Option<&'a ServerProperties> {
         self.disks_of(id).iter().find_map(|disk| disk.node.config.as_ref())
     }
 
@@ -112,7 +112,8 @@ impl<'a> NodePlanner<'a> {
             brokers.extend(image.cluster().brokers().keys());
             voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
         }
-        let configured = self.disk_indexes_by_node.keys().filter_map(|id| self.config(*id)?.static_voters().ok());
+        let configured =
+            self.disk_indexes_by_node.keys().filter_map(|id| self.server_properties(*id)?.static_voters().ok());
         voters.extend(configured.flatten().collect::<Vec<_>>());
         let is_missing = |id: &&i32| !self.disk_indexes_by_node.contains_key(id) && !options.lost_nodes.contains(id);
         let missing: Vec<&i32> = brokers.union(&voters).filter(is_missing).collect();
@@ -131,7 +132,7 @@ impl<'a> NodePlanner<'a> {
             notes.add(NoteCode::LostNode, format!("node {id}"), if is_known { "" } else { "no metadata has this id" });
         }
         for &id in self.disk_indexes_by_node.keys() {
-            let roles = self.config(id).and_then(|file| file.get("process.roles"));
+            let roles = self.server_properties(id).and_then(|file| file.get("process.roles"));
             let has_partitions = self.disks_of(id).iter().any(|disk| !disk.dir.partitions.is_empty());
             let is_broker = roles.map_or(has_partitions || brokers.contains(&id), |roles| roles.contains("broker"));
             let is_controller = roles.map_or(voters.contains(&id), |roles| roles.contains("controller"));
@@ -152,7 +153,7 @@ impl<'a> NodePlanner<'a> {
 
     /// Checks that a node's disks are all here, and only once. Returns the index of the one for the metadata.
     fn choose_metadata_disk(&self, id: i32, image: Option<&Image>) -> Result<usize, Refusal> {
-        let (disks, config) = (self.disks_of(id), self.config(id));
+        let (disks, config) = (self.disks_of(id), self.server_properties(id));
         let paths = join_and(disks.iter().map(|disk| disk.dir.path.display()));
         if disks.iter().any(|disk| disk.node.uses_zookeeper()) {
             return Err(Reason::Unsupported.refuse(format!("node {id} uses ZooKeeper"), "only KRaft can be repaired"));
@@ -172,7 +173,7 @@ impl<'a> NodePlanner<'a> {
             let message = format!("{paths} cannot all be the present disks of node {id}");
             return Err(Reason::Inconsistent.refuse(message, "give each node once, and older copies with --backup"));
         }
-        let configured: HashSet<&Path> = config.into_iter().flat_map(ServerProperties::log_dirs).collect();
+        let configured: HashSet<&Path> = config.into_iter().flat_map(ServerProperties::all_dirs).collect();
         let registered = image.map_or(0, |image| registered_dirs(image, id).len());
         let expected = if configured.is_empty() { registered } else { configured.len() };
         if disks.len() < expected || disks.len() > configured.len() && !configured.is_empty() {
@@ -192,7 +193,7 @@ impl<'a> NodePlanner<'a> {
             return Err(Reason::WouldNotStart.refuse(message, "move it out of the log directory, and plan again"));
         }
         let disk_by_config = || {
-            let wanted = *config?.log_dirs().first()?;
+            let wanted = *config?.all_dirs().first()?;
             let shared = |disk: &Disk<'_>| {
                 disk.dir.path.iter().rev().zip(wanted.iter().rev()).take_while(|(a, b)| a == b).count()
             };
@@ -246,7 +247,7 @@ impl<'a> NodePlanner<'a> {
         let lists = self
             .disk_indexes_by_node
             .keys()
-            .filter_map(|id| self.config(*id))
+            .filter_map(|id| self.server_properties(*id))
             .map(|file| (file, file.static_voters().unwrap_or_default().into_iter().collect::<BTreeSet<i32>>()));
         let lists: Vec<_> = lists.collect();
         let needs_voters = lists
@@ -276,7 +277,7 @@ impl<'a> NodePlanner<'a> {
             return Err(Reason::WouldNotStart.refuse(message, "set the voters in each server.properties"));
         }
         for &id in &self.controllers {
-            let mut endpoints = self.config(id).map(controller_endpoints).unwrap_or_default();
+            let mut endpoints = self.server_properties(id).map(controller_endpoints).unwrap_or_default();
             if endpoints.is_empty() {
                 let voters = image.and_then(|image| image.quorum().voters()).into_iter().flat_map(|set| &set.voters);
                 let old = voters.filter(|voter| voter.id == NodeId(id)).flat_map(|voter| &voter.endpoints);
@@ -295,7 +296,7 @@ impl<'a> NodePlanner<'a> {
     }
 
     /// Takes a directory out of Kafka's reach. It never touches one that is already a stray.
-    pub(super) fn set_aside(&mut self, replica: &Replica<'_>) {
+    pub(super) fn set_replica_aside(&mut self, replica: &Replica<'_>) {
         if replica.dir.suffix != Some(DirSuffix::Stray) {
             self.disk_plans[replica.disk_index].set_aside.push(replica.dir.name.to_string());
         }
@@ -319,7 +320,7 @@ impl<'a> NodePlanner<'a> {
         snapshot: Vec<u8>,
     ) -> Result<RecoveryPlan, Refusal> {
         for (disk, plan) in self.disks.iter().zip(&mut self.disk_plans) {
-            remove_checkpoints_of_replaced_dirs(disk, plan)?;
+            drop_offsets_of_replaced_dirs(disk, plan)?;
         }
         let (cluster_id, disks) = (self.cluster_id, self.disk_plans);
         Ok(RecoveryPlan { cluster_id, end_offset, epoch, metadata_version, disks, snapshot })
@@ -327,7 +328,7 @@ impl<'a> NodePlanner<'a> {
 }
 
 /// Where one directory takes the place of another, Kafka must not apply the other's log start offset to it.
-fn remove_checkpoints_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
+fn drop_offsets_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
     let set_aside: HashSet<&String> = plan.set_aside.iter().collect();
     let replaced: BTreeSet<String> =
         plan.renames().map(|(_, name)| name).filter(|name| set_aside.contains(name)).collect();

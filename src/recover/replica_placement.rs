@@ -4,7 +4,7 @@ use super::log_dir_scan::{Replica, TopicDirs};
 use super::nodes::NodePlanner;
 use super::notes::{NoteCode, Notes};
 use super::source_selection::{EPOCH_MARGIN, MetadataCopies};
-use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, highest_logged_epoch};
+use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, max_metadata_epoch};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::image::PartitionView;
@@ -112,11 +112,11 @@ impl ReplicaPlacer<'_, '_, '_> {
                     replica.path().display()
                 );
                 self.notes.add(NoteCode::DivergedMessages, subject, detail);
-                self.nodes.set_aside(replica);
+                self.nodes.set_replica_aside(replica);
                 loses_messages = true;
-            } else if is_wanted && differs_by_lost_segments(replica, leader) {
+            } else if is_wanted && is_unsafe_as_follower(replica, leader) {
                 self.notes.add(NoteCode::IncompleteReplica, replica.path().display(), "");
-                self.nodes.set_aside(replica);
+                self.nodes.set_replica_aside(replica);
             } else if is_wanted && used.iter().all(|other| other.broker() != replica.broker()) {
                 if *replica.dir.name != *original_name {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
@@ -129,7 +129,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 used.push(*replica);
             } else if is_live || replica.dir.suffix == Some(DirSuffix::Future) {
                 self.notes.add(NoteCode::UnusedDirectory, replica.path().display(), "");
-                self.nodes.set_aside(replica);
+                self.nodes.set_replica_aside(replica);
             }
         }
         let replicas = self.choose_brokers(&old, &used, number);
@@ -158,7 +158,7 @@ impl ReplicaPlacer<'_, '_, '_> {
             None => self.nodes.data_dir_ids(*id).into_iter().exactly_one().unwrap_or(Uuid::UNASSIGNED),
         };
         let epoch =
-            all.iter().filter_map(Replica::highest_epoch).chain(highest_logged_epoch(self.copies, topic, number)).max();
+            all.iter().filter_map(Replica::highest_epoch).chain(max_metadata_epoch(self.copies, topic, number)).max();
         let leader_epoch = Epoch(epoch.map_or(0, |epoch| epoch.0.max(0)).saturating_add(EPOCH_MARGIN));
         Assignment {
             directories: replicas.iter().map(directory).collect(),
@@ -282,7 +282,7 @@ impl ReplicaPlacer<'_, '_, '_> {
 /// A follower only fetches what is after its own end, and would hide what it lacks once it leads. And it deletes what is
 /// before its leader's start.
 // Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports the gap.
-fn differs_by_lost_segments(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
+fn is_unsafe_as_follower(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
         one.summary.lost_prefix().is_some() && one.summary.start_offset > other.summary.start_offset
     };

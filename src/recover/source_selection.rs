@@ -27,7 +27,7 @@ pub(super) struct MetadataCopy<'a> {
     /// The point up to which no record is missing.
     complete_until: LogEnd,
     /// The topics on the disks that its log deletes. Only known for heads.
-    pub deleted_topics: BTreeMap<Uuid, TopicDefinition>,
+    pub deleted_on_disk: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
     known_disk_topic_count: usize,
 }
@@ -41,7 +41,7 @@ pub(super) struct MetadataCopies<'a> {
     pub split_brain: Option<SplitBrain<'a>>,
     disk_topic_count: usize,
     has_explicit_source: bool,
-    highest_epoch: Epoch,
+    max_quorum_epoch: Epoch,
 }
 
 /// Two sides that each had a controller, and so may have given one leader epoch to two brokers.
@@ -95,10 +95,10 @@ impl<'a> MetadataCopy<'a> {
             (Epoch(-1), Offset(0))
         } else {
             let end = node.contiguous_end();
-            let epoch = node.log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.epoch);
+            let epoch = node.log.trusted_batch_at(end.plus(-1)).map(|batch| batch.header.epoch);
             (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
-        Self { node, has_damaged_header, complete_until, deleted_topics: BTreeMap::new(), known_disk_topic_count: 0 }
+        Self { node, has_damaged_header, complete_until, deleted_on_disk: BTreeMap::new(), known_disk_topic_count: 0 }
     }
 
     pub(super) fn image(&self) -> &'a Image {
@@ -132,11 +132,11 @@ impl<'a> MetadataCopy<'a> {
                     && image.topics().by_id(before.id()).is_none()
                 {
                     let definition = TopicDefinition::new(RecordResolver::from_log(&log), before, configs.as_deref());
-                    self.deleted_topics.insert(before.id(), definition);
+                    self.deleted_on_disk.insert(before.id(), definition);
                 }
             });
         }
-        self.known_disk_topic_count = dirs.by_topic.len() - unknown + self.deleted_topics.len();
+        self.known_disk_topic_count = dirs.by_topic.len() - unknown + self.deleted_on_disk.len();
     }
 
     fn refuse_unknown_records(&self) -> Result<(), Refusal> {
@@ -158,7 +158,7 @@ impl<'a> MetadataCopies<'a> {
         dirs: &PartitionDirs<'_>,
         options: &RecoverOptions,
     ) -> Result<Self, Refusal> {
-        let (mut all, mut highest_epoch) = (Vec::new(), Epoch(0));
+        let (mut all, mut max_quorum_epoch) = (Vec::new(), Epoch(0));
         for cluster in evidence.clusters.iter().chain(&backups.clusters) {
             for (index, node) in cluster.nodes.iter().enumerate() {
                 if node.log.is_masked() {
@@ -166,7 +166,7 @@ impl<'a> MetadataCopies<'a> {
                     return Err(Reason::Masked.refuse(message, "make an exact bundle of this node"));
                 }
                 let voted = node.log.side_files().quorum_state.as_ref();
-                highest_epoch = highest_epoch.max(voted.map_or(Epoch(0), |file| file.leader_epoch));
+                max_quorum_epoch = max_quorum_epoch.max(voted.map_or(Epoch(0), |file| file.leader_epoch));
                 let has_damaged_header = cluster.damaged_headers.contains_key(&index);
                 all.extend(node.has_records().then(|| MetadataCopy::new(node, has_damaged_header)));
             }
@@ -201,7 +201,7 @@ impl<'a> MetadataCopies<'a> {
             Some(SplitBrain { cluster, last_common_state })
         });
         let (disk_topic_count, has_explicit_source) = (dirs.by_topic.len(), options.source.is_some());
-        Ok(Self { branch_tips, superseded, split_brain, disk_topic_count, has_explicit_source, highest_epoch })
+        Ok(Self { branch_tips, superseded, split_brain, disk_topic_count, has_explicit_source, max_quorum_epoch })
     }
 
     pub(super) fn source(&self) -> Option<&MetadataCopy<'a>> {
@@ -232,7 +232,8 @@ impl<'a> MetadataCopies<'a> {
     pub(super) fn new_snapshot_id(&self) -> Result<(Offset, Epoch), Refusal> {
         let copies = self.branch_tips.iter().chain(&self.superseded).filter(|copy| !copy.has_damaged_header);
         let ends = copies.map(|copy| copy.node.log_end());
-        let (epoch, end) = ends.fold((self.highest_epoch, Offset(0)), |max, own| (max.0.max(own.0), max.1.max(own.1)));
+        let (epoch, end) =
+            ends.fold((self.max_quorum_epoch, Offset(0)), |max, own| (max.0.max(own.0), max.1.max(own.1)));
         if end.0 > i64::MAX / 2 || epoch.0 > i32::MAX / 2 {
             let message = format!("a copy has reached offset {end} or epoch {epoch}, which must be damage");
             return Err(Reason::Inconsistent.refuse(message, "`kraftlens verify` shows the file: move it away"));
@@ -261,7 +262,7 @@ impl<'a> MetadataCopies<'a> {
     }
 
     /// Announces what the source cannot read or apply.
-    pub(super) fn note_damage(&self, notes: &mut Notes) {
+    pub(super) fn note_source_damage(&self, notes: &mut Notes) {
         let Some(source) = self.source() else { return };
         let (losses, conflicts) = lost_and_skipped_records(source.node);
         for (code, defects) in [(NoteCode::MissingRecords, losses), (NoteCode::SkippedRecord, conflicts)] {
@@ -273,7 +274,7 @@ impl<'a> MetadataCopies<'a> {
     }
 
     /// Announces what the other heads changed and the source did not. Returns whether a config is among it.
-    pub(super) fn note_differences(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
+    pub(super) fn note_branch_differences(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
         let Some((source, others)) = self.branch_tips.split_first() else { return false };
         let mut has_config = false;
         for other in others {

@@ -108,7 +108,7 @@ impl<'a> CandidateTopic<'a> {
     }
 
     fn discard(&self, code: NoteCode, nodes: &mut NodePlanner<'_>, notes: &mut Notes) {
-        self.replicas().for_each(|replica| nodes.set_aside(replica));
+        self.replicas().for_each(|replica| nodes.set_replica_aside(replica));
         if code == NoteCode::NameTaken || self.replicas().any(Replica::has_messages) {
             notes.add(code, self.topic.note_subject(), self.describe());
         }
@@ -126,7 +126,7 @@ pub(super) fn reconcile_with_disks(
     dirs.without_topic_id
         .iter()
         .filter(|replica| replica.dir.suffix.is_none())
-        .for_each(|replica| nodes.set_aside(replica));
+        .for_each(|replica| nodes.set_replica_aside(replica));
     let wanted = collect_candidates(copies, dirs, nodes, options, notes)?;
     let wanted = resolve_name_conflicts(wanted, nodes, options, notes)?;
     check_supported(&wanted, nodes)?;
@@ -138,9 +138,9 @@ pub(super) fn reconcile_with_disks(
         let message = format!("--drop-config {key}: no dynamic config has this key");
         return Err(Reason::UnusedOption.refuse(message, "`kraftlens list configs PATH` shows them"));
     }
-    copies.note_damage(notes);
+    copies.note_source_damage(notes);
     let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
-    let has_disputed_config = copies.note_differences(&handled, notes);
+    let has_disputed_config = copies.note_branch_differences(&handled, notes);
     note_outdated_metadata(copies, &wanted, notes);
     let has_stale_metadata =
         [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges].iter().any(|code| notes.has(*code));
@@ -288,7 +288,8 @@ fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefini
     if let Some(topic) = TopicDefinition::from_image(copies.source_image()?, id) {
         return Some((topic, TopicOrigin::SourceCopy, false));
     }
-    let deleted_topics = copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_topics.get(&id)?.clone(), true)));
+    let deleted_topics =
+        copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_on_disk.get(&id)?.clone(), true)));
     let elsewhere = || {
         let mut candidates = copies.branch_tips.iter().chain(&copies.superseded);
         let copy = candidates.find(|copy| copy.image().topics().by_id(id).is_some())?;
@@ -382,7 +383,7 @@ fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>
     }
     let mut newer = all.iter().filter(|CandidateTopic { topic, dirs, .. }| {
         dirs.iter().any(|(number, replicas)| {
-            let logged = highest_logged_epoch(copies, topic, *number);
+            let logged = max_metadata_epoch(copies, topic, *number);
             logged.is_none() || replicas.iter().any(|replica| replica.highest_epoch() > logged)
         })
     });
@@ -396,8 +397,7 @@ fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>
     }
 }
 
-/// The highest leader epoch that any metadata has for a partition.
-pub(super) fn highest_logged_epoch(copies: &MetadataCopies<'_>, topic: &TopicDefinition, number: i32) -> Option<Epoch> {
+pub(super) fn max_metadata_epoch(copies: &MetadataCopies<'_>, topic: &TopicDefinition, number: i32) -> Option<Epoch> {
     let others = copies.branch_tips.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(number));
     others.map(|own| own.leader_epoch()).chain(topic.partitions.get(&number).map(|own| own.leader_epoch)).max()
 }
@@ -413,5 +413,5 @@ fn may_elect_unclean(image: Option<&Image>, nodes: &NodePlanner<'_>) -> bool {
     };
     image.is_some_and(is_on_in_metadata)
         || nodes.static_config_values(UNCLEAN_ELECTION).any(is_on)
-        || nodes.controllers.iter().any(|id| nodes.config(*id).is_none())
+        || nodes.controllers.iter().any(|id| nodes.server_properties(*id).is_none())
 }

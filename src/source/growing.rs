@@ -28,7 +28,7 @@ impl GrowingFile {
         Ok(found == expected)
     }
 
-    /// Creates an empty buffer for [`Self::append_to`].
+    /// Creates an empty buffer for [`Self::read_new_bytes_into`].
     pub(crate) fn new_buffer(&self, source: &SourceBuffers) -> io::Result<BufferId> {
         let size = usize::try_from(self.size_at_open).unwrap_or(usize::MAX);
         Ok(source.push(Bytes::Growing(GrowingBuffer::new(MAX_SEGMENT_SIZE, size)?)))
@@ -36,7 +36,7 @@ impl GrowingFile {
 
     /// Reads the bytes that `buffer` lacks, and adds as many of them as `complete_length` returns. Fails with `StorageFull` if
     /// the buffer has no room.
-    pub(crate) fn append_to(
+    pub(crate) fn read_new_bytes_into(
         &mut self,
         source: &SourceBuffers,
         buffer: BufferId,
@@ -59,7 +59,7 @@ pub(crate) struct GrowingBuffer {
     /// Address space reserved for the maximum size. Only written pages use memory.
     memory: memmap2::MmapRaw,
     /// The length of the published prefix, which is never written again.
-    filled: AtomicUsize,
+    published_len: AtomicUsize,
     /// Serializes writers.
     write_lock: Mutex<()>,
 }
@@ -76,12 +76,12 @@ impl GrowingBuffer {
                 Err(_) => bytes = (bytes / 2).max(min_size),
             }
         };
-        Ok(Self { memory: memory.into(), filled: AtomicUsize::new(0), write_lock: Mutex::new(()) })
+        Ok(Self { memory: memory.into(), published_len: AtomicUsize::new(0), write_lock: Mutex::new(()) })
     }
 
     #[expect(unsafe_code, reason = "a slice that stays while more is written behind it cannot be had otherwise")]
     pub(super) fn bytes(&self) -> &[u8] {
-        let filled = self.filled.load(Ordering::Acquire);
+        let filled = self.published_len.load(Ordering::Acquire);
         // SAFETY: `filled` never exceeds the mapping, which lives as long as `self`. Bytes below it were written before
         // it was raised, and are never written again (see `append`).
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), filled) }
@@ -92,7 +92,7 @@ impl GrowingBuffer {
     #[expect(unsafe_code, reason = "as for `bytes`")]
     pub(super) fn append(&self, limit: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
         let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        let filled = self.filled.load(Ordering::Relaxed);
+        let filled = self.published_len.load(Ordering::Relaxed);
         let free = self.remaining().min(limit);
         // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
         // lock excludes other writers, and the memory is zero-initialized.
@@ -101,13 +101,13 @@ impl GrowingBuffer {
             std::slice::from_raw_parts_mut(start, free)
         };
         let added = write(spare)?.min(free);
-        self.filled.store(filled + added, Ordering::Release);
+        self.published_len.store(filled + added, Ordering::Release);
         Ok(added)
     }
 
     /// How many bytes may still be added.
     pub(super) fn remaining(&self) -> usize {
-        self.memory.len() - self.filled.load(Ordering::Acquire)
+        self.memory.len() - self.published_len.load(Ordering::Acquire)
     }
 }
 

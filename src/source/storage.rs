@@ -101,7 +101,7 @@ impl Storage {
     ) -> Result<BufferId> {
         let content = match self.resolve(path) {
             ResolvedPath::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
-            ResolvedPath::ArchiveMember(archive, path) => archive.bytes(&path, None),
+            ResolvedPath::ArchiveMember(archive, path) => archive.read_member(&path, None),
             ResolvedPath::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
             ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
         };
@@ -116,7 +116,7 @@ impl Storage {
     /// Returns at most `limit` bytes from the start of a regular file, and its total size.
     pub(crate) fn head_and_size(&self, path: &Path, limit: u64) -> io::Result<(Vec<u8>, u64)> {
         if let ResolvedPath::ArchiveMember(archive, path) = self.resolve(path) {
-            let start = FileReader::Memory(archive.bytes(&path, Some(limit))?.0);
+            let start = FileReader::Memory(archive.read_member(&path, Some(limit))?.0);
             return Ok((start.read_at(0, limit)?, archive.size(&path).unwrap_or(0)));
         }
         let file = self.reader(path)?;
@@ -136,7 +136,7 @@ impl Storage {
     pub(crate) fn reader(&self, path: &Path) -> io::Result<FileReader> {
         Ok(match self.resolve(path) {
             ResolvedPath::Disk(path) => FileReader::open(&path)?,
-            ResolvedPath::ArchiveMember(archive, path) => FileReader::Memory(archive.bytes(&path, None)?.0),
+            ResolvedPath::ArchiveMember(archive, path) => FileReader::Memory(archive.read_member(&path, None)?.0),
             ResolvedPath::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
             ResolvedPath::Missing => return Err(io::ErrorKind::NotFound.into()),
         })

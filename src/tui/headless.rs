@@ -147,7 +147,7 @@ impl FuzzDriver {
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
             if let Some(browser) = model.browser {
-                (loaded.diagnosis, loaded.events) = (browser.ctx.diagnosis, browser.ctx.events);
+                (loaded.diagnosis, loaded.event_history) = (browser.ctx.diagnosis, browser.ctx.event_history);
             }
             logs.push(loaded);
         }
@@ -199,7 +199,7 @@ impl FuzzDriver {
                 draw_screen(&model);
             }
         }
-        let messages = model.message.iter().chain(&model.copied_texts).map(String::as_str);
+        let messages = model.status_message.iter().chain(&model.copied_texts).map(String::as_str);
         draw_screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
     }
 

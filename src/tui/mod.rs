@@ -132,7 +132,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                     model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(describe_error))))
                 }
                 Event::TaskDone => model.update(Action::TaskDone),
-                Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panics())),
+                Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panic_text())),
                 Event::Suspend => Some(Effect::Suspend),
                 Event::Resume => model.update(screen.resume()?),
                 Event::Terminate(signal) => break 'browse signal,
@@ -170,7 +170,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
 /// Why something could not be read, in one line.
 fn describe_error(error: Error) -> String {
     match error.kind() {
-        ErrorKind::Denied(_) => format!("{error}; {}", PermissionDenied::ADVICE),
+        ErrorKind::PermissionDenied(_) => format!("{error}; {}", PermissionDenied::ADVICE),
         _ => error.to_string(),
     }
 }

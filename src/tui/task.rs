@@ -116,7 +116,7 @@ impl<T> Drop for Task<T> {
 }
 
 /// Takes the result of a finished task, and removes the task.
-pub(super) fn take_result<T>(task: &mut Option<Task<T>>) -> Option<T> {
+pub(super) fn take_if_finished<T>(task: &mut Option<Task<T>>) -> Option<T> {
     let result = task.as_ref()?.result.lock().ok()?.take()?;
     *task = None;
     Some(result)
@@ -137,7 +137,7 @@ mod tests {
         }));
         assert!(matches!(events.recv().unwrap(), Event::TaskDone));
         assert_eq!(task.as_ref().unwrap().percent(), 25);
-        assert_eq!((take_result(&mut task), task.is_none()), (Some(7), true));
+        assert_eq!((take_if_finished(&mut task), task.is_none()), (Some(7), true));
 
         let (go, started) = channel::<()>();
         let task = work.spawn(move |progress| {

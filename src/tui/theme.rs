@@ -35,10 +35,8 @@ pub(super) const WARNING: Style = Style::new().fg(Color::Yellow);
 pub(super) const ERROR: Style = Style::new().fg(Color::Red);
 /// A replica on a broker that is down.
 pub(super) const BROKER_DOWN: Style = ERROR.add_modifier(Modifier::CROSSED_OUT);
-/// What a filter matched.
-pub(super) const MATCH: Style = ACCENT.add_modifier(Modifier::UNDERLINED);
-/// What the last step in time changed.
-pub(super) const CHANGED: Style = TITLE.add_modifier(Modifier::UNDERLINED);
+pub(super) const FILTER_MATCH: Style = ACCENT.add_modifier(Modifier::UNDERLINED);
+pub(super) const CHANGED_BY_STEP: Style = TITLE.add_modifier(Modifier::UNDERLINED);
 
 /// How much of the focus a pane has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

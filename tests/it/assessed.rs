@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// All nodes in these paths, each of which must be readable.
 pub(crate) fn evidence(paths: &[PathBuf], configs: &[ServerProperties]) -> Evidence {
     let evidence = collect(paths, configs, &LogOptions::default());
-    assert!(evidence.unreadable.is_empty(), "{paths:?}: {:?}", evidence.unreadable);
+    assert!(evidence.read_errors.is_empty(), "{paths:?}: {:?}", evidence.read_errors);
     evidence
 }
 

@@ -35,7 +35,7 @@ fn live_node_is_followed() {
         let over = node.is_finished();
         match poll_and_apply(&mut followed).unwrap() {
             Some(LiveUpdate::Appended { snapshots, .. }) => snapshots_taken += snapshots.len(),
-            Some(LiveUpdate::Diverged(parted)) => assert!(!parted.has_lost_records(), "{parted:?}"),
+            Some(LiveUpdate::Reopened(parted)) => assert!(!parted.has_truncation_or_gap(), "{parted:?}"),
             None if over => break,
             None => {
                 std::thread::sleep(Duration::from_millis(5));

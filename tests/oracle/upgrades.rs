@@ -67,8 +67,10 @@ fn departed_controller_ranges(random: &mut Random, shape: Shape) -> Ranges {
 
 /// A release from 3.3 on, the newest `skip` of the old ones left out.
 fn release(random: &mut Random, from: usize) -> Release {
-    let all: Vec<Release> =
-        levels::releases().map(|(release, _)| release).filter(|release| *release >= Release::new(3, 3)).collect();
+    let all: Vec<Release> = levels::latest_level_by_release()
+        .map(|(release, _)| release)
+        .filter(|release| *release >= Release::new(3, 3))
+        .collect();
     *random.pick(&all[from..])
 }
 
@@ -285,7 +287,7 @@ fn preflight_matches_kafka() {
         if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
             // The Kafka that is asked runs its own release.
             let overrides = ClusterOverrides {
-                active_controller_release: levels::releases().last().map(|(release, _)| release),
+                active_controller_release: levels::latest_level_by_release().last().map(|(release, _)| release),
                 ..generated.overrides.clone()
             };
             cluster = ClusterFeatures::from_image(state.image(), &overrides);

@@ -68,7 +68,7 @@ pub enum ErrorKind {
     Io(std::io::Error),
     /// The current user lacks read permission.
     #[error("{0}")]
-    Denied(PermissionDenied),
+    PermissionDenied(PermissionDenied),
     /// The input is not a metadata log or snapshot.
     #[error("{what}, not a metadata log or snapshot")]
     NotMetadata {
@@ -98,7 +98,7 @@ pub enum ErrorKind {
     },
     /// A record schema is invalid or unsupported.
     #[error("record schema: {0}")]
-    Schema(String),
+    InvalidSchema(String),
     /// A path does not exist in the tree.
     #[error("no such entry: {0}")]
     NoSuchTreeNode(String),
@@ -124,7 +124,7 @@ impl Error {
     /// Wraps an I/O error from reading `path`.
     pub(crate) fn io(error: std::io::Error, path: &Path) -> Self {
         let kind = match PermissionDenied::from_io_error(&error, path) {
-            Some(denied) => ErrorKind::Denied(denied),
+            Some(denied) => ErrorKind::PermissionDenied(denied),
             None => ErrorKind::Io(error),
         };
         Self::new(kind, Location::file(path))
@@ -133,7 +133,7 @@ impl Error {
     /// Returns the details if this is a permission error.
     pub(crate) fn as_permission_denied(&self) -> Option<&PermissionDenied> {
         match &self.kind {
-            ErrorKind::Denied(denied) => Some(denied),
+            ErrorKind::PermissionDenied(denied) => Some(denied),
             _ => None,
         }
     }

@@ -129,7 +129,7 @@ pub enum ConsequenceKind {
     /// Their leader is fenced or not registered.
     LeaderDown,
     /// They have fewer replicas than min.insync.replicas.
-    TooFewReplicas,
+    ReplicasBelowMinIsr,
     /// They have a replica on a broker that is down.
     ReplicaDown,
     /// Some of a rule's partitions, counted under a label that only people read.
@@ -144,7 +144,7 @@ impl ConsequenceKind {
             Self::UnderMinIsr => "too few in sync",
             Self::UnderReplicated => "out of sync",
             Self::LeaderDown => "led by it",
-            Self::TooFewReplicas => "too few replicas",
+            Self::ReplicasBelowMinIsr => "too few replicas",
             Self::ReplicaDown => "a replica is down",
             Self::Custom(label) => label,
         }

@@ -115,7 +115,7 @@ pub enum DefectDetail {
     /// The defect is in a snapshot that Kafka does not load.
     UnusedSnapshot,
     /// `quorum-state` lists other voters than the log.
-    VotersDiffer,
+    QuorumStateVotersDiffer,
     /// The snapshot lacks a controller's registration that the log has.
     SnapshotLacksController,
 }
@@ -124,7 +124,7 @@ pub enum DefectDetail {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DataLoss {
     /// The number of records, if known.
-    pub records: Option<u64>,
+    pub record_count: Option<u64>,
     /// First and last offset, when known.
     pub first_and_last_offset: Option<(Offset, Offset)>,
     /// The size on disk, if known.
@@ -134,8 +134,8 @@ pub struct DataLoss {
 impl DataLoss {
     /// The loss of one record for each offset in the range.
     pub(crate) fn from_offsets(Range { start, end }: Range<Offset>) -> Self {
-        let records = u64::try_from(end.0.saturating_sub(start.0)).ok();
-        Self { records, first_and_last_offset: Some((start, end.plus(-1))), bytes: None }
+        let record_count = u64::try_from(end.0.saturating_sub(start.0)).ok();
+        Self { record_count, first_and_last_offset: Some((start, end.plus(-1))), bytes: None }
     }
 
     /// The loss of bytes whose records are unknown.
@@ -157,7 +157,7 @@ pub struct SalvageableBatch {
     /// Its leader epoch.
     pub epoch: Epoch,
     /// The number of complete records.
-    pub records: u64,
+    pub complete_record_count: u64,
     /// The stored CRC if it matches the bytes; `None` if it cannot be checked.
     pub verified_crc: Option<u32>,
 }

@@ -58,7 +58,7 @@ impl GlobPattern {
     }
 
     /// Whether some name that starts with `prefix` matches.
-    pub(crate) fn matches_prefix(&self, prefix: &str) -> bool {
+    pub(crate) fn can_match_prefix(&self, prefix: &str) -> bool {
         self.is_match(prefix, true)
     }
 
@@ -143,7 +143,7 @@ mod tests {
         for (pattern, prefix, expected) in
             [("pay*", "pa", true), ("pay*", "payments", true), ("*-dlq", "pay", true), ("pay?", "payments", false)]
         {
-            assert_eq!(GlobPattern::new(pattern).unwrap().matches_prefix(prefix), expected, "{pattern} {prefix}");
+            assert_eq!(GlobPattern::new(pattern).unwrap().can_match_prefix(prefix), expected, "{pattern} {prefix}");
         }
     }
 

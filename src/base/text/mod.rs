@@ -28,13 +28,13 @@ pub(crate) use java::order::{decimal_sort_key, java_cmp};
 pub use java::properties::parse_properties;
 pub(crate) use named::named;
 pub(crate) use quoted::Quoted;
-pub(crate) use sentence::{capitalize, sentence, sentence_to_clause};
+pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence};
 pub use shell::shell_quote;
 pub(crate) use shell::{escape_keeping_commands, shell_comment};
 pub(crate) use similarity::distance_if_similar;
 pub use time::Rfc3339;
 pub(crate) use time::spec::TimeSpec;
-pub(crate) use time::{DAY_MS, JavaTime, ShortUtc, Utc, parse_time};
+pub(crate) use time::{DAY_MS, JavaTime, Utc, UtcNoSuffix, parse_time};
 pub(crate) use width::{PadLeft, PadRight, display_width, truncate_end, truncate_start};
 
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! Turns phrases into sentences.
 
 /// Capitalizes the text and adds a full stop if needed.
-pub(crate) fn sentence(text: &str) -> String {
+pub(crate) fn to_sentence(text: &str) -> String {
     let end = if text.ends_with(['.', '?', '!']) { "" } else { "." };
     capitalize(text) + end
 }

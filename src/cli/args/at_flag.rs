@@ -3,7 +3,7 @@
 use super::global::GlobalArgs;
 use crate::base::ids::Offset;
 use crate::base::text::{TimeSpec, Utc};
-use crate::cli::exit_status::{Failure, interrupted_error, usage};
+use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
 use crate::log::{BaseSnapshot, Moment};
@@ -64,7 +64,7 @@ impl FromToArgs {
         if matches!((from, to), (Some(Moment::Offset(from)), Some(Moment::Offset(to))) if from > to)
             || matches!((from, to), (Some(Moment::Time(from)), Some(Moment::Time(to))) if from > to)
         {
-            return Err(usage("--from is after --to, so nothing would be shown"));
+            return Err(usage_error("--from is after --to, so nothing would be shown"));
         }
         // Start after these states, not with the record that led to them.
         let from = match (from, self.from) {
@@ -85,7 +85,7 @@ impl MomentSpec {
             Self::Relative(time) => {
                 let log = global.with_moment(None).open_log(path)?;
                 let last = log.batches().rev().find(|batch| batch.may_be_applied());
-                let last = last.ok_or_else(|| usage("the log has no record to count a relative time from"))?;
+                let last = last.ok_or_else(|| usage_error("the log has no record to count a relative time from"))?;
                 let end = last.header.max_timestamp;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
@@ -108,7 +108,7 @@ impl MomentSpec {
                     ProblemOnset::BeforeLog(first) => format!("this was so from the start: {}", first.title()),
                 };
                 let offset = history.last_healthy_offset(&log);
-                let offset = offset.ok_or_else(|| usage(format!("the log has no healthy state; {reason}")))?;
+                let offset = offset.ok_or_else(|| usage_error(format!("the log has no healthy state; {reason}")))?;
                 global.queue_note(format!("last-healthy is offset {offset}, {reason}"));
                 Ok(Moment::Offset(offset))
             }

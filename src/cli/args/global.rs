@@ -156,7 +156,7 @@ impl GlobalArgs {
 
     /// Queues a note for stderr, unless it is a duplicate.
     pub(crate) fn queue_note(&self, message: String) {
-        self.notes.push(message);
+        self.notes.push_unique(message);
     }
 
     /// Prints the pending notes and warnings about how the inputs were read.
@@ -184,7 +184,7 @@ impl GlobalArgs {
     }
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
-    pub(crate) fn input_flags(&self) -> Vec<String> {
+    pub(crate) fn read_option_args(&self) -> Vec<String> {
         Self { at: None, reveal: false, ..self.clone() }.inherited_flags(&[])
     }
 

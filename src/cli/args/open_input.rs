@@ -62,7 +62,7 @@ impl GlobalArgs {
     fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         let options = LogOptions { base, ..self.log_options() };
         let log = Log::open(path, &options)?;
-        self.check_moment_in_range(&log)?;
+        self.check_offset_in_range(&log)?;
         log.damage_handling_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.queue_note(note));
         if self.reveal && log.is_masked() {
             self.queue_note("there is nothing to reveal: these files are from a masked bundle".to_owned());
@@ -78,7 +78,7 @@ impl GlobalArgs {
     }
 
     /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
-    fn check_moment_in_range(&self, log: &Log) -> Result<()> {
+    fn check_offset_in_range(&self, log: &Log) -> Result<()> {
         let end = log.end_offset().filter(|_| !log.segments().is_empty());
         match (self.at, end) {
             (Some(Moment::Offset(at)), Some(end)) if at >= end => {
@@ -100,7 +100,7 @@ impl GlobalArgs {
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut unreadable, .. } = collect(paths, &[], &global.with_moment(None).log_options());
+    let Evidence { mut clusters, mut read_errors, .. } = collect(paths, &[], &global.with_moment(None).log_options());
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }
@@ -108,7 +108,9 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
         cluster.damaged_headers.is_empty() && cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail)
     };
     let reason = match clusters.as_slice() {
-        [] => return Err(unreadable.pop().unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Location::default()))),
+        [] => {
+            return Err(read_errors.pop().unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Location::default())));
+        }
         [cluster] if is_split(cluster) => "the copies here have different histories".to_owned(),
         [cluster] => {
             let (path, count) = (log_path(cluster.best_node()), cluster.nodes.len());
@@ -119,7 +121,7 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
                     path.display()
                 ));
             }
-            unreadable.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
+            read_errors.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
             return Ok(path);
         }
         all => format!("copies of {} are here", counted(all.len(), "cluster", "different clusters")),

@@ -1,6 +1,6 @@
 //! `--only` and `--ignore`.
 
-use crate::cli::exit_status::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, SelectionTerm};
 use crate::image::Image;
 use crate::model::{Selector, TopicNames, suggest_selectors};
@@ -21,7 +21,7 @@ impl SelectionArgs {
     /// Fails on a term that can match nothing in any cluster.
     pub(crate) fn parse(&self) -> Result<Selection, Failure> {
         let parse = |flag: &str, values: &[String]| -> Result<Vec<SelectionTerm>, Failure> {
-            terms(values).map(|text| text.parse().map_err(|error| usage(format!("{flag}: {error}")))).collect()
+            terms(values).map(|text| text.parse().map_err(|error| usage_error(format!("{flag}: {error}")))).collect()
         };
         let (only, ignore) = (parse("--only", &self.only)?, parse("--ignore", &self.ignore)?);
         Ok(Selection { only, ignore, ..Selection::default() })
@@ -31,7 +31,7 @@ impl SelectionArgs {
     pub(crate) fn validate_only_for_diff(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
         let mut terms = terms(&self.only).zip(&selection.only);
         match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
-            Some((text, reason)) => Err(usage(format!("--only: {text} would never differ: {reason}"))),
+            Some((text, reason)) => Err(usage_error(format!("--only: {text} would never differ: {reason}"))),
             None => self.check_names_exist(&images, |_| false),
         }
     }
@@ -60,7 +60,7 @@ impl SelectionArgs {
                 Some(name) => format!("did you mean {name}?"),
                 None => "use a wildcard if it may be absent".to_owned(),
             };
-            return Err(usage(format!("--only: nothing matches {text}; {hint}")));
+            return Err(usage_error(format!("--only: nothing matches {text}; {hint}")));
         }
         Ok(())
     }

@@ -36,7 +36,7 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
         secrets: global.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log: global.log_options(), server_properties },
-        read_option_args: global.input_flags(),
+        read_option_args: global.read_option_args(),
     };
     match tui::run(args.path, options) {
         // The browser has already shown the problems.

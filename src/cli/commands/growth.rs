@@ -158,7 +158,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     let size =
         format!("{:#}: {records} in {batches}, offsets {} to {}", ByteSize(summary.bytes), span.first, span.last);
     let mut rows = vec![Row::new("size", size), Row::new("time", format!("{} to {}", Utc(span.from), Utc(span.to)))];
-    let no_ops = activity.no_ops();
+    let no_ops = activity.no_op_tally();
     if no_ops.records > 0 {
         let (share, size) = (100.0 * no_ops.records as f64 / summary.records as f64, ByteSize(no_ops.bytes));
         let text = format!("{share:.1}% of the records are NoOp ({size:#}): an active controller writes two a second");

@@ -5,7 +5,7 @@ use crate::base::text::{Escaped, Thousands, escape_keeping_commands, join_with_n
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::rule_runner::{Acls, AuditOptions, audit};
 use crate::image::State;
@@ -122,7 +122,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
         return help(args, console);
     }
     let Some((kind, selector)) = &args.kind else {
-        return Err(usage("KIND is missing"));
+        return Err(usage_error("KIND is missing"));
     };
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
@@ -148,7 +148,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
             stopped_cluster_note(state.image()).map(|note| format!("{note}; --at last-healthy shows the state before"))
         }
         Kind::EffectiveConfig | Kind::ConfigDifference => {
-            let notes = [describe_refused_configs(&state, &files), static_config_source_note(table.derived(), &files)];
+            let notes = [refused_thread_count_note(&state, &files), static_config_source_note(table.derived(), &files)];
             notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
@@ -164,7 +164,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
 }
 
 /// Says which dynamic configs are no longer in force after a restart. Only thread counts depend on earlier values.
-fn describe_refused_configs(state: &State, files: &[ServerProperties]) -> Option<String> {
+fn refused_thread_count_note(state: &State, files: &[ServerProperties]) -> Option<String> {
     let mut keys = state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
     keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
     let mut options = AuditOptions::default();
@@ -185,7 +185,7 @@ fn static_config_source_note(derived: &DerivedState<'_>, files: &[ServerProperti
             None => format!("{path} is ignored: its node.id is not that of a registered broker"),
         });
     }
-    let unknown: Vec<_> = brokers.keys().filter(|id| !derived.configs().knows_static_configs(**id)).collect();
+    let unknown: Vec<_> = brokers.keys().filter(|id| !derived.broker_configs().knows_static_configs(**id)).collect();
     if !unknown.is_empty() {
         let brokers = join_with_noun("broker", &unknown);
         notes.push(format!("unknown for {brokers}; add --server-properties FILE for each"));
@@ -247,7 +247,7 @@ impl ListRequest {
 
 /// A syntax error with a marker under it.
 fn filter_failure(error: FilterError) -> Failure {
-    let (text, marks) = error.underline();
+    let (text, marks) = error.text_and_carets();
     Failure::Other { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
 }
 
@@ -275,7 +275,7 @@ fn print(
             cursor.seek(*row).is_some_and(|object| selector.matches(&object.subject_with_id(object.id().clone())))
         });
     }
-    let (screen_width, paint) = (console.width(), console.paint);
+    let (screen_width, paint) = (console.terminal_width(), console.paint);
     let writer = |list, columns| TableWriter {
         screen_width,
         paint,
@@ -355,7 +355,7 @@ fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
     let writer = TableWriter {
-        screen_width: console.width(),
+        screen_width: console.terminal_width(),
         paint: console.paint,
         format: RowFormat::Text,
         json_kind_and_key: ["", ""],

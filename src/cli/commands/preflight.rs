@@ -4,7 +4,7 @@ use crate::base::error::Result;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::{Voters, parse_voters, read_all_server_properties};
-use crate::cli::exit_status::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::evidence::CopyIdentity;
 use crate::image::Image;
@@ -114,7 +114,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         (true, false) => UpgradeType::SafeDowngrade,
         (true, true) => UpgradeType::UnsafeDowngrade,
     };
-    let mut request = Request::parse(&args.targets, kind).map_err(usage)?;
+    let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;
     request.retirements.extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
     request.retirements.extend(args.unregister.iter().map(|id| (RetirementKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {

@@ -3,7 +3,7 @@
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_server_properties;
-use crate::cli::exit_status::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diagnosis::{PointInTime, rule_runner};
 use crate::evidence::CopyIdentity;
@@ -12,7 +12,7 @@ use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
-use crate::render::pages::whatif::{add_shutdown_note, each_broker_page, outage_page};
+use crate::render::pages::whatif::{add_shutdown_note, outage_page, outage_per_broker_page};
 use clap::Args;
 use serde::{Serialize, Serializer};
 use std::path::PathBuf;
@@ -128,12 +128,12 @@ fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
             partition: partition.id(),
             impact: affected.impact,
             leader_before: partition.leader().0,
-            leader: affected.leader,
+            leader: affected.leader_after,
             isr: election.isr,
             min_isr: affected.min_isr.0,
             min_isr_from: affected.min_isr.1,
             may_lead: election.candidates.electable,
-            with_loss: election.candidates.unclean,
+            with_loss: election.candidates.out_of_sync_live,
             complete: election.candidates.electable_once_active,
         }
     })
@@ -150,14 +150,15 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
-        let failed = FailedComponents::resolve(state.image(), parts).map_err(usage)?;
+        let failed = FailedComponents::resolve(state.image(), parts).map_err(usage_error)?;
         let outage = Outage::simulate(configs, failed);
         let (page, is_harmful) = (outage_page(&outage), outage.is_harmful());
         (vec![outage], page, is_harmful)
     } else {
         let all = Outage::simulate_each_broker(configs);
         let path = args.path.to_string_lossy();
-        let page = each_broker_page(&all, |id| global.command_line(&["whatif", &path, &id.to_string()]).to_string());
+        let page =
+            outage_per_broker_page(&all, |id| global.command_line(&["whatif", &path, &id.to_string()]).to_string());
         let is_harmful = !all.is_empty() && !all.values().any(Outage::is_safe_to_stop);
         (all.into_values().collect(), page, is_harmful)
     };

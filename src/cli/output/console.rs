@@ -34,7 +34,7 @@ impl<'a> Console<'a> {
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.
     pub(crate) fn show(&mut self, page: &Page) -> io::Result<()> {
-        self.paint.write_page(page, self.width(), self.out)
+        self.paint.write_page(page, self.terminal_width(), self.out)
     }
 
     /// Prints Kafka's text: verbatim to a file or pipe, and escaped line by line on a terminal.
@@ -46,7 +46,7 @@ impl<'a> Console<'a> {
     }
 
     /// The width of the terminal; None for a pipe.
-    pub(crate) fn width(&self) -> Option<usize> {
+    pub(crate) fn terminal_width(&self) -> Option<usize> {
         let size = self.is_terminal.then(terminal_size::terminal_size).flatten();
         size.map(|(width, _)| usize::from(width.0).max(40))
     }

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub(crate) struct MessageQueue(Arc<Mutex<(Vec<String>, usize)>>);
 
 impl MessageQueue {
-    pub(crate) fn push(&self, message: String) {
+    pub(crate) fn push_unique(&self, message: String) {
         let (messages, _) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if !messages.contains(&message) {
             messages.push(message);
@@ -21,7 +21,7 @@ impl MessageQueue {
     /// Adds the warnings about a state with unknown records.
     pub(crate) fn warn_if_incomplete(&self, state: &State) {
         let warnings = IncompleteState::from_state(state).into_iter().flat_map(|incomplete| incomplete.summary);
-        warnings.for_each(|warning| self.push(warning));
+        warnings.for_each(|warning| self.push_unique(warning));
     }
 
     /// Takes the messages that are new since the last call.

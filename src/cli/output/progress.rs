@@ -63,7 +63,7 @@ impl crate::image::Progress for TerminalProgress<'_> {
 }
 
 /// Shows on a terminal that work of unknown length is under way, until it is dropped.
-pub(crate) fn spinner(message: &'static str) -> ProgressBar {
+pub(crate) fn start_spinner(message: &'static str) -> ProgressBar {
     let bar = ProgressBar::new_spinner().with_message(message);
     if !bar.is_hidden() {
         bar.enable_steady_tick(SHOW_BAR_AFTER / 4);

@@ -2,7 +2,7 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
-use crate::base::text::{Thousands, counted, sentence};
+use crate::base::text::{Thousands, counted, to_sentence};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::FileKind;
 use serde::Serialize;
@@ -71,7 +71,7 @@ impl Cause {
     /// The title as a sentence, followed by the number of offline partitions if it causes any. `offline` counts them
     /// for all causes together.
     pub(crate) fn describe(&self, cluster: &Cluster, offline: u64) -> String {
-        let mut text = sentence(&self.title(cluster));
+        let mut text = to_sentence(&self.title(cluster));
         if let Some(own) = self.problem.consequence(ConsequenceKind::Offline) {
             let all = offline.max(own.partition_count);
             let name =

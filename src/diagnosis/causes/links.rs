@@ -24,7 +24,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
             covers_symptom_objects,
         ),
         (&[Code::UNDER_MIN_ISR], &[Code::UNDER_REPLICATED_PARTITION], |cause, _| {
-            cause.problem.consequence(ConsequenceKind::TooFewReplicas).is_none()
+            cause.problem.consequence(ConsequenceKind::ReplicasBelowMinIsr).is_none()
         }),
         // Between nodes.
         (&[DamagedHeader], &[], |cause, symptom| symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)),
@@ -122,7 +122,7 @@ fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, sympt
 pub(crate) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
         let symptom = causes.remove(index);
-        // `link_rule_problems` has done the problems of the state among each other.
+        // `demote_rule_symptoms` has done the problems of the state among each other.
         let mut others = causes.iter_mut().filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
         match others.find(|cause| CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, &symptom))) {
             Some(cause) => {
@@ -139,7 +139,7 @@ pub(crate) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
 
 /// Turns the problems of rules into notes if they follow from another rule, or from one of the log's `defects`. This
 /// needs no other evidence, so it also applies where only the rules run.
-pub(crate) fn link_rule_problems(problems: Vec<Problem>, defects: &Defects) -> Vec<Problem> {
+pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) -> Vec<Problem> {
     let mut all: Vec<Cause> = problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect();
     for link in CAUSAL_LINKS {
         for index in 0..all.len() {

@@ -91,7 +91,7 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             return None;
         }
         let (winning_names, names) = (cluster.node_names(&winning), cluster.node_names(&other));
-        let batch = cluster.nodes[winning[0]].log.batch_at_offset(fork.offset);
+        let batch = cluster.nodes[winning[0]].log.trusted_batch_at(fork.offset);
         let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
         let mut problem = match fork.kind {
             ForkKind::SplitBrain => {
@@ -270,7 +270,7 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     }
     let voting = election.voting_nodes();
     let mut lacking: Vec<(Offset, NodeIndex)> =
-        voting.iter().filter_map(|&node| Some((election.first_missing_offset(node, source)?, node))).collect();
+        voting.iter().filter_map(|&node| Some((election.first_missing_change(node, source)?, node))).collect();
     lacking.sort_unstable();
     // At worst the majority with the shortest logs elects the longest of them.
     let Some(&(from, _)) = lacking.get(voters.majority() - 1) else { return Vec::new() };
@@ -280,14 +280,14 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     let is_holder =
-        |&node: &NodeIndex| election.has_usable_log(node) && election.first_missing_offset(node, source).is_none();
+        |&node: &NodeIndex| election.has_usable_log(node) && election.first_missing_change(node, source).is_none();
     let mut holders: Vec<NodeIndex> = voting.iter().copied().filter(is_holder).collect();
     let mut vote = "";
     if holders.is_empty() {
         holders.extend(cluster.node_indexes().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
         vote = singular_or_plural(&holders, ", which has no vote", ", which have no vote");
     }
-    let last = startups[source].log_end.1.plus(-1);
+    let last = startups[source].recovered_log_end.1.plus(-1);
     let offsets = if from == last { format!("offset {from} is") } else { format!("offsets {from} to {last} are") };
     let summary = format!("{offsets} only on {}{vote}", cluster.node_names(&holders));
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
@@ -364,11 +364,11 @@ fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cau
             "{} differs between {} in {}",
             path.file_name().unwrap_or_default().display(),
             cluster.node_names(&[*one, *other]),
-            counted(Thousands(mismatch.differing_count), "object", "objects")
+            counted(Thousands(mismatch.differing_object_count), "object", "objects")
         );
         let mut problem = Problem::new(Code::SnapshotsDisagree, Location::file(Arc::clone(path)), summary)
             .kafka_behavior("does not notice, and nodes that load them disagree permanently");
-        problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.object_paths)));
+        problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.first_object_paths)));
         Cause::new(problem, Scope::Quorum, [*one, *other])
     });
     mismatches.collect()
@@ -421,7 +421,7 @@ fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
         quorum_cause(cluster, &[other], Problem::without_location(Code::UnconnectedLogs, summary))
     });
     let two_leaders = cluster.node_indexes().filter(|&node| node != cluster.best_node_index).find_map(|node| {
-        let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).harmless_difference?;
+        let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).first_harmless_difference?;
         let summary = format!(
             "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
             cluster.node_names(&[cluster.best_node_index, node])

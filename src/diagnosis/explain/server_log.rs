@@ -23,8 +23,7 @@ pub struct KnownMessage {
     pub text: String,
 }
 
-/// Longer lines are searched in pieces of this many bytes.
-const MAX_LINE_BYTES: u64 = 1 << 20;
+const MAX_LINE_CHUNK_BYTES: u64 = 1 << 20;
 /// How many bytes of a line are quoted.
 const MAX_QUOTE_BYTES: usize = 240;
 /// A node logs this once it has a leader. Until then, a healthy start complains that there is none.
@@ -66,7 +65,7 @@ fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
 pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
     let mut found: BTreeMap<usize, KnownMessage> = BTreeMap::new();
     let (mut bytes, mut line) = (Vec::new(), 1u64);
-    while input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes)? > 0 {
+    while input.by_ref().take(MAX_LINE_CHUNK_BYTES).read_until(b'\n', &mut bytes)? > 0 {
         if PATTERNS.caught_up.is_match(&bytes) {
             found.retain(|_, message| !message.codes.iter().copied().any(means_no_quorum_leader));
         } else if PATTERNS.any_message.is_match(&bytes) {

@@ -31,7 +31,7 @@ fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
             format!("{name} may have it: in a copy of the directory remove .deleted from its name")
         }
         DefectDetail::UnusedSnapshot => "check the disk for errors; the state is not affected".to_owned(),
-        DefectDetail::VotersDiffer => {
+        DefectDetail::QuorumStateVotersDiffer => {
             "compare controller.quorum.voters of all nodes: with two lists two leaders are possible".to_owned()
         }
         DefectDetail::SnapshotLacksController => {

@@ -151,7 +151,7 @@ pub(super) fn check_registration(
 }
 
 fn absent_dir_problem(broker: NodeId, directory: Uuid, inventory: &ReplicaInventory) -> Problem {
-    let replicas = inventory.absent_dirs.get(&directory);
+    let replicas = inventory.replicas_by_absent_dir.get(&directory);
     let count =
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =

@@ -10,7 +10,7 @@ use crate::evidence::checks::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
-use crate::predict::{Election, StartupEvent, lost_objects};
+use crate::predict::{Election, StartupEvent, objects_changed_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -143,7 +143,7 @@ pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>
 
 /// A detail row with what administrators set in a node's records from an offset on.
 pub(crate) fn lost_objects_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
-    let objects = lost_objects(node, from, other);
+    let objects = objects_changed_since(node, from, other);
     (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(objects.iter().rev())))
 }
 
@@ -173,7 +173,7 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node
     let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
     let last = problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
     let has_them = |&other: &NodeIndex| {
-        let end = election.startups[other].log_end.1;
+        let end = election.startups[other].recovered_log_end.1;
         other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
     };
     let is_observer = own.id().is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));

@@ -72,11 +72,11 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
         let (outcome, then) = match recovery {
             ReplicaRecovery::Copied => (String::new(), ", and copies their data from the leaders"),
             ReplicaRecovery::WaitsForBrokers(sources) => (
-                format!(", and nobody leads until {} starts", format_broker_choice(sources)),
+                format!(", and nobody leads until {} starts", format_any_of_brokers(sources)),
                 ", and copies their data once another broker leads",
             ),
             ReplicaRecovery::DependsOnStartOrder(sources, risk) => {
-                (format!(": start {} first", format_broker_choice(sources)), describe_risk(*risk))
+                (format!(": start {} first", format_any_of_brokers(sources)), describe_risk(*risk))
             }
             ReplicaRecovery::Lost => (
                 ": no complete copy is left".to_owned(),
@@ -135,7 +135,7 @@ fn renamed_dir_problem(broker: NodeId, replica: &MissingReplica, path: &Path, su
 }
 
 /// `broker 2`, `broker 2 or 3`. Any of them will do, so a few are enough.
-fn format_broker_choice(ids: &[i32]) -> String {
+fn format_any_of_brokers(ids: &[i32]) -> String {
     format!("broker {}", ids.iter().take(5).map(i32::to_string).collect::<Vec<_>>().join(" or "))
 }
 

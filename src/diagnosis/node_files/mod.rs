@@ -40,7 +40,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         if let Some(metadata) = metadata {
-            problems.push_all(check_deleted_topics(node, metadata));
+            problems.push_all(check_deleted_topic_data(node, metadata));
             problems.push_all(segments::check_segments(cluster, node, &report, metadata.state.image()));
         }
         (report, problems)
@@ -75,10 +75,10 @@ fn check_node(
         let registered = registered_dirs(metadata.state.image(), id.0);
         missing::check_missing_replicas(node, inventory, &registered, &mut problems);
         if cluster.absent_voters().is_empty() && metadata.missing_records_error().is_none() {
-            problems.push_all(check_partition_epochs(node, metadata));
+            problems.push_all(check_future_leader_epochs(node, metadata));
         }
         // The other disks may be fine elsewhere, unless the configuration has no others.
-        let has_all = node.config.as_ref().is_some_and(|file| file.log_dirs().len() == node.log_dirs.len());
+        let has_all = node.config.as_ref().is_some_and(|file| file.all_dirs().len() == node.log_dirs.len());
         if registered.len() > node.log_dirs.len() && !has_all {
             problems.downgrade_to_info(&[Code::MissingLogDir, Code::UnregisteredDirectory]);
         }
@@ -138,7 +138,7 @@ fn metadata_applies_to(metadata: &StateWithDeletedTopics, node: &Node) -> bool {
 }
 
 /// Finds partitions that have seen leader epochs which the metadata has not handed out yet.
-fn check_partition_epochs(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
+fn check_future_leader_epochs(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
     let topics = metadata.state.image().topics();
     let partitions = node.log_dirs.iter().flat_map(|log_dir| log_dir.partitions.iter().map(move |dir| (log_dir, dir)));
     let mut ahead = partitions.filter_map(|(log_dir, dir)| {
@@ -196,7 +196,7 @@ fn check_formatted_without_log(cluster: &Cluster, node: &Node) -> Option<Problem
 }
 
 /// Reports the messages of deleted topics that are still on the disk: the last chance to undo a mistake.
-fn check_deleted_topics(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
+fn check_deleted_topic_data(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
     let is_deleted = |dir: &&PartitionDir| {
         let has_no_topic = dir.valid_topic_id().is_some_and(|id| metadata.state.image().topics().by_id(id).is_none());
         dir.suffix == Some(DirSuffix::Delete)

@@ -13,7 +13,7 @@ pub(crate) use super::rules::{means_no_quorum_leader, rule};
 pub(crate) use baseline::Baseline;
 pub use options::AuditOptions;
 
-use super::causes::links::{demote_to_symptom, link_rule_problems};
+use super::causes::links::{demote_rule_symptoms, demote_to_symptom};
 use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
 use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
@@ -70,7 +70,7 @@ pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
 }
 
 fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
-    replay_and_check(log, options, &()).expect("nothing cancels without a progress reporter")
+    replay_and_run_rules(log, options, &()).expect("nothing cancels without a progress reporter")
 }
 
 /// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
@@ -99,7 +99,7 @@ fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a A
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
 pub(crate) fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
-    Some(reaudit_before_shutdown(replay_and_check(log, options, progress)?, options))
+    Some(reaudit_before_shutdown(replay_and_run_rules(log, options, progress)?, options))
 }
 
 /// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
@@ -123,7 +123,7 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
         return audit;
     }
     // The state before the shutdown is unknown.
-    if found.is_orderly(audit.state.image())
+    if found.is_likely_deliberate(audit.state.image())
         && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
     {
         for problem in audit.rule_problems.iter_mut().filter(|problem| SHUTDOWN_SYMPTOMS.contains(&problem.code)) {
@@ -154,7 +154,7 @@ fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptio
 }
 
 /// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if `progress` cancels.
-fn replay_and_check(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
     let mut pass = ReplayPass::new(log, LogRuleObserver::new(options));
     let (mut batch_index, mut shutdown) = (0, None);
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
@@ -214,7 +214,7 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
     sort_by_key(&mut rule_problems, |problem| rank(problem.code));
-    (link_rule_problems(rule_problems, state.defects()), accepted)
+    (demote_rule_symptoms(rule_problems, state.defects()), accepted)
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing records.
@@ -251,7 +251,7 @@ impl Observer for LogRuleObserver {
             match rule.check {
                 Check::Log { should_keep, .. } if !should_keep(change) => {}
                 Check::Log { limit, .. } if kept.changes.len() < limit => kept.changes.push((record, change.clone())),
-                _ => kept.omitted += 1,
+                _ => kept.omitted_count += 1,
             }
         }
     }

@@ -59,7 +59,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                 counter.count_blocking_brokers(name, partition);
             }
             if state.is_recovering() {
-                for broker in partition.out_of_sync().filter(|id| context.brokers.is_down(*id)) {
+                for broker in partition.out_of_sync_replicas().filter(|id| context.brokers.is_down(*id)) {
                     let placement = counter.0.entry(broker);
                     placement.pending_truncations += 1;
                     placement.first_pending_truncation.get_or_insert(name);
@@ -121,7 +121,7 @@ fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)
     });
     for (kind, _) in categories.iter().filter(|(_, holds)| is_new && holds(partition)) {
-        violations.add_to_consequence(*kind, 1);
+        violations.increment_consequence(*kind, 1);
     }
 }
 
@@ -132,13 +132,13 @@ impl<'a> PlacementCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
     fn count_blocking_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
         if !partition.state.is_offline() {
-            return partition.out_of_sync().for_each(|broker| self.0.entry(broker).out_of_sync += 1);
+            return partition.out_of_sync_replicas().for_each(|broker| self.0.entry(broker).online_out_of_sync += 1);
         }
         let awaited = partition.leader_candidates().electable_once_active;
         for broker in if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited } {
             let placement = self.0.entry(broker);
-            placement.offline_waiting += 1;
-            placement.first_offline_waiting.get_or_insert(name);
+            placement.offline_until_start += 1;
+            placement.first_offline_until_start.get_or_insert(name);
         }
     }
 
@@ -158,7 +158,7 @@ impl<'a> PlacementCounter<'a> {
         }
         let eligible = ReplicaSet::new(view.elr);
         for broker in view.elr.iter().chain(view.last_known_elr.iter().filter(|id| !eligible.contains(*id))) {
-            self.entry(broker, name).in_elr += 1;
+            self.entry(broker, name).in_elr_or_last_known += 1;
         }
         if !state.is_offline() {
             self.entry(state.leader().0, name).leaderships += 1;

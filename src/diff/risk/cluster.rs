@@ -9,7 +9,7 @@ use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 impl RiskAssessor<'_> {
     pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
         if difference.action == Action::Removed {
-            if let count @ 1.. = self.derived_after.broker_load(id).replicas {
+            if let count @ 1.. = self.derived_after.broker_load(id).replica_count {
                 found.add_with_details(R::BrokerRemoved, counted(Thousands(count), "replica", "replicas"));
             }
         } else if difference.action == Action::Changed {

@@ -3,7 +3,7 @@
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{Scope, config as defined, definition, topic_synonyms};
+use crate::kafka::configs::{Scope, definition, exact_definition as defined, inheriting_topic_configs};
 use std::collections::BTreeSet;
 
 impl RiskAssessor<'_> {
@@ -68,7 +68,12 @@ fn assess_config_change(
     // The bare name of `listener.name.LISTENER.KEY`.
     let name = definition(kind, key).map_or(key, |definition| definition.name);
     if kind == ConfigResourceType::BROKER {
-        assess_data_config(topic_synonyms(name).next().map_or(name, |topic_config| topic_config.name), old, new, found);
+        assess_data_config(
+            inheriting_topic_configs(name).next().map_or(name, |topic_config| topic_config.name),
+            old,
+            new,
+            found,
+        );
         assess_security(name, old, new, found);
     } else {
         assess_data_config(name, old, new, found);

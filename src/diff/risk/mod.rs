@@ -39,7 +39,7 @@ impl AssessedDifference {
     }
 
     /// The level of its worst risk.
-    pub fn risk_level(&self) -> Option<RiskLevel> {
+    pub fn worst_risk_level(&self) -> Option<RiskLevel> {
         self.worst_risk().map(RiskCode::level)
     }
 }

@@ -35,7 +35,7 @@ struct EpochTracker {
     highest_epoch: Option<Epoch>,
     leader: Option<NodeId>,
     /// The expected next offset, if the previous batch is trusted.
-    next_offset: Option<Offset>,
+    expected_next_offset: Option<Offset>,
     /// The start offset of each epoch, unless records are missing right before it.
     epoch_starts: Vec<(Epoch, Offset)>,
 }
@@ -45,7 +45,7 @@ impl EpochTracker {
     // Kafka: LeaderState appends the LeaderChangeMessage before anything else of its epoch.
     fn add_batch(&mut self, batch: &Batch<'_>, defects: &mut Defects) {
         if !batch.is_trusted() {
-            self.next_offset = None;
+            self.expected_next_offset = None;
             return;
         }
         let header = &batch.header;
@@ -53,7 +53,7 @@ impl EpochTracker {
         // Only a new highest epoch counts. A decrease is reported elsewhere.
         let is_epoch_start = match self.highest_epoch {
             None => base == Offset(0),
-            Some(before) => epoch > before && self.next_offset == Some(base),
+            Some(before) => epoch > before && self.expected_next_offset == Some(base),
         };
         let is_same_epoch = self.epoch == Some(epoch);
         let leader = read_new_leader(batch);
@@ -82,7 +82,7 @@ impl EpochTracker {
         self.leader = if is_same_epoch { leader.or(self.leader) } else { leader };
         self.epoch = Some(epoch);
         self.highest_epoch = self.highest_epoch.max(self.epoch);
-        self.next_offset = Some(header.last_offset().plus(1));
+        self.expected_next_offset = Some(header.last_offset().plus(1));
     }
 
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
@@ -96,7 +96,7 @@ impl EpochTracker {
         let mut wrong = Vec::new();
         // Entries past the end of the log are reported separately.
         for &(epoch, offset) in file.entries.iter().filter(|(_, offset)| (start..end).contains(offset)) {
-            let Some(batch) = log.batch_at_offset(offset) else { continue };
+            let Some(batch) = log.trusted_batch_at(offset) else { continue };
             let (actual, base) = (batch.header.epoch, batch.header.base_offset);
             // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
             if actual != epoch || (base != offset && offset != first) {
@@ -168,7 +168,7 @@ impl EpochTracker {
                         .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
                         .conflicts_with(location, "the leader change with its voters")
                         .kafka_behavior("uses controller.quorum.voters of each node")
-                        .detail(DefectDetail::VotersDiffer),
+                        .detail(DefectDetail::QuorumStateVotersDiffer),
                 );
             }
         }

@@ -31,7 +31,7 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
 
 /// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at these feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
-fn find_expected_cause(image: &Image, difference: &Difference) -> Option<String> {
+fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String> {
     let level = image.features().metadata_version().map_or(1, |(level, _)| level);
     let has_elr = image.features().level(ELR_VERSION) > 0;
     let is_removed = difference.action == Action::Removed;
@@ -74,13 +74,13 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         Action::Recreated | Action::IdChanged => format!("{name} has another id for {object} than the log"),
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
-    let cause = find_expected_cause(replayed.image(), difference);
+    let cause = explain_if_expected(replayed.image(), difference);
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
     let mut defect = Defect::new(Code::SnapshotDiffersFromLog, location.clone(), summary);
     if difference.action == Action::Changed {
         let side = |pick: fn(&FieldChange) -> &Option<Value>| {
             let all = difference.fields.iter().map(|field| {
-                let text = pick(field).as_ref().map_or_else(|| "absent".to_owned(), Value::inline);
+                let text = pick(field).as_ref().map_or_else(|| "absent".to_owned(), Value::to_line);
                 format!("{} {text}", field.name)
             });
             all.collect::<Vec<_>>().join(", ")

@@ -28,7 +28,7 @@ pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut D
 // on a batch boundary.
 pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
     let FileKind::Snapshot { snapshot_end: end, epoch } = file.kind else { return };
-    let Some(batch) = log.batch_at_offset(end.plus(-1)).filter(|_| !file.kind.is_bootstrap()) else { return };
+    let Some(batch) = log.trusted_batch_at(end.plus(-1)).filter(|_| !file.kind.is_bootstrap()) else { return };
     // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.file_batches(file).next_back());

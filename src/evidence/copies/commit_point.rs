@@ -33,7 +33,7 @@ impl Cluster {
             proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
         }
         let is_of_last_epoch = |end: &&Offset| {
-            newest.log.batch_at_offset(end.plus(-1)).is_some_and(|batch| batch.header.epoch == newest.log_end().0)
+            newest.log.trusted_batch_at(end.plus(-1)).is_some_and(|batch| batch.header.epoch == newest.log_end().0)
         };
         proofs
             .extend(ends.get(voters.majority() - 1).filter(is_of_last_epoch).map(|end| (*end, CommitProof::Majority)));

@@ -24,13 +24,13 @@ pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
             |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(BYTES_OUTSIDE_CRC..) == b.bytes().get(BYTES_OUTSIDE_CRC..);
         // If the log continued from the wrong header, the histories really differ.
         let is_followed = |intact: &Batch<'_>, after: Batch<'_>| {
-            let right = intact.log.batch_at_offset(intact.header.next_offset());
+            let right = intact.log.trusted_batch_at(intact.header.next_offset());
             let follows = after.header.base_offset == intact.header.next_offset()
                 && right.is_none_or(|right| right.header.epoch == after.header.epoch);
             follows || right.is_some_and(|right| is_same(&right, &after))
         };
         let has_intact = |other: &Arc<Node>| {
-            other.log.batch_at_offset(offset).is_some_and(|intact| {
+            other.log.trusted_batch_at(offset).is_some_and(|intact| {
                 intact.bytes() != batch.bytes()
                     && is_same(&intact, &batch)
                     && after.is_none_or(|after| is_followed(&intact, after))

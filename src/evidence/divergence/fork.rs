@@ -57,7 +57,7 @@ pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     let is_split = shared == [None] && leaders.is_some_and(|(one, other)| have_disjoint_votes(one, other));
     // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
     let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
-    if shared.is_empty() && !may_be_same || is_split || is_disk_rollback(left_node, right_node, &difference) {
+    if shared.is_empty() && !may_be_same || is_split || is_sole_voter_rollback(left_node, right_node, &difference) {
         return false;
     }
     let is_alone = [left_node, right_node].iter().all(|node| node.voter_ids().len() == 1);
@@ -82,7 +82,7 @@ fn side_that_ended_first(left: &Node, right: &Node, difference: &RecordDifferenc
 }
 
 /// Whether these are two lives of the only voter's disk, one after the other.
-fn is_disk_rollback(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
+fn is_sole_voter_rollback(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
     let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
     is_same_disk && left.voter_ids().len() == 1 && side_that_ended_first(left, right, difference).is_some()
 }
@@ -96,7 +96,7 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
     let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
     match side_that_ended_first(left_node, right_node, &difference) {
-        Some(old) if is_disk_rollback(left_node, right_node, &difference) => {
+        Some(old) if is_sole_voter_rollback(left_node, right_node, &difference) => {
             return fork(ForkKind::Reset, Some(nodes[old]), Vec::new());
         }
         Some(old) if offset == Offset(0) && !shared.has_same_tail => {

@@ -17,7 +17,7 @@ pub struct Overlap {
     pub first_difference: Option<RecordDifference>,
     /// The first of some differing records that change no state, and after which the logs agree again. That is no
     /// `difference`: it happens when the voter list of a static quorum is changed early in its life.
-    pub harmless_difference: Option<Offset>,
+    pub first_harmless_difference: Option<Offset>,
     /// Whether the logs end in the same batches despite a `difference`. They then follow one leader.
     pub has_same_tail: bool,
 }
@@ -77,7 +77,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header.is_control() || record.is_no_op();
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
                 let last = left.segments_end().min(right.segments_end()).unwrap_or_default().plus(-1);
-                let batches = left.batch_at_offset(last).zip(right.batch_at_offset(last));
+                let batches = left.trusted_batch_at(last).zip(right.trusted_batch_at(last));
                 overlap.has_same_tail = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
                 return overlap;
             }
@@ -89,8 +89,8 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
 
 impl Overlap {
     fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
-        self.harmless_difference =
-            self.harmless_difference.or(self.first_difference.take().map(|difference| difference.offset));
+        self.first_harmless_difference =
+            self.first_harmless_difference.or(self.first_difference.take().map(|difference| difference.offset));
         self.common_record_count += count;
         self.last_common = Some((last, epoch));
     }

@@ -21,9 +21,9 @@ pub struct SnapshotMismatch {
     /// The first node that has the snapshot and the node that differs, each with its file.
     pub files: [(NodeIndex, Arc<Path>); 2],
     /// How many objects differ.
-    pub differing_count: u64,
+    pub differing_object_count: u64,
     /// The tree paths of the first ten.
-    pub object_paths: Vec<String>,
+    pub first_object_paths: Vec<String>,
 }
 
 /// Compares each snapshot with the first one that has the same id in its history. Skips damaged snapshots, so that
@@ -50,16 +50,19 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
         let mut readable = files.into_iter().filter_map(read);
         let Some((first, expected)) = readable.next() else { continue };
         for (other, state) in readable {
-            let mut mismatch =
-                SnapshotMismatch { files: [first.clone(), other], differing_count: 0, object_paths: Vec::new() };
+            let mut mismatch = SnapshotMismatch {
+                files: [first.clone(), other],
+                differing_object_count: 0,
+                first_object_paths: Vec::new(),
+            };
             let Ok(()) = diff(&expected, &state, &Selection::snapshot_contents(), &mut |difference: Difference| {
-                mismatch.differing_count += 1;
-                if mismatch.object_paths.len() < MAX_LISTED {
-                    mismatch.object_paths.push(difference.path());
+                mismatch.differing_object_count += 1;
+                if mismatch.first_object_paths.len() < MAX_LISTED {
+                    mismatch.first_object_paths.push(difference.path());
                 }
                 Ok::<_, Infallible>(())
             });
-            mismatches.extend((mismatch.differing_count > 0).then_some(mismatch));
+            mismatches.extend((mismatch.differing_object_count > 0).then_some(mismatch));
         }
     }
     mismatches

@@ -66,7 +66,7 @@ pub struct PartitionDir {
     segment_count: usize,
     /// Whether its log is known to end before an offset that the broker has checkpointed.
     #[serde(skip)]
-    pub ends_too_early: bool,
+    pub ends_before_saved_offset: bool,
     /// Whether the size of its newest segment alone shows that.
     #[serde(skip)]
     pub has_lost_newest_segment: bool,
@@ -144,7 +144,7 @@ impl PartitionDir {
             misnamed_file: None,
             newest_segment: None,
             segment_count: 0,
-            ends_too_early: false,
+            ends_before_saved_offset: false,
             has_lost_newest_segment: false,
             summary: None,
         };
@@ -193,7 +193,7 @@ pub struct LogDir {
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
-    pub clean_shutdown_epoch: Option<i64>,
+    pub clean_shutdown_broker_epoch: Option<i64>,
     /// The partitions that the broker last had here, each with the highest offset in its offset checkpoints.
     pub checkpointed_offsets: BTreeMap<(String, i32), Offset>,
     /// The partitions that the log cleaner has worked on, each with the offset up to which it got.
@@ -237,7 +237,7 @@ impl LogDir {
             unexpected_dirs: Vec::new(),
             recovery_backups: Vec::new(),
             metadata_dir: None,
-            clean_shutdown_epoch: read_clean_shutdown(&storage, path),
+            clean_shutdown_broker_epoch: read_clean_shutdown_epoch(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
             cleaner_offsets: BTreeMap::new(),
             is_copy_without_segments: false,
@@ -310,7 +310,8 @@ impl LogDir {
                 (dir.has_lost_newest_segment, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
             let end = dir.loaded_summary().map(|log| log.end_behind_damage.unwrap_or_default().max(log.end_offset));
-            dir.ends_too_early = dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
+            dir.ends_before_saved_offset =
+                dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
         }
     }
 
@@ -369,7 +370,7 @@ fn read_meta_properties(
 
 /// The broker epoch in the clean shutdown file.
 // Kafka: CleanShutdownFileHandler.read.
-fn read_clean_shutdown(storage: &Storage, log_dir: &Path) -> Option<i64> {
+fn read_clean_shutdown_epoch(storage: &Storage, log_dir: &Path) -> Option<i64> {
     /// Kafka writes some 30 bytes.
     const MAX_BYTES: u64 = 4096;
     let path = log_dir.join(".kafka_cleanshutdown");

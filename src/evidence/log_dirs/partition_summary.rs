@@ -96,10 +96,12 @@ impl PartitionSummary {
             let is_older = summary.last_epoch.is_some();
             let end =
                 SegmentEnd::read(&segment, base, index.as_ref(), if is_older { 0 } else { MAX_CRC_CHECKED_BYTES })?;
-            summary.gaps.extend(next_base.replace(base).map(|next| end.offset..next).filter(|gap| !gap.is_empty()));
+            summary
+                .gaps
+                .extend(next_base.replace(base).map(|next| end.next_offset..next).filter(|gap| !gap.is_empty()));
             summary.end_behind_damage = summary.end_behind_damage.max(end.end_behind_damage);
             if !is_older {
-                summary.end_offset = summary.end_offset.max(end.offset);
+                summary.end_offset = summary.end_offset.max(end.next_offset);
                 (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
             }
         }
@@ -121,7 +123,7 @@ impl PartitionSummary {
 /// What the last batches of a segment show.
 struct SegmentEnd {
     /// After the last valid batch.
-    offset: Offset,
+    next_offset: Offset,
     /// Of that batch, if there is one.
     epoch: Option<Epoch>,
     max_producer_id: Option<i64>,
@@ -142,7 +144,7 @@ impl SegmentEnd {
             let middle = used.midpoint(end);
             if position(middle).is_some() { used = middle + 1 } else { end = middle }
         }
-        let mut found = Self { offset: base, epoch: None, max_producer_id: None, end_behind_damage: None };
+        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, end_behind_damage: None };
         let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
         for start in earlier.chain([0]) {
             found.read_batches(segment, start, crc_bytes)?;
@@ -161,7 +163,7 @@ impl SegmentEnd {
             let length = u64::from(header.length);
             let min_length = if header.magic == 2 { HEADER_SIZE as u64 } else { 26 };
             let fits = length >= min_length && position + length <= segment.size();
-            let is_in_sequence = header.base_offset >= self.offset && header.last_offset_delta >= 0;
+            let is_in_sequence = header.base_offset >= self.next_offset && header.last_offset_delta >= 0;
             if !fits || !(0..=2).contains(&header.magic) || !is_in_sequence {
                 break;
             }
@@ -174,7 +176,7 @@ impl SegmentEnd {
             } else if is_cut {
                 self.end_behind_damage = Some(header.next_offset());
             } else {
-                (self.offset, self.epoch) = (header.next_offset(), Some(header.epoch));
+                (self.next_offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             }
             self.max_producer_id = self.max_producer_id.max(Some(header.producer_id).filter(|id| *id >= 0));
         }

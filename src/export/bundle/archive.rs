@@ -2,7 +2,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::Rfc3339;
-use crate::evidence::{Manifest, sha256};
+use crate::evidence::{Manifest, sha256_hex};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_MARKER};
 use crate::source::{BUNDLE_COMMENT, FilePermissions};
 use flate2::write::GzEncoder;
@@ -68,7 +68,7 @@ impl<'a> ArchiveWriter<'a> {
 
     /// Adds a file, unless there is one of this name already.
     pub(super) fn add_file(&mut self, name: &Path, access: Option<FilePermissions>, bytes: &[u8]) -> io::Result<()> {
-        if !self.add_to_manifest(name, || Some(sha256(bytes))) {
+        if !self.add_to_manifest_if_new(name, || Some(sha256_hex(bytes))) {
             return Ok(());
         }
         let mut header = self.header(EntryType::Regular, access, bytes.len());
@@ -77,14 +77,14 @@ impl<'a> ArchiveWriter<'a> {
 
     /// Adds a dangling link, which fails to open like the file that it represents.
     pub(super) fn add_unreadable(&mut self, name: &Path) -> io::Result<()> {
-        if !self.add_to_manifest(name, || None) {
+        if !self.add_to_manifest_if_new(name, || None) {
             return Ok(());
         }
         let mut header = self.header(EntryType::Symlink, None, 0);
         self.tar.append_link(&mut header, self.top_dir.join(name), "unreadable-when-packed")
     }
 
-    fn add_to_manifest(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
+    fn add_to_manifest_if_new(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
         let name = name.to_string_lossy().into_owned();
         !self.manifest.files.contains_key(&name) && self.manifest.files.insert(name, hash()).is_none()
     }

@@ -5,7 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
 use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_CONFIG_FILE, LogOptions, ServerProperties, discover, may_be_log_file,
+    BUNDLE_MANIFEST, BUNDLE_MARKER, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover, may_be_log_file,
 };
 use std::collections::BTreeMap;
 use std::io;
@@ -36,7 +36,7 @@ pub struct BundleContents {
     /// How many of the nodes have a `server.properties`.
     pub nodes_with_config_count: usize,
     /// The first copy that is masked already.
-    pub masked_input: Option<PathBuf>,
+    pub first_masked_input: Option<PathBuf>,
     /// Given paths that hold nothing of Kafka's, and configs that cannot be read.
     pub ignored_input_errors: Vec<Error>,
 }
@@ -48,7 +48,7 @@ impl BundleContents {
     /// If there is nothing to pack, or a path cannot be read. A bundle would hide that from whoever reads it.
     pub fn find(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Result<Self> {
         let mut evidence = collect(paths, configs, options);
-        let mut contents = Self { ignored_input_errors: evidence.ignored, ..Self::default() };
+        let mut contents = Self { ignored_input_errors: evidence.ignored_input_errors, ..Self::default() };
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             contents.add_node(node, configs);
         }
@@ -63,13 +63,13 @@ impl BundleContents {
             found.metadata_dirs.iter().for_each(|dir| contents.add(PartKind::MetadataDir, dir));
             found.log_dirs.iter().for_each(|dir| contents.add(PartKind::LogDir, dir));
         }
-        evidence.unreadable.retain(|error| {
+        evidence.read_errors.retain(|error| {
             let is_packed =
                 |path| contents.source_path_by_part.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
             !matches!(error.kind(), ErrorKind::NotMetadata { .. })
                 || !error.location().file.as_deref().is_some_and(is_packed)
         });
-        match evidence.unreadable.into_iter().next() {
+        match evidence.read_errors.into_iter().next() {
             Some(error) => Err(error),
             None if contents.source_path_by_part.is_empty() => {
                 Err(Error::new(ErrorKind::NoMetadata, Location::default()))
@@ -93,7 +93,8 @@ impl BundleContents {
     fn add_node(&mut self, node: &Node, given_configs: &[ServerProperties]) {
         let log = &node.log;
         self.node_ids.push(node.id());
-        self.masked_input = self.masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
+        self.first_masked_input =
+            self.first_masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
         node.log_dirs.iter().filter(|dir| dir.exists).for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
             self.disk_owners.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
@@ -122,7 +123,7 @@ impl BundleContents {
         };
         self.nodes_with_config_count += 1;
         let bundled_path = match node.bundled_config_dir().filter(|_| given_configs.contains(config)) {
-            Some(dir) => dir.join(BUNDLED_CONFIG_FILE),
+            Some(dir) => dir.join(GIVEN_CONFIG_IN_BUNDLE),
             None => config.path.to_path_buf(),
         };
         self.source_path_by_part.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());

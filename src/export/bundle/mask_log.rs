@@ -78,7 +78,7 @@ fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, bat
         if header.magic >= 2 { (&KEPT_HEADER_FIELDS[..], 17..21) } else { (&KEPT_HEADER_FIELDS[..1], 12..16) };
     let mut out = blank_except(batch, fields);
     // The length has led to this batch's end, and a valid CRC proves the rest of the header.
-    let verified_range = if entry.is_trusted() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
+    let verified_range = if entry.is_valid_v2() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
     out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
     // Kafka checks no CRC in bootstrap.checkpoint, and starts if this feature is there.
     const VERSION_FEATURE: &[u8] = b"metadata.version";
@@ -162,7 +162,7 @@ impl Masker<'_> {
             return;
         }
         match dynamic::decode(self.schemas, value) {
-            Ok(decoded) if !secrets::should_redact_supplied_record(frame.api_key, decoded.schema.name()) => {
+            Ok(decoded) if !secrets::reuses_secret_api_key(frame.api_key, decoded.schema.name()) => {
                 self.mask_decoded(&decoded.data, decoded.leftover);
             }
             _ => self.fill(frame.body, UNPARSABLE_BYTE),

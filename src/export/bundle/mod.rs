@@ -17,8 +17,8 @@ use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_MARKER};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_CONFIG_FILE, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind,
-    LOG_DIR_FILES, LogOptions, MASKED_MARKER_FILE, ScannedFile, ServerProperties, file_name, may_be_log_file,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind, GIVEN_CONFIG_IN_BUNDLE,
+    LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, ScannedFile, ServerProperties, file_name, may_be_log_file,
     parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
@@ -45,14 +45,14 @@ pub struct BundleOptions {
     /// The time in the manifest.
     pub created_at: Timestamp,
     /// How the inputs are read.
-    pub log: LogOptions,
+    pub log_options: LogOptions,
 }
 
 /// What was packed.
 #[derive(Debug, Default)]
 pub struct BundleSummary {
     /// The number of partition directories.
-    pub partitions: usize,
+    pub partition_count: usize,
     /// Files and partitions that could not be read, or were left out. The bundle shows that too.
     pub warnings: Vec<Error>,
 }
@@ -80,7 +80,7 @@ pub fn write_bundle(
     out: &mut dyn Write,
     progress: &dyn Progress,
 ) -> std::result::Result<BundleSummary, BundleError> {
-    if let Some(path) = contents.masked_input.as_deref().filter(|_| options.reveal) {
+    if let Some(path) = contents.first_masked_input.as_deref().filter(|_| options.reveal) {
         return Err(Error::io(io::Error::other("it is masked, so --reveal cannot make a backup of it"), path).into());
     }
     let mut archive = ArchiveWriter::new(out, &options.top_dir_name, options.created_at, !options.reveal);
@@ -89,7 +89,7 @@ pub fn write_bundle(
     let base = contents.common_ancestor();
     for ((part, bundled_path), path) in &contents.source_path_by_part {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
-        packer.storage = options.log.open_storage(path)?;
+        packer.storage = options.log_options.open_storage(path)?;
         match part {
             PartKind::MetadataDir => packer.pack_metadata_dir(path, name)?,
             PartKind::LogDir => packer.pack_log_dir(path, name)?,
@@ -159,7 +159,7 @@ impl Packer<'_> {
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_LISTING_ATTEMPTS {
             let mut paths = self.storage.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| !path.ends_with(BUNDLED_CONFIG_FILE) && !path.ends_with("server.properties"));
+            paths.retain(|path| !path.ends_with(GIVEN_CONFIG_IN_BUNDLE) && !path.ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
             let has_vanished = |(path, file): &(PathBuf, Result<LoadedFile>)| {
@@ -176,7 +176,7 @@ impl Packer<'_> {
         const SIDE_FILES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
-        let is_known = is_index || LOG_DIR_FILES.contains(&&*name) || SIDE_FILES.contains(&&*name);
+        let is_known = is_index || LOG_DIR_ONLY_FILES.contains(&&*name) || SIDE_FILES.contains(&&*name);
         if self.storage.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {
@@ -195,7 +195,7 @@ impl Packer<'_> {
     }
 
     fn load_log(&self, path: &Path) -> Result<LoadedFile> {
-        let (content, file) = scan_file(&self.storage, path, &self.options.log)?;
+        let (content, file) = scan_file(&self.storage, path, &self.options.log_options)?;
         Ok(LoadedFile::Log(content, Box::new(file)))
     }
 
@@ -214,7 +214,7 @@ impl Packer<'_> {
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance_progress(file.size as usize)?;
-                let is_metadata = file.entries.iter().any(BatchEntry::is_trusted);
+                let is_metadata = file.entries.iter().any(BatchEntry::is_valid_v2);
                 let is_named = FileKind::from_name(&file_name(path)).is_some();
                 if self.options.reveal && is_metadata || reveal && is_named {
                     return Ok(self.archive.add_file(name, permissions, file.bytes())?);
@@ -232,7 +232,7 @@ impl Packer<'_> {
         }
         Ok(match content {
             FileContent::Other(_) | FileContent::Archive(_) => vec![MASK_BYTE; file.size as usize],
-            _ => mask_log::mask_log(file, self.options.log.schemas.as_deref().unwrap_or(Schemas::builtin())),
+            _ => mask_log::mask_log(file, self.options.log_options.schemas.as_deref().unwrap_or(Schemas::builtin())),
         })
     }
 
@@ -260,7 +260,7 @@ impl Packer<'_> {
         if self.storage.is_file(&dir.join(".lock")) {
             self.archive.add_file(&name.join(".lock"), self.storage.permissions(&dir.join(".lock")), &[])?;
         }
-        for file in LOG_DIR_FILES {
+        for file in LOG_DIR_ONLY_FILES {
             match self.load(&dir.join(file)) {
                 Err(error) if error.is_not_found() => {}
                 // A diagnosis does not follow these links.
@@ -275,7 +275,7 @@ impl Packer<'_> {
         self.archive.add_dir(name, self.storage.permissions(path))?;
         // The offset checkpoints come first, so that they are not ahead of the partitions.
         self.pack_top_level_files(path, name)?;
-        let dir = LogDir::read(path, &self.options.log)?;
+        let dir = LogDir::read(path, &self.options.log_options)?;
         for other in dir.unexpected_dirs.iter().map(|other| Path::new(&**other)) {
             self.archive.add_dir(&name.join(other), self.storage.permissions(&path.join(other)))?;
         }
@@ -287,7 +287,7 @@ impl Packer<'_> {
             if self.storage.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)) {
                 self.archive.add_file(&name.join(UNFINISHED_REPAIR_MARKER), None, &[])?;
             }
-            if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log) {
+            if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log_options) {
                 self.pack_partition_summaries(&old, &name.join("old"))?;
             }
         }
@@ -322,7 +322,7 @@ impl Packer<'_> {
                 }
                 serde_json::to_writer(&mut lines, &partition).map_err(io::Error::from)?;
                 lines.push(b'\n');
-                self.summary.partitions += 1;
+                self.summary.partition_count += 1;
             }
             self.advance_progress(chunk.len() * PROGRESS_BYTES_PER_PARTITION)?;
         }

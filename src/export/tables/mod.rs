@@ -50,7 +50,7 @@ impl ObjectRow<'_, '_> {
 }
 
 /// A column of rows that are not objects: its name, its type, and how to write its value.
-pub(crate) type RowField<R> = (&'static str, T, fn(&R, &mut dyn ValueSink));
+pub(crate) type ColumnSpec<R> = (&'static str, T, fn(&R, &mut dyn ValueSink));
 
 /// Writes the rows that a [`CellWriter`] asks for.
 type WriteRows<'a> = dyn Fn(&mut dyn CellWriter) + Sync + 'a;
@@ -63,7 +63,7 @@ pub(crate) struct ExportTable<'a> {
 }
 
 impl<'a> ExportTable<'a> {
-    pub(crate) fn from_rows<R: Sync + 'a>(rows: Vec<R>, fields: &'a [RowField<R>]) -> Self {
+    pub(crate) fn from_rows<R: Sync + 'a>(rows: Vec<R>, fields: &'a [ColumnSpec<R>]) -> Self {
         let columns = fields.iter().map(|&(name, kind, _)| Column(name, kind)).collect();
         let row_count = rows.len();
         let write_rows = move |out: &mut dyn CellWriter| {
@@ -91,7 +91,7 @@ impl<'a> ExportTable<'a> {
         Self::from_rows(vec![(assessment, unreadable_inputs)], Self::CLUSTER_FIELDS)
     }
 
-    const CLUSTER_FIELDS: &'a [RowField<(&'a Assessment, &'a [String])>] = &[
+    const CLUSTER_FIELDS: &'a [ColumnSpec<(&'a Assessment, &'a [String])>] = &[
         ("time", T::Time, |(a, _), to| to.put(a.cluster.best_node().state().image().provenance().time)),
         ("severity", T::Text, |(a, _), to| to.put(a.diagnosis.worst_severity().map(|worst| worst.to_string()))),
         ("summary", T::Text, |(a, _), to| to.put(a.headline())),

@@ -1,6 +1,6 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted, join_and};
+use crate::base::text::{HumanDuration, Thousands, UtcNoSuffix, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
@@ -101,12 +101,12 @@ impl ClusterEvent {
                 (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
                 (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
             },
-            Kind::PartitionChanges => self.effects.describe(None).join("; "),
-            Kind::Object(update) => update.description.clone(),
+            Kind::OtherPartitionChanges => self.effects.describe(None).join("; "),
+            Kind::OtherObject(update) => update.description.clone(),
             Kind::MissingOffsets { first, last } => format!("offsets {first} to {last} are missing or damaged"),
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
-                let restarts = || self.children.iter().filter(|child| child.kind != Kind::PartitionChanges);
+                let restarts = || self.children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges);
                 let are_simultaneous = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
                 let how = if are_simultaneous { "simultaneous" } else { "rolling" };
                 format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
@@ -127,7 +127,7 @@ impl ClusterEvent {
 
     /// The title of a `group` of events like this one.
     fn group_title(&self, group: &Self) -> String {
-        let (count, until) = (Thousands(group.children.len() as u64), ShortUtc(group.end.time));
+        let (count, until) = (Thousands(group.children.len() as u64), UtcNoSuffix(group.end.time));
         match &self.kind {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 let title = self.node_title(&group.children);
@@ -147,7 +147,7 @@ impl ClusterEvent {
             Kind::Topic { change: TopicChange::Created, .. } => format!("{count} topics created"),
             Kind::Topic { change: TopicChange::Deleted, .. } => format!("{count} topics deleted"),
             Kind::Topic { .. } => format!("partitions added to {count} topics"),
-            Kind::Object(update) => match update.id.kind() {
+            Kind::OtherObject(update) => match update.id.kind() {
                 model::Kind::Acl => format!("{count} ACLs changed"),
                 model::Kind::Scram => format!("{count} credentials changed"),
                 kind => format!("{count} {} changed", kind.plural()),
@@ -196,12 +196,12 @@ impl ClusterEvent {
                 details.extend(self.effects.describe_unclean_elections());
                 return details;
             }
-            Kind::PartitionChanges => return details,
+            Kind::OtherPartitionChanges => return details,
             Kind::Group => details.extend(match self.children.first() {
                 Some(first) if matches!(first.kind, Kind::StaticConfigChange { .. }) => first.describe_settings(),
                 _ => self.list_first_children(|child| match &child.kind {
                     Kind::Topic { name, .. } => Some(name.to_string()),
-                    Kind::Object(update) if update.id.kind() != model::Kind::Acl => Some(update.id.name(None)),
+                    Kind::OtherObject(update) if update.id.kind() != model::Kind::Acl => Some(update.id.name(None)),
                     _ => None,
                 }),
             }),
@@ -212,17 +212,17 @@ impl ClusterEvent {
     }
 
     fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { went_offline: offline, offline_names, offline_duration, .. } = &self.effects;
+        let PartitionEffects { went_offline: offline, first_offline_names, offline_duration, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
         let is_total_of_restarts = self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
-        let subject = match offline_names.len() {
-            few @ ..MAX_LISTED_NAMES => format_names_or_count(offline_names, few as u64),
+        let subject = match first_offline_names.len() {
+            few @ ..MAX_LISTED_NAMES => format_names_or_count(first_offline_names, few as u64),
             _ if is_total_of_restarts && *offline > MAX_LISTED_NAMES as u64 => {
                 format!("up to {}", format_partition_count(*offline))
             }
-            _ => format_names_or_count(offline_names, *offline),
+            _ => format_names_or_count(first_offline_names, *offline),
         };
-        let verb = if offline_names.len() == 1 { "was" } else { "were" };
+        let verb = if first_offline_names.len() == 1 { "was" } else { "were" };
         match offline_duration {
             _ if *offline == 0 => "it took no partition offline".to_owned(),
             Some(elapsed) if is_total_of_restarts && !elapsed.is_ongoing => {
@@ -250,7 +250,7 @@ impl PartitionEffects {
         };
         let count = |count: u64, one, many| phrase(format_partition_count(count), count, one, many);
         let offline_for = self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
-        let offline = format_names_or_count(&self.offline_names, self.went_offline);
+        let offline = format_names_or_count(&self.first_offline_names, self.went_offline);
         let offline = phrase(offline, self.went_offline, "goes offline", "go offline");
         let phrases = [
             offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
@@ -275,9 +275,9 @@ impl Interval {
     /// What was the case: `broker 2 down`.
     pub(crate) fn title(&self) -> String {
         match &self.kind {
-            IntervalKind::Leader { id: Some(id), epoch } => format!("controller {id} leads (epoch {epoch})"),
-            IntervalKind::Leader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
-            IntervalKind::NoLeader => "no leader".to_owned(),
+            IntervalKind::QuorumLeader { id: Some(id), epoch } => format!("controller {id} leads (epoch {epoch})"),
+            IntervalKind::QuorumLeader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
+            IntervalKind::NoQuorumLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {state}"),
             IntervalKind::Offline { partitions, names } => {
                 format!("{} offline", format_names_or_count(names, *partitions))

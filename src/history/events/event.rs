@@ -71,9 +71,9 @@ pub(crate) enum ClusterEventKind {
     /// The children are the configs that were created or deleted with the topic.
     Topic { change: TopicChange, id: Uuid, name: Arc<str>, partitions: u64 },
     /// Partitions changed, and no broker event explains it: an election on request, a reassignment, a slow follower.
-    PartitionChanges,
+    OtherPartitionChanges,
     /// Any other object changed: a config, feature, ACL, quota, credential or token.
-    Object(Box<ObjectUpdate>),
+    OtherObject(Box<ObjectUpdate>),
     /// These offsets, both inclusive, are not in the files or are damaged.
     MissingOffsets { first: Offset, last: Offset },
     /// A controlled shutdown, a registration and the broker's return.
@@ -178,7 +178,7 @@ pub struct PartitionEffects {
     /// Completed or canceled a reassignment.
     pub reassignments_ended: u64,
     /// The first few of those that went offline: `orders-3`.
-    pub offline_names: Vec<String>,
+    pub first_offline_names: Vec<String>,
     /// How long it took until none of those that went offline was offline any more.
     pub offline_duration: Option<Elapsed>,
 }
@@ -200,9 +200,9 @@ impl PartitionEffects {
         self.reassignments_begun += other.reassignments_begun;
         self.reassignments_ended += other.reassignments_ended;
         self.offline_duration = self.offline_duration.max(other.offline_duration);
-        for name in &other.offline_names {
-            if self.offline_names.len() < MAX_LISTED_NAMES && !self.offline_names.contains(name) {
-                self.offline_names.push(name.clone());
+        for name in &other.first_offline_names {
+            if self.first_offline_names.len() < MAX_LISTED_NAMES && !self.first_offline_names.contains(name) {
+                self.first_offline_names.push(name.clone());
             }
         }
     }
@@ -259,8 +259,8 @@ impl ClusterEvent {
             },
             K::StaticConfigChange { .. } => "broker-reconfigured",
             K::Topic { change, .. } => change.name(),
-            K::PartitionChanges => "partitions-changed",
-            K::Object(update) => return format!("{}-{}", update.id.kind(), update.action),
+            K::OtherPartitionChanges => "partitions-changed",
+            K::OtherObject(update) => return format!("{}-{}", update.id.kind(), update.action),
             K::MissingOffsets { .. } => "missing",
             K::Restart { .. } => "restart",
             K::RollingRestart => "rolling-restart",
@@ -270,7 +270,7 @@ impl ClusterEvent {
     }
 
     /// The object that it is about. `None` if it is about several objects, or none.
-    pub(crate) fn key(&self) -> Option<ObjectKey> {
+    pub(crate) fn object_key(&self) -> Option<ObjectKey> {
         use ControllerChange::{VoterAdded, VoterRemoved};
         let id = match &self.kind {
             K::Election { leader, .. } => Id::Controller(leader.0),
@@ -278,21 +278,21 @@ impl ClusterEvent {
             K::Controller(id, VoterAdded | VoterRemoved) => Id::Voter(*id),
             K::Controller(id, _) => Id::Controller(*id),
             K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
-            K::Object(update) => update.id.clone(),
-            K::PartitionChanges | K::MissingOffsets { .. } | K::RollingRestart | K::Group => return None,
+            K::OtherObject(update) => update.id.clone(),
+            K::OtherPartitionChanges | K::MissingOffsets { .. } | K::RollingRestart | K::Group => return None,
         };
         Some(ObjectKey::new(&id, None))
     }
 
     /// That object in the notation of [`crate::model::Selector`], unescaped: `broker:2`.
     pub fn selector_text(&self) -> Option<String> {
-        self.key().map(|key| key.object)
+        self.object_key().map(|key| key.object)
     }
 
     /// The change, if this is a [`ClusterEventKind::Object`].
     pub(crate) fn object_update(&self) -> Option<&ObjectUpdate> {
         match &self.kind {
-            ClusterEventKind::Object(update) => Some(update),
+            ClusterEventKind::OtherObject(update) => Some(update),
             _ => None,
         }
     }

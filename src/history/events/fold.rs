@@ -24,7 +24,8 @@ fn fold_into(events: Vec<ClusterEvent>, folds: impl IntoIterator<Item = (Kind, V
     let mut slots: Vec<_> = events.into_iter().map(Some).collect();
     for (kind, members) in folds {
         let children: Vec<_> = members.iter().filter_map(|index| slots[*index].take()).collect();
-        let last = children.iter().filter(|child| child.kind != Kind::PartitionChanges).map(|child| child.end).max();
+        let last =
+            children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges).map(|child| child.end).max();
         let mut folded = ClusterEvent::new(kind, children[0].start);
         children.into_iter().for_each(|child| folded.add_child(child));
         folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), is_ongoing: false });
@@ -72,7 +73,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 members.push(index);
             }
             (Kind::Restart { broker }, _) => rolling_restarts.push((HashSet::from([*broker]), vec![index])),
-            (Kind::PartitionChanges, Some((_, members))) if is_rebalance && is_within(LEADER_REBALANCE_MS) => {
+            (Kind::OtherPartitionChanges, Some((_, members))) if is_rebalance && is_within(LEADER_REBALANCE_MS) => {
                 members.push(index);
                 continue;
             }
@@ -117,7 +118,7 @@ fn is_same_node_change(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         (Kind::Controller(_, change), Kind::Controller(_, other)) => change == other && is_close(SECOND_MS),
         (Kind::StaticConfigChange { .. }, Kind::StaticConfigChange { .. }) => {
             fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
-                let Kind::Object(update) = &key.kind else { return None };
+                let Kind::OtherObject(update) = &key.kind else { return None };
                 let Id::StaticConfig(_, name) = &update.id else { return None };
                 Some((name, &update.before, &update.after))
             }
@@ -163,12 +164,12 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_within = |ms| b.start.millis_since(a.end) <= ms;
     let is_level = |id: &Id| matches!(id, Id::Feature(name) if **name == *METADATA_VERSION);
     match (&a.kind, &b.kind) {
-        (Kind::Object(a), Kind::Object(b)) => {
+        (Kind::OtherObject(a), Kind::OtherObject(b)) => {
             a.id.kind() == b.id.kind() && !is_level(&a.id) && !is_level(&b.id) && is_within(SECOND_MS)
         }
         (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND_MS),
         (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE_MS),
-        (Kind::PartitionChanges, Kind::PartitionChanges) => {
+        (Kind::OtherPartitionChanges, Kind::OtherPartitionChanges) => {
             a.severity() == b.severity() && is_within(LEADER_REBALANCE_MS)
         }
         // A node that keeps restarting.
@@ -185,7 +186,7 @@ fn fold_bursts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let Some(mut first) = burst.next() else { continue };
         let max_lines = match &first.kind {
             // The first leader of a cluster sets all features at once.
-            Kind::Object(update) if update.id.kind() == model::Kind::Feature => 2,
+            Kind::OtherObject(update) if update.id.kind() == model::Kind::Feature => 2,
             Kind::Broker(..) | Kind::Controller(..) => 1,
             _ => 5,
         };

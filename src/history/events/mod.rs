@@ -7,9 +7,9 @@ mod nodes;
 mod partitions;
 
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
-use super::log_events::missing_offsets;
+use super::log_events::missing_offset_ranges;
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::diff::{Action, Difference, describe_change, describe_setting_change, for_each_difference_in};
+use crate::diff::{Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff};
 use crate::history::events::event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, ObjectUpdate, TopicChange};
 use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
@@ -57,7 +57,7 @@ pub(crate) struct HistoryRecorder {
     current_batch_end: Option<LogPoint>,
     previous_batch_end: Option<LogPoint>,
     /// Whether the current batch describes the state before the history: a snapshot, or the log that it covers.
-    is_initial_state: bool,
+    is_before_history: bool,
     /// Whether the leaders write NoOp records when idle, so that silence means that there is no leader.
     has_seen_no_op: bool,
     /// The ranges of missing offsets that are still ahead.
@@ -81,9 +81,9 @@ impl HistoryRecorder {
             history_start: LogPoint { offset: log.first_applied_offset(), time },
             current_batch_end: None,
             previous_batch_end: None,
-            is_initial_state: true,
+            is_before_history: true,
             has_seen_no_op: false,
-            missing_ranges: missing_offsets(log).map(|(first, last, _)| (first, last)).collect(),
+            missing_ranges: missing_offset_ranges(log).map(|(first, last, _)| (first, last)).collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
         }
@@ -96,7 +96,7 @@ impl HistoryRecorder {
 
     /// Returns the events since the last call. What has not ended yet has no duration.
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
-        self.flush_transitions();
+        self.attribute_transitions();
         let new = self.events[self.emitted_event_count..].to_vec();
         self.emitted_event_count = self.events.len();
         self.select_and_fold(new)
@@ -104,7 +104,7 @@ impl HistoryRecorder {
 
     /// Ends everything that is still going on at the last record, and returns the history.
     pub(crate) fn finish(mut self) -> ClusterHistory {
-        self.flush_transitions();
+        self.attribute_transitions();
         let end = self.current_batch_end.unwrap_or(self.history_start);
         self.emit_missing_offsets(LogPoint { offset: Offset(i64::MAX), ..end });
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
@@ -115,12 +115,12 @@ impl HistoryRecorder {
         let (events, mut intervals) = (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
         // Leaders that the snapshot has outlived are not part of this history.
         let ended_before_history = |one: &Interval| {
-            matches!(one.kind, IntervalKind::Leader { .. }) && !one.is_ongoing && one.end == self.history_start
+            matches!(one.kind, IntervalKind::QuorumLeader { .. }) && !one.is_ongoing && one.end == self.history_start
         };
         intervals.retain(|interval| !ended_before_history(interval) && self.selects_interval(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
-        let range = self.current_batch_end.map(|end| (self.history_start, end));
-        ClusterHistory { events: self.select_and_fold(events), intervals, offline_counts, range }
+        let replayed_range = self.current_batch_end.map(|end| (self.history_start, end));
+        ClusterHistory { events: self.select_and_fold(events), intervals, offline_counts, replayed_range }
     }
 
     /// Applies the bounds and the selection, and folds what remains.
@@ -139,8 +139,8 @@ impl HistoryRecorder {
     fn selects_interval(&self, interval: &Interval) -> bool {
         let selection = &self.options.selection;
         let is_selected = match interval.kind {
-            IntervalKind::Leader { id, epoch } => selection.selects_object(&nodes::leader_subject(id, epoch)),
-            IntervalKind::NoLeader => selection.can_select(Kind::EpochLeader),
+            IntervalKind::QuorumLeader { id, epoch } => selection.selects_object(&nodes::leader_subject(id, epoch)),
+            IntervalKind::NoQuorumLeader => selection.can_select(Kind::EpochLeader),
             IntervalKind::Broker { id, .. } => self.selects(Id::Broker(id)),
             IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),
             IntervalKind::Unknown => true,
@@ -153,7 +153,7 @@ impl HistoryRecorder {
     }
 
     /// Where a record is. Everything before the history is at its origin.
-    fn point(&self, record_ref: RecordRef) -> LogPoint {
+    fn log_point_of(&self, record_ref: RecordRef) -> LogPoint {
         let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);
         origin.map_or(self.history_start, |origin| {
             LogPoint { offset: origin.offset, time: origin.time }.max(self.history_start)
@@ -162,7 +162,7 @@ impl HistoryRecorder {
 
     /// Adds an event and returns its index.
     fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef, is_selected: bool) -> usize {
-        self.events.push(ClusterEvent { is_selected, ..ClusterEvent::new(kind, self.point(record_ref)) });
+        self.events.push(ClusterEvent { is_selected, ..ClusterEvent::new(kind, self.log_point_of(record_ref)) });
         self.events.len() - 1
     }
 
@@ -182,7 +182,7 @@ impl HistoryRecorder {
             kind,
             start,
             end: start,
-            began_before_log: self.is_initial_state,
+            began_before_log: self.is_before_history,
             is_ongoing: true,
         });
         self.intervals.len() - 1
@@ -214,12 +214,11 @@ impl HistoryRecorder {
         }
     }
 
-    /// Records a change to an object that has no event kind of its own.
-    fn object_changed(&mut self, record_ref: RecordRef, change: &Change) {
-        if self.is_initial_state {
+    fn other_object_changed(&mut self, record_ref: RecordRef, change: &Change) {
+        if self.is_before_history {
             return;
         }
-        self.flush_transitions();
+        self.attribute_transitions();
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
                 Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(&resource.name),
@@ -241,12 +240,12 @@ impl HistoryRecorder {
     /// a broker or a topic.
     fn object_events(&self, record_ref: RecordRef, change: &Change, wants_side_effects: bool) -> Vec<ClusterEvent> {
         let mut events = Vec::new();
-        for_each_difference_in(change, &self.empty_image, &mut |difference, is_side_effect| {
+        for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
             let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
             if is_side_effect == wants_side_effects && !has_own_event_kind && self.selects_difference(&difference) {
                 let update = Box::new(self.object_update(difference, is_side_effect));
-                events.push(ClusterEvent::new(ClusterEventKind::Object(update), self.point(record_ref)));
+                events.push(ClusterEvent::new(ClusterEventKind::OtherObject(update), self.log_point_of(record_ref)));
             }
         });
         events
@@ -271,7 +270,7 @@ impl HistoryRecorder {
             Id::Config(_, key) | Id::StaticConfig(_, key) if is_side_effect => {
                 describe_setting_change(key, before.as_ref(), after.as_ref())
             }
-            _ => describe_change(&difference, &self.empty_image, reveal),
+            _ => describe_as_sentence(&difference, &self.empty_image, reveal),
         };
         ObjectUpdate { id: difference.id, action: difference.action, description, before, after }
     }
@@ -283,7 +282,7 @@ fn is_no_op_batch(batch: &Batch<'_>) -> bool {
 
 impl Observer for HistoryRecorder {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::SkipNewPartitions
+        EventFilter::BulkNewPartitions
     }
 
     fn on_batch(&mut self, batch: &Batch<'_>) {
@@ -291,17 +290,17 @@ impl Observer for HistoryRecorder {
             return;
         }
         let header = &batch.header;
-        if self.is_initial_state {
+        if self.is_before_history {
             self.open_initial_leadership(batch);
             self.open_initial_out_of_sync();
-            self.is_initial_state = false;
+            self.is_before_history = false;
         }
         let now = LogPoint { offset: header.last_offset(), time: header.max_timestamp };
         self.emit_missing_offsets(LogPoint { offset: header.base_offset, ..now });
         self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
         self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {
-            self.flush_transitions();
+            self.attribute_transitions();
         }
     }
 
@@ -329,7 +328,7 @@ impl Observer for HistoryRecorder {
             Change::Voters { after, .. } => {
                 self.voters_changed(record_ref, after.voters.iter().map(|voter| voter.id).collect());
                 self.nodes.has_dynamic_quorum = true;
-                self.object_changed(record_ref, change);
+                self.other_object_changed(record_ref, change);
             }
             // Every cluster that was born on KRaft records that it is not migrating.
             Change::ZkMigration { before: None, after: (0, _) } => {}
@@ -338,7 +337,7 @@ impl Observer for HistoryRecorder {
             | Change::Config { .. }
             | Change::Quota { .. }
             | Change::AclScramOrToken { .. }
-            | Change::ZkMigration { .. } => self.object_changed(record_ref, change),
+            | Change::ZkMigration { .. } => self.other_object_changed(record_ref, change),
             // Producer id allocation is routine, and mirrors are a draft feature.
             Change::None | Change::ElrCleared { .. } | Change::Mirror { .. } | Change::ProducerIds { .. } => {}
         }

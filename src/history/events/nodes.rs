@@ -72,12 +72,12 @@ impl HistoryRecorder {
             (false, false) => BrokerPhase::Up,
             (false, true) => BrokerPhase::ShuttingDown,
             (true, true) => BrokerPhase::Stopped,
-            (true, false) if self.is_initial_state => BrokerPhase::Down,
+            (true, false) if self.is_before_history => BrokerPhase::Down,
             (true, false) if has_started || old_state == Some(BrokerPhase::Starting) => BrokerPhase::Starting,
             (true, false) => BrokerPhase::Down,
         });
         let change = match (before, after, state) {
-            _ if self.is_initial_state => None,
+            _ if self.is_before_history => None,
             (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
             (None, ..) => Some(BrokerChange::Registered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
@@ -99,7 +99,7 @@ impl HistoryRecorder {
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
             let index = self.push_event(ClusterEventKind::Broker(id, change), record, self.selects(Id::Broker(id)));
             self.events[index].release_change = release;
-            self.flush_transitions();
+            self.attribute_transitions();
             index
         });
         if state != old_state {
@@ -111,7 +111,7 @@ impl HistoryRecorder {
     fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
         let start = self.event_start(event);
         let (mut downtime_event_index, mut has_been_up) =
-            (None, self.is_initial_state || state == Some(BrokerPhase::Up));
+            (None, self.is_before_history || state == Some(BrokerPhase::Up));
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval_index, start);
             has_been_up |= tracked.has_been_up;
@@ -135,7 +135,7 @@ impl HistoryRecorder {
         let reports = |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
         let both_report_configs = reports(before).and(reports(after)).is_some();
-        if !self.is_initial_state && before.registration != after.registration && both_report_configs {
+        if !self.is_before_history && before.registration != after.registration && both_report_configs {
             let keys = self.object_events(after.registration, change, true);
             if !keys.is_empty() {
                 let index = self.push_event(
@@ -172,7 +172,7 @@ impl HistoryRecorder {
         before: Option<&Controller>,
         after: Option<&Controller>,
     ) {
-        if self.is_initial_state {
+        if self.is_before_history {
             return;
         }
         let [old_form, form] = [before, after].map(|side| self.decommission_change(side?));
@@ -189,7 +189,7 @@ impl HistoryRecorder {
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
-        self.flush_transitions();
+        self.attribute_transitions();
         let index = self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Controller(id)));
         self.events[index].release_change = release;
     }
@@ -198,7 +198,7 @@ impl HistoryRecorder {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
         let before = before.or_else(|| (self.history_start.offset.0 == 0).then(BTreeSet::new));
-        let Some(before) = before.filter(|_| !self.is_initial_state) else { return };
+        let Some(before) = before.filter(|_| !self.is_before_history) else { return };
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
             let change = if is_added { ControllerChange::VoterAdded } else { ControllerChange::VoterRemoved };
@@ -213,14 +213,14 @@ impl HistoryRecorder {
         if self.nodes.leader.is_none() && !first.header.is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
             let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
-            let interval = self.open_interval(IntervalKind::Leader { id, epoch }, self.history_start);
+            let interval = self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
             self.nodes.leader = Some(Leadership { id, interval_index: interval, election_event_index: None });
         }
     }
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
-        self.flush_transitions();
-        let (leader, epoch, start) = (new.leader, new.epoch, self.point(new.record));
+        self.attribute_transitions();
+        let (leader, epoch, start) = (new.leader, new.epoch, self.log_point_of(new.record));
         let silent_since =
             self.previous_batch_end.filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);
         let old = self.nodes.leader.take();
@@ -231,17 +231,17 @@ impl HistoryRecorder {
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
             let is_long = start.millis_since(last) >= MIN_UNKNOWN_STATE_MS;
-            for kind in [IntervalKind::NoLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
+            for kind in [IntervalKind::NoQuorumLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
                 let interval = self.open_interval(kind, last);
                 self.close_interval(interval, start);
             }
         }
-        let election = (!self.is_initial_state).then(|| {
+        let election = (!self.is_before_history).then(|| {
             let silence_ms = silent_since.map(|last| start.millis_since(last));
             let is_selected = self.options.selection.selects_object(&leader_subject(Some(leader), epoch));
             self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
-        let interval_index = self.open_interval(IntervalKind::Leader { id: Some(leader), epoch }, start);
+        let interval_index = self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);
         self.nodes.leader = Some(Leadership { id: Some(leader), interval_index, election_event_index: election });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {

@@ -38,7 +38,7 @@ pub(super) struct PartitionTracker {
     always_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
     initial_out_of_sync_interval: Option<usize>,
-    out_of_sync_interval: Option<usize>,
+    new_out_of_sync_interval: Option<usize>,
 }
 
 /// A notable change of one partition.
@@ -134,16 +134,16 @@ impl HistoryRecorder {
 
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
         self.partitions.topic_names.insert(topic.id(), topic.name().clone());
-        if !self.is_initial_state {
-            self.flush_transitions();
+        if !self.is_before_history {
+            self.attribute_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
             self.push_event(kind, record, self.selects(Id::Topic(topic.id())));
         }
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
-        self.flush_transitions();
-        let (id, point) = (topic.id(), self.point(record));
+        self.attribute_transitions();
+        let (id, point) = (topic.id(), self.log_point_of(record));
         let mut is_selected = self.selects(Id::Topic(id));
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects(Id::Partition(id, partition.id()));
@@ -153,7 +153,7 @@ impl HistoryRecorder {
             }
         }
         self.record_offline_count(point);
-        if !self.is_initial_state {
+        if !self.is_before_history {
             let kind = self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
             let index = self.push_event(kind, record, is_selected);
             self.events[index].children = self.object_events(record, change, true);
@@ -161,22 +161,23 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.is_initial_state).then(|| self.record_new_partitions(topic, partitions)).flatten();
+        let event = (!self.is_before_history).then(|| self.record_new_partitions(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
             let selected = self.selected_fields(topic, partition.id());
             let is_out_of_sync = selected.isr && partition.is_under_replicated();
             self.track_out_of_sync(false, is_out_of_sync, partition.creation_record());
             if selected.leader && partition.is_offline() {
                 self.mark_offline(topic, partition.id(), event);
-                self.record_offline_count(self.point(partition.creation_record()));
+                self.record_offline_count(self.log_point_of(partition.creation_record()));
             }
         }
     }
 
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
     fn record_new_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
-        self.flush_transitions();
-        let (first, last) = (partitions.first()?.creation_record(), self.point(partitions.last()?.creation_record()));
+        self.attribute_transitions();
+        let (first, last) =
+            (partitions.first()?.creation_record(), self.log_point_of(partitions.last()?.creation_record()));
         let continues = self.last_unemitted_event().is_some_and(|event| {
             matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partitions, .. }
                 if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partitions == 0))
@@ -219,9 +220,10 @@ impl HistoryRecorder {
     }
 
     /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
-    pub(super) fn flush_transitions(&mut self) {
+    pub(super) fn attribute_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
-        let Some(first) = self.partitions.pending_transitions.first().map(|first| self.point(first.record)) else {
+        let Some(first) = self.partitions.pending_transitions.first().map(|first| self.log_point_of(first.record))
+        else {
             return;
         };
         let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CANDIDATE_CAUSES);
@@ -242,8 +244,9 @@ impl HistoryRecorder {
         for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
             let first = &run[0];
             let event = cause_of(first).unwrap_or_else(|| {
-                *without_cause
-                    .get_or_insert_with(|| self.push_event(ClusterEventKind::PartitionChanges, first.record, false))
+                *without_cause.get_or_insert_with(|| {
+                    self.push_event(ClusterEventKind::OtherPartitionChanges, first.record, false)
+                })
             });
             self.add_transitions_to_event(event, run);
         }
@@ -252,10 +255,10 @@ impl HistoryRecorder {
     }
 
     fn add_transitions_to_event(&mut self, index: usize, transitions: &[PartitionTransition]) {
-        let [first, last] = [0, transitions.len() - 1].map(|index| self.point(transitions[index].record));
+        let [first, last] = [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
         let event = &mut self.events[index];
         event.extend_to(first, last);
-        let (has_cause, effects) = (event.kind != ClusterEventKind::PartitionChanges, &mut event.effects);
+        let (has_cause, effects) = (event.kind != ClusterEventKind::OtherPartitionChanges, &mut event.effects);
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
                 (false, true) => effects.back_online += 1,
@@ -300,7 +303,7 @@ impl HistoryRecorder {
             add(partitions, names);
         }
         if let Some(effects) = event.map(|index| &mut self.events[index].effects) {
-            add(&mut effects.went_offline, &mut effects.offline_names);
+            add(&mut effects.went_offline, &mut effects.first_offline_names);
         }
     }
 
@@ -341,14 +344,14 @@ impl HistoryRecorder {
         let count =
             (self.partitions.out_of_sync_count + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync_count = count;
-        if was_out_of_sync == is_out_of_sync || self.is_initial_state {
+        if was_out_of_sync == is_out_of_sync || self.is_before_history {
             return;
         }
         if count > self.partitions.always_out_of_sync_count {
-            let open = self.partitions.out_of_sync_interval;
-            let index =
-                open.unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.point(record)));
-            self.partitions.out_of_sync_interval = Some(index);
+            let open = self.partitions.new_out_of_sync_interval;
+            let index = open
+                .unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.log_point_of(record)));
+            self.partitions.new_out_of_sync_interval = Some(index);
             if let IntervalKind::OutOfSync { peak } = &mut self.intervals[index].kind {
                 *peak = count.max(*peak);
             }
@@ -356,8 +359,9 @@ impl HistoryRecorder {
         }
         let state = &mut self.partitions;
         state.always_out_of_sync_count = count;
-        for index in [state.out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)] {
-            index.into_iter().for_each(|index| self.close_interval(index, self.point(record)));
+        for index in [state.new_out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)]
+        {
+            index.into_iter().for_each(|index| self.close_interval(index, self.log_point_of(record)));
         }
     }
 

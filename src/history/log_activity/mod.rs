@@ -152,7 +152,7 @@ impl LogActivity {
         // One very long pause raises the average, and must not hide the shorter ones.
         let are_rare = activity.controller_gaps.len() as u64 * 10 <= activity.batch_count;
         let is_long = |s: &ControllerGap| are_rare || s.to.millis_since(s.from) >= unusual_gap;
-        let has_no_ops = activity.no_ops().records > 0;
+        let has_no_ops = activity.no_op_tally().records > 0;
         activity.controller_gaps.retain(|gap| has_no_ops && is_long(gap));
 
         activity.registrations = collector.finish();
@@ -194,7 +194,7 @@ impl LogActivity {
     }
 
     /// NoOp records: what an active controller writes when nothing happens.
-    pub fn no_ops(&self) -> TypeTally {
+    pub fn no_op_tally(&self) -> TypeTally {
         let kind = RecordType::Metadata(NoOpRecord::API_KEY);
         self.tallies_by_type.get(&kind).copied().unwrap_or_default()
     }
@@ -223,7 +223,7 @@ impl LogActivity {
     pub(crate) fn trailing_failed_elections(&self) -> &[LeaderElection] {
         /// More batches than a new leader writes before its first NoOp record.
         const MAX_STARTUP_BATCHES: usize = 4;
-        if self.no_ops().records == 0 && self.batch_count > (self.elections.len() + MAX_STARTUP_BATCHES) as u64 {
+        if self.no_op_tally().records == 0 && self.batch_count > (self.elections.len() + MAX_STARTUP_BATCHES) as u64 {
             return &[];
         }
         self.elections.rsplit(|election| election.active_until.is_some()).next().unwrap_or_default()
@@ -250,7 +250,7 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
     let snapshot = |path: &Path| {
         let kind = FileKind::from_finished_snapshot_path(path)?;
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
-        let time = log.batch_at_offset(end.plus(-1)).map(|batch| batch.header.max_timestamp);
+        let time = log.trusted_batch_at(end.plus(-1)).map(|batch| batch.header.max_timestamp);
         let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
     };

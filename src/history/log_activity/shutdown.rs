@@ -43,12 +43,12 @@ pub struct Shutdown {
     /// The brokers that left, by id.
     pub departures: BTreeMap<i32, BrokerDeparture>,
     /// Milliseconds that the log continued after the last one had left.
-    pub ms_to_log_end: i64,
+    pub ms_after_last_departure: i64,
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
     pub has_later_partition_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
     pub controller_restart: Option<(Offset, Timestamp)>,
-    /// Like `ms_to_log_end`, but including the records past the requested moment.
+    /// Like `ms_after_last_departure`, but including the records past the requested moment.
     ms_to_end_ignoring_cutoff: i64,
 }
 
@@ -79,7 +79,7 @@ pub struct BrokerDeparture {
 enum BrokerEvent {
     ShutdownStarted(i32),
     /// Fenced without a controlled shutdown.
-    Fenced(i32),
+    FencedUncleanly(i32),
     /// Fenced at the end of a controlled shutdown.
     Stopped(i32),
     Registered(i32),
@@ -99,7 +99,7 @@ struct PositionedEvent {
     offset: Offset,
     time: Timestamp,
     /// Milliseconds that the log continued after it, excluding time without an active controller.
-    ms_to_log_end: i64,
+    uptime_ms_to_log_end: i64,
 }
 
 impl Shutdown {
@@ -107,15 +107,19 @@ impl Shutdown {
     pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
-        let LogTail { recent_events, partition_election_time, controller_restart } = read_log_tail(log);
+        let LogTail { events_newest_first, partition_election_time, controller_restart } = read_log_tail(log);
         let mut run: Option<Self> = None;
         // The last controlled shutdown, the last killed broker, and the first registration after them.
         let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
-        for entry in &recent_events {
+        for entry in &events_newest_first {
             let precedes = |other: Option<&PositionedEvent>| other.is_some_and(|it| it.batch_index > entry.batch_index);
-            let ms_until_last_kill = last_killed.map(|last| entry.ms_to_log_end - last.ms_to_log_end);
+            let ms_until_last_kill = last_killed.map(|last| entry.uptime_ms_to_log_end - last.uptime_ms_to_log_end);
             let id = match entry.event {
-                E::Fenced(_) if precedes(last_controlled) || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) => break,
+                E::FencedUncleanly(_)
+                    if precedes(last_controlled) || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) =>
+                {
+                    break;
+                }
                 // After a cold start, the first broker may register just before the old sessions of the others expire.
                 E::Registered(id)
                     if last_controlled.is_none() && ms_until_last_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
@@ -127,7 +131,7 @@ impl Shutdown {
                 {
                     break;
                 }
-                E::ShutdownStarted(id) | E::Fenced(id) | E::Stopped(id) | E::Registered(id) => id,
+                E::ShutdownStarted(id) | E::FencedUncleanly(id) | E::Stopped(id) | E::Registered(id) => id,
                 E::Unregistered(_) | E::UnregisteredAfterLeaving | E::Unfenced | E::PartitionElection => continue,
             };
             let run = run.get_or_insert_with(|| Self {
@@ -136,14 +140,14 @@ impl Shutdown {
                 last_event_offset: entry.offset,
                 last_event_time: entry.time,
                 departures: BTreeMap::new(),
-                ms_to_log_end: entry.ms_to_log_end,
+                ms_after_last_departure: entry.uptime_ms_to_log_end,
                 has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
-                ms_to_end_ignoring_cutoff: entry.ms_to_log_end.saturating_add(millis_after_cutoff(log)),
+                ms_to_end_ignoring_cutoff: entry.uptime_ms_to_log_end.saturating_add(millis_after_cutoff(log)),
             });
             run.first_batch_index = match entry.event {
-                E::Fenced(_) => first_fencing_batch(log, entry.batch_index),
+                E::FencedUncleanly(_) => first_fencing_batch(log, entry.batch_index),
                 _ => entry.batch_index,
             };
             run.start_offset = log.batch(run.first_batch_index).map_or(entry.offset, |batch| batch.header.base_offset);
@@ -153,7 +157,7 @@ impl Shutdown {
                     departure.is_controlled = true;
                     last_controlled.get_or_insert(entry);
                 }
-                E::Fenced(_) => last_killed = last_killed.or(Some(entry)),
+                E::FencedUncleanly(_) => last_killed = last_killed.or(Some(entry)),
                 E::Registered(_) => {
                     departure.is_restarting = true;
                     first_registered = Some(entry);
@@ -189,7 +193,7 @@ impl Shutdown {
             return false;
         }
         if up.all(|broker| self.departures.contains_key(&broker.id)) {
-            return self.is_orderly(before);
+            return self.is_likely_deliberate(before);
         }
         // A registration or election implies an active controller.
         let has_kept_running = self.has_later_partition_elections || self.has_reregistered_broker();
@@ -212,7 +216,7 @@ impl Shutdown {
 
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
     /// before it or, if that is unknown, after it.
-    pub(crate) fn is_orderly(&self, image: &Image) -> bool {
+    pub(crate) fn is_likely_deliberate(&self, image: &Image) -> bool {
         self.is_controlled()
             || self.ms_to_end_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
     }
@@ -254,7 +258,7 @@ impl Shutdown {
 
     /// Whether the controllers kept running long after the last broker left.
     pub(crate) fn controllers_kept_running(&self) -> bool {
-        self.ms_to_log_end > MAX_DEPARTURE_GAP_MS
+        self.ms_after_last_departure > MAX_DEPARTURE_GAP_MS
     }
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
@@ -276,7 +280,7 @@ impl Shutdown {
 /// The end of a log.
 struct LogTail {
     /// The broker events since the last unfencing, newest first, up to a gap of more than `MAX_DEPARTURE_GAP_MS`.
-    recent_events: Vec<PositionedEvent>,
+    events_newest_first: Vec<PositionedEvent>,
     /// When a partition got a leader after them.
     partition_election_time: Option<Timestamp>,
     /// The last election after them that ended a pause.
@@ -284,7 +288,7 @@ struct LogTail {
 }
 
 fn read_log_tail(log: &Log) -> LogTail {
-    let (mut recent_events, mut partition_election_time, mut controller_restart) = (Vec::new(), None, None);
+    let (mut events_newest_first, mut partition_election_time, mut controller_restart) = (Vec::new(), None, None);
     // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut next_batch: Option<Batch<'_>> = None;
     let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
@@ -302,7 +306,7 @@ fn read_log_tail(log: &Log) -> LogTail {
         }
         next_batch = Some(batch);
         let is_before_shutdown = last_event_ms.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
-        if is_before_shutdown || recent_events.len() > MAX_SCANNED_BATCHES {
+        if is_before_shutdown || events_newest_first.len() > MAX_SCANNED_BATCHES {
             break;
         }
         let needs_election = last_event_ms.is_none() && partition_election_time.is_none();
@@ -316,23 +320,29 @@ fn read_log_tail(log: &Log) -> LogTail {
                 E::Unregistered(_) => {}
                 _ => last_event_ms = Some(elapsed_ms),
             }
-            recent_events.push(PositionedEvent { event, batch_index, offset, time, ms_to_log_end: elapsed_ms });
+            events_newest_first.push(PositionedEvent {
+                event,
+                batch_index,
+                offset,
+                time,
+                uptime_ms_to_log_end: elapsed_ms,
+            });
         }
     }
     // What a fencing or an unregistration means depends on earlier events.
     let (mut shutting_down, mut fenced) = (BTreeSet::new(), BTreeSet::new());
-    for entry in recent_events.iter_mut().rev() {
+    for entry in events_newest_first.iter_mut().rev() {
         match entry.event {
             E::ShutdownStarted(id) => _ = shutting_down.insert(id),
-            E::Fenced(id) if shutting_down.contains(&id) => entry.event = E::Stopped(id),
-            E::Fenced(id) => _ = fenced.insert(id),
+            E::FencedUncleanly(id) if shutting_down.contains(&id) => entry.event = E::Stopped(id),
+            E::FencedUncleanly(id) => _ = fenced.insert(id),
             E::Unregistered(id) if shutting_down.contains(&id) || fenced.contains(&id) => {
                 entry.event = E::UnregisteredAfterLeaving
             }
             _ => {}
         }
     }
-    LogTail { recent_events, partition_election_time, controller_restart }
+    LogTail { events_newest_first, partition_election_time, controller_restart }
 }
 
 /// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.
@@ -419,13 +429,13 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
             Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
             Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),
             Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),
-            Some(MetadataRecord::FenceBroker(r)) => add(E::Fenced(r.id)),
+            Some(MetadataRecord::FenceBroker(r)) => add(E::FencedUncleanly(r.id)),
             Some(MetadataRecord::BrokerRegistrationChange(r)) => {
                 if r.in_controlled_shutdown.value() == 1 {
                     add(E::ShutdownStarted(r.broker_id));
                 }
                 match r.fenced.value() {
-                    1 => add(E::Fenced(r.broker_id)),
+                    1 => add(E::FencedUncleanly(r.broker_id)),
                     -1 => add(E::Unfenced),
                     _ => {}
                 }

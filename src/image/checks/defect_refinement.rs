@@ -29,7 +29,7 @@ fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
             return None;
         }
         let record = record_at(log, &defect.location)?;
-        match required_object(MissingObject::Topic, &record)? {
+        match required_object(MissingPrerequisite::Topic, &record)? {
             ObjectKey::Topic(id) => Some(id),
             _ => None,
         }
@@ -90,7 +90,7 @@ fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
 
 /// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
 fn mark_unreachable(defects: &mut Defects, log: &Log) {
-    if let Some(stop) = snapshot_load_failure(defects, log) {
+    if let Some(stop) = snapshot_stop_location(defects, log) {
         defects.update_each(|defect| {
             let here = read_position(log, &defect.location);
             if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_if_record_skipped.is_some() {
@@ -100,7 +100,7 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
             }
         });
     }
-    let Some(cut) = log.truncation() else { return };
+    let Some(cut) = log.startup_truncation() else { return };
     let from = read_position(log, &cut.location);
     // The truncated file may not be among the log's segments, so fall back to the next one.
     let next = log.segments().iter().find(|segment| Some(&segment.path) > cut.location.file.as_ref());
@@ -123,8 +123,7 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     });
 }
 
-/// Where Kafka stops loading the snapshot that the state is based on.
-fn snapshot_load_failure(defects: &Defects, log: &Log) -> Option<Location> {
+fn snapshot_stop_location(defects: &Defects, log: &Log) -> Option<Location> {
     let path = &log.snapshot()?.path;
     let may_stop_controller = |defect: &&Defect| {
         let code = matches!(defect.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
@@ -154,7 +153,7 @@ fn update_loads_if_record_skipped(defects: &mut Defects, image: &Image) {
 
 /// Codes of records at which a controller may stop.
 fn may_stop_controller(code: Code) -> bool {
-    MissingObject::from_code(code).is_some() || code.is_undecodable_record()
+    MissingPrerequisite::from_code(code).is_some() || code.is_undecodable_record()
 }
 
 /// Whether later records depend on this rejected record, as when the second topic with a name has partitions.
@@ -171,7 +170,7 @@ fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
 
 /// The kind of object that a record found missing or in an unexpected state.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum MissingObject {
+enum MissingPrerequisite {
     Topic,
     Partition,
     Broker,
@@ -182,7 +181,7 @@ enum MissingObject {
     RemovalTarget,
 }
 
-impl MissingObject {
+impl MissingPrerequisite {
     fn from_code(code: Code) -> Option<Self> {
         Some(match code {
             Code::UnknownTopic => Self::Topic,
@@ -236,23 +235,23 @@ fn created_object(record: &MetadataRecord<'_>) -> Option<ObjectKey> {
 }
 
 /// The object that a record depends on, given what it found missing.
-fn required_object(missing: MissingObject, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
+fn required_object(missing: MissingPrerequisite, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
     use MetadataRecord as R;
     Some(match (missing, record) {
-        (MissingObject::Topic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
-        (MissingObject::Topic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
-        (MissingObject::Topic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
-        (MissingObject::Partition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
-        (MissingObject::Broker, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
-        (MissingObject::Broker, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
-        (MissingObject::Broker, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
-        (MissingObject::Broker | MissingObject::RemovalTarget, R::UnregisterBroker(r)) => {
+        (MissingPrerequisite::Topic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingPrerequisite::Topic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingPrerequisite::Topic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
+        (MissingPrerequisite::Partition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
+        (MissingPrerequisite::Broker, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
+        (MissingPrerequisite::Broker, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
+        (MissingPrerequisite::Broker, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
+        (MissingPrerequisite::Broker | MissingPrerequisite::RemovalTarget, R::UnregisterBroker(r)) => {
             ObjectKey::Broker(r.broker_id)
         }
-        (MissingObject::Controller | MissingObject::RemovalTarget, R::UnregisterController(r)) => {
+        (MissingPrerequisite::Controller | MissingPrerequisite::RemovalTarget, R::UnregisterController(r)) => {
             ObjectKey::Controller(r.controller_id)
         }
-        (MissingObject::Acl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
+        (MissingPrerequisite::Acl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
         _ => return None,
     })
 }
@@ -263,7 +262,7 @@ struct SkippedRange {
     location: Location,
     message: String,
     /// The record type, if exactly one record was skipped and its type is readable.
-    api_key: Option<i16>,
+    sole_record_api_key: Option<i16>,
 }
 
 /// The maximum number of defects to explain, which bounds the time spent on hostile input.
@@ -271,8 +270,9 @@ const MAX_LINKED_DEFECTS: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
-    let missing_object =
-        |defect: &Defect| MissingObject::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some());
+    let missing_object = |defect: &Defect| {
+        MissingPrerequisite::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
+    };
     if defects.stored().iter().find_map(missing_object).is_none() {
         return;
     }
@@ -303,8 +303,9 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
             }
             None => {
                 let before = skipped.partition_point(|range| range.position < here);
-                let may_explain =
-                    |range: &&SkippedRange| range.api_key.is_none_or(|key| missing.is_explained_by_lost_type(key));
+                let may_explain = |range: &&SkippedRange| {
+                    range.sole_record_api_key.is_none_or(|key| missing.is_explained_by_lost_type(key))
+                };
                 skipped[..before].iter().rfind(may_explain).map(|range| (range.location.clone(), range.message.clone()))
             }
         };
@@ -335,11 +336,11 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
     let skips_rest = defect.code == Code::RecordCountMismatch && defect.lost.is_some();
     // A record decoded with an assumed layout is not lost.
     let is_one_record = defect.code.is_undecodable_record() && defect.lost.is_some();
-    let applied = defect.code == Code::CrcMismatch && log.trust() == TrustMode::AllReadable;
+    let applied = defect.code == Code::CrcMismatch && log.trust_mode() == TrustMode::AllReadable;
     if applied || !(skips_batch || skips_rest || is_one_record) {
         return None;
     }
-    let api_key = if is_one_record {
+    let sole_record_api_key = if is_one_record {
         let value = raw_record_at(log, &defect.location)?.value?;
         record::Frame::parse(value).ok().map(|frame| frame.api_key)
     } else {
@@ -356,7 +357,7 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
         position: read_position(log, &defect.location)?,
         location: defect.location.clone(),
         message,
-        api_key,
+        sole_record_api_key,
     })
 }
 

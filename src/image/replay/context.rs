@@ -2,7 +2,7 @@
 
 use super::observer::Observer;
 use super::tally::Tally;
-use super::unapplied::UnappliedRecords;
+use super::unapplied::NewerKafkaRecords;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::image::conflict::Conflict;
@@ -22,14 +22,14 @@ pub(crate) struct ReplayContext<'a> {
 #[derive(Clone, Debug)]
 pub(crate) struct ReplayResult {
     /// Defects of records. Byte-level defects are stored in the log.
-    pub(crate) defects: Defects,
+    pub(crate) record_defects: Defects,
     pub(crate) snapshot_tally: Tally,
     pub(crate) log_tally: Tally,
-    pub(crate) unapplied: UnappliedRecords,
+    pub(crate) newer_kafka_records: NewerKafkaRecords,
     /// The first offset in the files, if earlier records are missing.
     history_missing_before: Option<Offset>,
     /// The level of metadata.version last read, in a transaction or not.
-    pub(super) metadata_version: Option<i16>,
+    pub(super) last_metadata_version: Option<i16>,
     /// Whether a record that may set that level was not understood.
     pub(super) may_have_missed_level: bool,
     /// The (type, version, level) combinations already reported as too new for the level.
@@ -42,12 +42,12 @@ impl ReplayResult {
     /// The initial value, before the first record.
     pub(crate) fn new(log: &Log, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         Self {
-            defects: Defects::default(),
+            record_defects: Defects::default(),
             snapshot_tally: Tally::default(),
             log_tally: Tally::default(),
-            unapplied: UnappliedRecords::default(),
+            newer_kafka_records: NewerKafkaRecords::default(),
             history_missing_before: history_missing_before(log),
-            metadata_version: None,
+            last_metadata_version: None,
             may_have_missed_level: damage_may_hide_metadata_version(log),
             reported_too_new_versions: HashSet::new(),
             record_filter: filter,
@@ -64,7 +64,7 @@ impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
         let missing_before = self.result.history_missing_before.filter(|_| conflict.may_be_due_to_missing_history());
-        let (handle, applied) = (conflict.record(), conflict.is_applied());
+        let (handle, applied) = (conflict.offending_record(), conflict.is_applied());
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = missing_before {
             if self.log.dir().is_none() {
@@ -75,7 +75,7 @@ impl ReplayContext<'_> {
             defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
         }
         self.observer.on_conflict(handle, &defect, applied);
-        self.result.defects.push(defect);
+        self.result.record_defects.push(defect);
     }
 }
 
@@ -83,7 +83,7 @@ impl ReplayContext<'_> {
 /// records too.
 fn damage_may_hide_metadata_version(log: &Log) -> bool {
     let mut all = log.defects().stored().iter();
-    all.any(|defect| defect.code != Code::OffsetGap && log.may_have_lost_records(defect))
+    all.any(|defect| defect.code != Code::OffsetGap && log.defect_may_hide_records(defect))
 }
 
 /// The first offset in the files, if earlier records are missing.

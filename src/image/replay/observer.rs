@@ -50,8 +50,8 @@ pub enum EventFilter {
     /// Everything, record by record.
     All,
     /// Everything but partitions that are created with their topic, which are nearly all of a snapshot.
-    SkipNewPartitions,
-    /// Like `SkipNewPartitions`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
+    BulkNewPartitions,
+    /// Like `BulkNewPartitions`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
     /// always reported, in order among the changes of topics but possibly after later changes of other objects.
     SkipRoutineChanges,
 }
@@ -71,7 +71,7 @@ pub(crate) struct SequentialNoObserver;
 
 impl Observer for SequentialNoObserver {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::SkipNewPartitions
+        EventFilter::BulkNewPartitions
     }
 }
 

@@ -172,7 +172,7 @@ impl RecordRun {
         let applies = |offset| in_snapshot || (offset >= log.first_applied_offset() && log.is_within_cutoff(offset));
         let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
-        if !log.has_only_built_in_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
+        if !log.uses_only_typed_readers() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
         }
         let (mut last, mut tally) = (first.offset, TypeTally::default());

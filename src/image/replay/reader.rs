@@ -26,7 +26,7 @@ impl<'a> ReplayContext<'a> {
         match events {
             // Decoding ahead costs memory, while this observer itself may need very little.
             EventFilter::All => parallel::read_sequential(log, batches, false, &mut consume),
-            EventFilter::SkipNewPartitions => parallel::read(log, batches, false, &mut consume),
+            EventFilter::BulkNewPartitions => parallel::read(log, batches, false, &mut consume),
             EventFilter::SkipRoutineChanges => parallel::read(log, batches, true, &mut consume),
         }
         replay.flush_deferred(self);
@@ -73,7 +73,7 @@ impl<'a> ReplayContext<'a> {
     /// Adds a defect, after those of all earlier records.
     fn report_defect(&mut self, defect: Defect, replay: &mut Replay) {
         replay.flush_deferred(self);
-        self.result.defects.push(defect);
+        self.result.record_defects.push(defect);
     }
 
     fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut Replay) {
@@ -88,7 +88,7 @@ impl<'a> ReplayContext<'a> {
                 self.check_record_version(first, PartitionRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionRecord::API_KEY, tally);
                 if self.observer.event_filter() != EventFilter::All {
-                    partitions = replay.add_partitions_bulk(topic, partitions, counts, self);
+                    partitions = replay.try_add_partitions_bulk(topic, partitions, counts, self);
                 }
                 for partition in partitions {
                     self.observer.on_record();
@@ -132,7 +132,7 @@ impl<'a> ReplayContext<'a> {
                 };
                 let message = format!("control record of type {kind}, {reason}");
                 let defect = Defect::new(Code::BadControlRecord, self.record_location(record), message);
-                self.result.defects.push(defect.kafka_behavior("its Raft reader stops here"));
+                self.result.record_defects.push(defect.kafka_behavior("its Raft reader stops here"));
             }
             Err(error) => {
                 let defect = Defect::new(Code::BadControlRecord, self.record_location(record), error.to_string())
@@ -164,7 +164,7 @@ impl<'a> ReplayContext<'a> {
                 if let MetadataRecord::FeatureLevel(level) = &parsed.record
                     && level.name.bytes() == METADATA_VERSION.as_bytes()
                 {
-                    self.result.metadata_version = Some(level.feature_level);
+                    self.result.last_metadata_version = Some(level.feature_level);
                 }
                 if let Some(frame) = frame {
                     self.check_record_version(handle, frame.api_key, frame.version, replay);
@@ -186,7 +186,11 @@ impl<'a> ReplayContext<'a> {
                 }
             }
             None => {
-                self.result.unapplied.add_if_from_newer_kafka(handle, &decoded, self.result.metadata_version);
+                self.result.newer_kafka_records.add_if_from_newer_kafka(
+                    handle,
+                    &decoded,
+                    self.result.last_metadata_version,
+                );
                 self.result.may_have_missed_level |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
@@ -217,7 +221,7 @@ impl<'a> ReplayContext<'a> {
             defect.loads_if_record_skipped = Some(true);
             self.report_defect(defect, replay);
         }
-        let Some(level) = self.result.metadata_version else {
+        let Some(level) = self.result.last_metadata_version else {
             return;
         };
         if levels::level_writes_record(level, api_key, version)
@@ -250,7 +254,7 @@ fn single_record_loss(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
     // Offsets inside a snapshot are not log offsets.
     let offset = record.offset;
     DataLoss {
-        records: Some(1),
+        record_count: Some(1),
         first_and_last_offset: (!in_snapshot).then_some((offset, offset)),
         bytes: Some(u64::from(record.length)),
     }

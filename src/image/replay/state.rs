@@ -4,7 +4,7 @@ use super::context::{ReplayContext, ReplayResult};
 use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, SequentialNoObserver};
 use super::tally::Tally;
 use super::transactions::Replay;
-use super::unapplied::UnappliedRecords;
+use super::unapplied::NewerKafkaRecords;
 use crate::base::problem::{Code, Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
@@ -24,7 +24,7 @@ pub struct State {
     diagnosed_problems: Vec<Problem>,
     snapshot_tally: Tally,
     log_tally: Tally,
-    unapplied: UnappliedRecords,
+    newer_kafka_records: NewerKafkaRecords,
 }
 
 impl State {
@@ -87,8 +87,8 @@ impl State {
     }
 
     /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
-    pub fn unapplied(&self) -> &UnappliedRecords {
-        &self.unapplied
+    pub fn newer_kafka_records(&self) -> &NewerKafkaRecords {
+        &self.newer_kafka_records
     }
 
     /// Record counts of the snapshot.
@@ -209,7 +209,8 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
         let is_level_certain = self.result.is_level_certain();
-        let ReplayResult { defects: mut replayed, snapshot_tally, log_tally, mut unapplied, .. } = self.result;
+        let ReplayResult { record_defects: mut replayed, snapshot_tally, log_tally, mut newer_kafka_records, .. } =
+            self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
         final_state::check(&image, open, is_level_certain, &mut replayed);
         let mut defects = self.log.defects().clone();
@@ -217,7 +218,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         defect_refinement::refine_defects(&mut defects, &image);
         // Confluent Server writes records that Kafka does not know.
         if image.features().confluent_feature().is_some() {
-            unapplied = UnappliedRecords::default();
+            newer_kafka_records = NewerKafkaRecords::default();
             defects.downgrade_to_info(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
             // It keeps its level in confluent.metadata.version.
             defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
@@ -229,7 +230,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
             diagnosed_problems: Vec::new(),
             snapshot_tally,
             log_tally,
-            unapplied,
+            newer_kafka_records,
         };
         (state, self.observer)
     }

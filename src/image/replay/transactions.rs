@@ -186,7 +186,7 @@ impl Replay {
     }
 
     /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.
-    pub(crate) fn add_partitions_bulk(
+    pub(crate) fn try_add_partitions_bulk(
         &mut self,
         topic: Uuid,
         partitions: Vec<Partition>,
@@ -199,7 +199,7 @@ impl Replay {
         }
         self.image
             .topics
-            .fill_empty_topic(topic, partitions, counts, |filled| context.observer.on_new_partitions(topic, filled))
+            .try_fill_empty_topic(topic, partitions, counts, |filled| context.observer.on_new_partitions(topic, filled))
     }
 
     /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).

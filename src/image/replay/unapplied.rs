@@ -7,7 +7,7 @@ use crate::source::RecordRef;
 
 /// Records that were not applied because their type or version is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UnappliedRecords {
+pub struct NewerKafkaRecords {
     /// How many there are.
     pub count: u64,
     /// The first `MAX_FIRST_RECORDS` such records.
@@ -16,7 +16,7 @@ pub struct UnappliedRecords {
     pub metadata_version: Option<i16>,
 }
 
-impl UnappliedRecords {
+impl NewerKafkaRecords {
     /// The maximum number of handles kept.
     const MAX_FIRST_RECORDS: usize = 1000;
 
@@ -27,7 +27,7 @@ impl UnappliedRecords {
         level: Option<i16>,
     ) {
         let is_newer = match record {
-            DecodedRecord::Incompatible(..) => true,
+            DecodedRecord::SuppliedIncompatible(..) => true,
             DecodedRecord::SuppliedOnlyType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
             DecodedRecord::Undecodable(error) => match error {
                 ParseError::UnknownVersion(_) => true,
@@ -37,7 +37,7 @@ impl UnappliedRecords {
             DecodedRecord::Builtin(_)
             | DecodedRecord::SuppliedSchema(..)
             | DecodedRecord::AssumedCompatible(..)
-            | DecodedRecord::TrailingBytes(_) => false,
+            | DecodedRecord::SuppliedTrailingBytes(_) => false,
         };
         if !is_newer {
             return;

@@ -62,7 +62,7 @@ impl BrokerBloomFilter {
 
     /// Whether a broker is in a list; `None` if the record must be read to decide.
     #[inline]
-    pub(super) fn contains(self, list: BrokerList, broker: i32) -> Option<bool> {
+    pub(super) fn contains_if_known(self, list: BrokerList, broker: i32) -> Option<bool> {
         if self.0 & Self::bit(broker) == 0 {
             return Some(false);
         }

@@ -73,7 +73,7 @@ const RECOVERING: u16 = 1;
 const ADDING: u16 = 2;
 const REMOVING: u16 = 4;
 const HAS_PREFERRED_LEADER: u16 = 8;
-const HAS_ELR: u16 = 16;
+const HAS_ELR_OR_LAST_KNOWN: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
 const ISR_CHANGED_LAST: u16 = 64;
 /// The flag bits from this one up store the high part of [`BrokerBloomFilter`].
@@ -124,7 +124,7 @@ impl Partition {
 
     /// Whether the ELR or the last known ELR is non-empty.
     pub(crate) fn has_elr_or_last_known(&self) -> bool {
-        self.flags & HAS_ELR != 0
+        self.flags & HAS_ELR_OR_LAST_KNOWN != 0
     }
 
     /// Whether the ISR is smaller than the replica set, not counting replicas being added (`TopicCommand`).
@@ -336,7 +336,7 @@ impl Partition {
     /// Empties ELR and last known ELR, as a ClearElrRecord does.
     pub(crate) fn clear_elr(&mut self, handle: RecordRef) {
         let origins = FieldOrigins { elr: handle, last_known_elr: handle, ..self.origins() };
-        self.flags &= !HAS_ELR;
+        self.flags &= !HAS_ELR_OR_LAST_KNOWN;
         self.finish_change(handle, origins);
     }
 
@@ -378,7 +378,7 @@ impl Partition {
             | flag(summary.adding > 0, ADDING)
             | flag(summary.removing > 0, REMOVING)
             | flag(summary.has_preferred_leader, HAS_PREFERRED_LEADER)
-            | flag(summary.elr_and_last_known_count > 0, HAS_ELR)
+            | flag(summary.elr_and_last_known_count > 0, HAS_ELR_OR_LAST_KNOWN)
             | flag(summary.isr < summary.replicas.saturating_sub(summary.adding), UNDER_REPLICATED);
     }
 }
@@ -403,7 +403,7 @@ struct ListSummary {
 #[derive(Clone, Copy, Debug)]
 pub enum Directories<'a> {
     /// No record named any: every replica counts as MIGRATING.
-    Migrating { replica_count: usize },
+    AllMigrating { replica_count: usize },
     /// The directories listed in a record.
     Listed(Array<'a, Uuid>),
 }
@@ -412,7 +412,7 @@ impl<'a> Directories<'a> {
     /// One id for each replica.
     pub(crate) fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
         let (count, listed) = match self {
-            Self::Migrating { replica_count } => (replica_count, Array::EMPTY),
+            Self::AllMigrating { replica_count } => (replica_count, Array::EMPTY),
             Self::Listed(listed) => (listed.len(), listed),
         };
         (0..count).map(move |n| listed.get(n).unwrap_or(Uuid::ZERO))
@@ -492,7 +492,7 @@ fn read_directories(handle: RecordRef, records: RecordResolver<'_>) -> Option<Ar
 fn classify_directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
     match listed {
         Some(listed) if listed.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(listed),
-        _ => Directories::Migrating { replica_count: replicas },
+        _ => Directories::AllMigrating { replica_count: replicas },
     }
 }
 
@@ -536,7 +536,7 @@ impl<'a> RecordResolver<'a> {
     pub fn is_broker_in_list(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         partition
             .broker_filter()
-            .contains(list, broker)
+            .contains_if_known(list, broker)
             .unwrap_or_else(|| read_list(partition, list, self).contains(&broker))
     }
 }

@@ -332,7 +332,7 @@ impl Topics {
 
     /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
     /// the topic is missing, shared or not empty.
-    pub(crate) fn fill_empty_topic(
+    pub(crate) fn try_fill_empty_topic(
         &mut self,
         id: Uuid,
         partitions: Vec<Partition>,

@@ -129,14 +129,14 @@ impl ReplayCache {
                     return None;
                 }
             }
-            self.cache(position, &paused, to);
+            self.insert_pass(position, &paused, to);
         }
         Some(paused)
     }
 
     /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense near the last
     /// requested moment and get sparser with distance.
-    fn cache(&mut self, next: usize, paused: &PausedPass, requested: usize) {
+    fn insert_pass(&mut self, next: usize, paused: &PausedPass, requested: usize) {
         let index = self.cached.partition_point(|cached| cached.next_batch < next);
         if self.cached.get(index).is_some_and(|cached| cached.next_batch == next) {
             return;

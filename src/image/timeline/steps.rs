@@ -74,7 +74,7 @@ fn find_step_offset(
 
 /// The first offset of the step that ends at a moment.
 pub(super) fn step_start(log: &Log, end: Offset, step_size: StepSize) -> Offset {
-    match (step_size, log.batch_at_offset(end)) {
+    match (step_size, log.trusted_batch_at(end)) {
         (StepSize::Batch, Some(batch)) => batch.header.base_offset,
         _ => end,
     }

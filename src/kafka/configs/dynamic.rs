@@ -2,7 +2,7 @@
 //!
 //! Kafka: `DynamicBrokerConfig` of 4.4.0, and the validators of its configs.
 
-use super::{Scope, config, definition, valid_values};
+use super::{Scope, definition, exact_definition, valid_values};
 use crate::kafka::codes::ConfigResourceType;
 use serde::Deserialize;
 
@@ -20,7 +20,7 @@ pub(super) enum UpdateMode {
 /// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
 /// accepts it. Unknown keys accept any value.
 pub(crate) fn why_broker_ignores(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
-    let exact_definition = config(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
+    let exact_definition = exact_definition(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
     if let Some(exact) = exact_definition {
         match exact.dynamic {
             None => return Some("it is read from the configuration file only".to_owned()),

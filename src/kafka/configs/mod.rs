@@ -180,7 +180,7 @@ pub fn all() -> &'static [Config] {
 }
 
 /// The definition of a key in a scope.
-pub(crate) fn config(scope: Scope, name: &str) -> Option<&'static Config> {
+pub(crate) fn exact_definition(scope: Scope, name: &str) -> Option<&'static Config> {
     let found = all().binary_search_by(|c| (c.scope, c.name).cmp(&(scope, name)));
     found.ok().and_then(|index| all().get(index))
 }
@@ -189,14 +189,14 @@ pub(crate) fn config(scope: Scope, name: &str) -> Option<&'static Config> {
 /// SASL mechanism, uses the definition of the bare key.
 pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
     let scope = Scope::from_resource_type(resource)?;
-    if let Some(found) = config(scope, key) {
+    if let Some(found) = exact_definition(scope, key) {
         return Some(found);
     }
     if scope != Scope::Broker {
         return None;
     }
     let rest = key.strip_prefix("listener.name.")?;
-    rest.match_indices('.').take(2).find_map(|(index, _)| config(scope, rest.get(index + 1..)?))
+    rest.match_indices('.').take(2).find_map(|(index, _)| exact_definition(scope, rest.get(index + 1..)?))
 }
 
 /// Whether a broker config is inherently per-node, so that differences between nodes are expected.
@@ -248,11 +248,10 @@ pub(crate) fn is_public_mirror_key(name: &str) -> bool {
     ];
     let is_client_key = name.starts_with("ssl.") || name.starts_with("sasl.");
     let is_public = |config: &Config| config.kind != Type::Password;
-    MIRROR_KEYS.contains(&name) || (is_client_key && config(Scope::Broker, name).is_some_and(is_public))
+    MIRROR_KEYS.contains(&name) || (is_client_key && exact_definition(Scope::Broker, name).is_some_and(is_public))
 }
 
-/// The topic configs that take their default from a broker config.
-pub(crate) fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static Config> {
+pub(crate) fn inheriting_topic_configs(broker_name: &str) -> impl Iterator<Item = &'static Config> {
     all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
 }
 
@@ -262,7 +261,7 @@ pub(crate) fn topic_synonyms(broker_name: &str) -> impl Iterator<Item = &'static
 pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
-        Some(scope) => config(scope, name).is_some_and(Config::is_in_latest_release),
+        Some(scope) => exact_definition(scope, name).is_some_and(Config::is_in_latest_release),
         // Only releases that know the type write it, and their checker is not out yet.
         None => resource == ConfigResourceType::CLUSTER_MIRROR,
     }
@@ -272,7 +271,7 @@ pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool 
 pub(crate) fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
-        Some(scope) => config(scope, name).is_some_and(|config| config.exists_in_release(release)),
+        Some(scope) => exact_definition(scope, name).is_some_and(|config| config.exists_in_release(release)),
         None => false,
     }
 }
@@ -284,21 +283,21 @@ mod tests {
     #[test]
     fn definitions_are_read_and_found() {
         assert_eq!(all().len(), 509);
-        let password = config(Scope::Broker, "ssl.key.password").unwrap();
+        let password = exact_definition(Scope::Broker, "ssl.key.password").unwrap();
         assert_eq!(password.kind, Type::Password);
-        let retention = config(Scope::Topic, "retention.ms").unwrap();
+        let retention = exact_definition(Scope::Topic, "retention.ms").unwrap();
         assert_eq!((retention.kind, retention.default), (Type::Long, Some("604800000")));
         assert_eq!(retention.broker_synonyms, ["log.retention.ms", "log.retention.minutes", "log.retention.hours"]);
-        assert_eq!(config(Scope::Broker, "retention.ms"), None);
-        assert_eq!(config(Scope::Topic, ""), None);
-        assert!(config(Scope::Broker, "node.id").unwrap().required);
-        let names: Vec<_> = topic_synonyms("log.roll.hours").map(|c| c.name).collect();
+        assert_eq!(exact_definition(Scope::Broker, "retention.ms"), None);
+        assert_eq!(exact_definition(Scope::Topic, ""), None);
+        assert!(exact_definition(Scope::Broker, "node.id").unwrap().required);
+        let names: Vec<_> = inheriting_topic_configs("log.roll.hours").map(|c| c.name).collect();
         assert_eq!(names, ["segment.ms"]);
     }
 
     #[test]
     fn values_are_compared_with_defaults_by_their_type() {
-        let is = |scope, name, value| config(scope, name).unwrap().is_default(value);
+        let is = |scope, name, value| exact_definition(scope, name).unwrap().is_default(value);
         assert!(is(Scope::Topic, "retention.ms", " 604800000"));
         assert!(!is(Scope::Topic, "retention.ms", "604800001"));
         assert!(!is(Scope::Topic, "retention.ms", "a week"));
@@ -331,11 +330,11 @@ mod tests {
             assert_ne!((pair[0].scope, pair[0].name), (pair[1].scope, pair[1].name));
         }
         assert!(all().iter().all(|c| c.exists_in_release(c.first_release.parse().unwrap())));
-        let removed = config(Scope::Topic, "message.format.version").unwrap();
+        let removed = exact_definition(Scope::Topic, "message.format.version").unwrap();
         assert!(removed.exists_in_release(Release::new(3, 9)) && !removed.exists_in_release(Release::new(4, 0)));
-        let new = config(Scope::Broker, "mirror.num.replica.fetchers").unwrap();
+        let new = exact_definition(Scope::Broker, "mirror.num.replica.fetchers").unwrap();
         assert!(!new.exists_in_release(Release::new(4, 4)) && new.exists_in_release(Release::new(4, 5)));
-        assert!(config(Scope::Broker, "log.dirs").unwrap().exists_in_release(Release::new(4, 5)));
+        assert!(exact_definition(Scope::Broker, "log.dirs").unwrap().exists_in_release(Release::new(4, 5)));
     }
 
     // Brokers of 4.4.0 report 229 keys: those that have a validator.

@@ -3,7 +3,7 @@
 //! Kafka: `ConfigDef.parseType`, in `configs.json` the validators of `LogConfig` in 4.4.0, and in `validators.json`
 //! those of `AbstractKafkaConfig`, each under the first sampled release that has it.
 
-use super::{Config, Scope, Type, config};
+use super::{Config, Scope, Type, exact_definition};
 use crate::kafka::releases::Release;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -35,7 +35,9 @@ impl Validator {
     }
 
     fn for_topic(key: &str) -> Self {
-        config(Scope::Topic, key).and_then(|definition| Self::parse(definition.accepts?)).unwrap_or(Self::Anything)
+        exact_definition(Scope::Topic, key)
+            .and_then(|definition| Self::parse(definition.accepts?))
+            .unwrap_or(Self::Anything)
     }
 
     /// `None` for `release` means the newest.
@@ -67,7 +69,7 @@ static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>>
 /// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts it. Unknown keys
 /// accept any value.
 pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
-    let definition = config(Scope::Topic, key).filter(|definition| definition.is_in_latest_release())?;
+    let definition = exact_definition(Scope::Topic, key).filter(|definition| definition.is_in_latest_release())?;
     if key == "segment.bytes"
         && value.trim().parse().is_ok_and(|bytes| (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes))
     {
@@ -198,7 +200,7 @@ mod tests {
     fn broker_ranges_accept_bounds_and_reject_values_beyond() {
         let entries: Vec<serde_json::Value> = serde_json::from_str(include_str!("validators.json")).unwrap();
         for entry in &entries {
-            let definition = config(Scope::Broker, entry["name"].as_str().unwrap()).unwrap();
+            let definition = exact_definition(Scope::Broker, entry["name"].as_str().unwrap()).unwrap();
             let mut tried = 0;
             for release in
                 super::super::SAMPLED_RELEASES.into_iter().filter(|release| definition.exists_in_release(*release))

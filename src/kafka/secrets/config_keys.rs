@@ -14,7 +14,7 @@ pub(super) fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
 }
 
 fn is_password_key(key: &str) -> bool {
-    configs::config(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
+    configs::exact_definition(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
 }
 
 /// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of

@@ -62,13 +62,13 @@ impl DecompressionLimits {
     }
 
     /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
-    pub(crate) fn charge_file(&self) -> bool {
+    pub(crate) fn try_charge_file(&self) -> bool {
         !self.is_file_compressed || self.lease.try_take(FILE_COST)
     }
 
     /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget. `records` gives the
     /// count and bytes of the records that add to the image.
-    pub(crate) fn charge_uncompressed_batch(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
+    pub(crate) fn try_charge_uncompressed(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
         if !self.is_file_compressed {
             return true;
         }

@@ -30,8 +30,7 @@ impl BatchEntry {
     pub(crate) const CONTROL: u8 = 2;
     /// Decompressed into a buffer of its own.
     pub(crate) const DECOMPRESSED: u8 = 4;
-    /// Compressed, and could not be decompressed.
-    pub(crate) const UNDECODABLE: u8 = 8;
+    pub(crate) const DECOMPRESSION_FAILED: u8 = 8;
     /// A magic other than 2.
     pub(crate) const UNSUPPORTED_MAGIC: u8 = 16;
     /// The trust mode allows its records to be applied.
@@ -53,13 +52,13 @@ impl BatchEntry {
         self.flags & flag != 0
     }
 
-    pub(crate) fn is_trusted(&self) -> bool {
+    pub(crate) fn is_valid_v2(&self) -> bool {
         self.has_flag(Self::VALID_CRC) && !self.has_flag(Self::UNSUPPORTED_MAGIC)
     }
 
     /// Whether Kafka's Raft reader accepts it. Other magics and bad compression pass recovery, but stop the reader.
     pub(crate) fn is_readable_by_kafka(&self) -> bool {
-        self.is_trusted() && !self.has_flag(Self::UNDECODABLE)
+        self.is_valid_v2() && !self.has_flag(Self::DECOMPRESSION_FAILED)
     }
 
     /// Whether it may be applied, regardless of whether the snapshot covers it.
@@ -97,8 +96,8 @@ impl BatchEntry {
     pub(crate) fn records<'a>(&self, source: &'a SourceBuffers, header: &BatchHeader) -> Records<'a> {
         let parser = RecordParser::new(header, self.record_buffer);
         let (bytes, start) = self.record_buffer_and_start(source);
-        if self.has_flag(Self::UNDECODABLE) || header.magic < 2 {
-            return Records::undecodable(parser, start);
+        if self.has_flag(Self::DECOMPRESSION_FAILED) || header.magic < 2 {
+            return Records::not_decompressed(parser, start);
         }
         Records::new(parser, bytes, start, header.record_count)
     }
@@ -130,7 +129,7 @@ impl<'a> Batch<'a> {
 
     /// Its bytes as they are in the file.
     pub fn bytes(&self) -> &'a [u8] {
-        slice_or_empty(self.log.source.bytes(self.file.buffer), self.entry.position.0, self.entry.end_position().0)
+        slice_or_empty(self.log.buffers.bytes(self.file.buffer), self.entry.position.0, self.entry.end_position().0)
     }
 
     /// Recomputes the CRC.
@@ -145,7 +144,7 @@ impl<'a> Batch<'a> {
 
     /// Whether it has magic 2 and a valid CRC, and was reached by following batch lengths.
     pub fn is_trusted(&self) -> bool {
-        self.entry.is_trusted() && !self.entry.has_flag(BatchEntry::SALVAGED)
+        self.entry.is_valid_v2() && !self.entry.has_flag(BatchEntry::SALVAGED)
     }
 
     /// Whether its records may be applied: by default when it is trusted, see
@@ -184,7 +183,7 @@ impl<'a> Batch<'a> {
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
         let from = record.reference.position().0;
         slice_or_empty(
-            self.entry.record_buffer_and_start(&self.log.source).0,
+            self.entry.record_buffer_and_start(&self.log.buffers).0,
             from,
             from.saturating_add(record.length.into()),
         )
@@ -192,7 +191,7 @@ impl<'a> Batch<'a> {
 
     /// Iterates over the records. See [`Records`] for how errors are handled.
     pub fn records(&self) -> Records<'a> {
-        self.entry.records(&self.log.source, &self.header)
+        self.entry.records(&self.log.buffers, &self.header)
     }
 
     /// Its file, position and base offset.
@@ -200,26 +199,23 @@ impl<'a> Batch<'a> {
         Location::new(&self.file.path, self.entry.position, self.header.base_offset)
     }
 
-    /// The [`Origin::offset`] of one of its records.
-    pub(crate) fn log_offset(&self, record: &Record<'_>) -> Offset {
+    pub(crate) fn origin_offset(&self, record: &Record<'_>) -> Offset {
         let last_contained = || self.file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
         if self.in_snapshot() { last_contained() } else { record.offset }
     }
 
-    /// The [`Origin::epoch`] of its records.
-    pub(crate) fn log_epoch(&self) -> Epoch {
+    pub(crate) fn origin_epoch(&self) -> Epoch {
         self.file.kind.epoch().filter(|_| self.in_snapshot()).unwrap_or(self.header.epoch)
     }
 
-    /// The [`Origin::time`] of one of its records.
-    pub(crate) fn log_time(&self, record: &Record<'_>) -> Timestamp {
+    pub(crate) fn origin_time(&self, record: &Record<'_>) -> Timestamp {
         self.file.last_contained_time.filter(|_| self.in_snapshot()).unwrap_or(record.timestamp)
     }
 
     /// The origin of one of its records.
     pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
         let position = if self.is_decompressed() { self.entry.position } else { record.reference.position() };
-        let (offset, epoch, time) = (self.log_offset(record), self.log_epoch(), self.log_time(record));
+        let (offset, epoch, time) = (self.origin_offset(record), self.origin_epoch(), self.origin_time(record));
         Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot: self.in_snapshot() }
     }
 

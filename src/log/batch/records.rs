@@ -310,18 +310,18 @@ pub struct Records<'a> {
     index: u32,
     declared_count: i32,
     is_done: bool,
-    is_undecodable: bool,
+    is_not_decompressed: bool,
 }
 
 impl<'a> Records<'a> {
     /// The records in `bytes` from `position` to their end.
     pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, count: i32) -> Self {
-        Self { parser, bytes, position, index: 0, declared_count: count, is_done: false, is_undecodable: false }
+        Self { parser, bytes, position, index: 0, declared_count: count, is_done: false, is_not_decompressed: false }
     }
 
     /// Yields one error and no records.
-    pub(crate) fn undecodable(parser: RecordParser, position: usize) -> Self {
-        Self { parser, bytes: &[], position, index: 0, declared_count: 0, is_done: false, is_undecodable: true }
+    pub(crate) fn not_decompressed(parser: RecordParser, position: usize) -> Self {
+        Self { parser, bytes: &[], position, index: 0, declared_count: 0, is_done: false, is_not_decompressed: true }
     }
 
     /// Resumes at record number `index`, which starts at position `position`.
@@ -359,7 +359,7 @@ impl<'a> Records<'a> {
     fn finish(&mut self) -> Option<RecordError> {
         self.is_done = true;
         let remaining = self.bytes.len().saturating_sub(self.position) as u64;
-        let kind = if self.is_undecodable {
+        let kind = if self.is_not_decompressed {
             RecordErrorKind::NotDecompressed
         } else if self.declared_count < 0 {
             RecordErrorKind::NegativeCount(self.declared_count)

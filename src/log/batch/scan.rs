@@ -75,7 +75,7 @@ impl ScannedFile {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.charge_uncompressed_batch(|| measure_image_records(batch, buffer)) {
+            if !limits.try_charge_uncompressed(|| weighted_count_and_bytes(batch, buffer)) {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
@@ -107,9 +107,9 @@ impl ScannedFile {
         let mut entry = BatchEntry::new(header, self.buffer, position);
         let (first, last, magic) = (header.base_offset, header.last_offset(), header.magic);
         let defect = |code, message: String, bytes: &[u8]| {
-            let records = u64::try_from(header.record_count).ok();
+            let record_count = u64::try_from(header.record_count).ok();
             let lost =
-                DataLoss { records, first_and_last_offset: Some((first, last)), bytes: Some(bytes.len() as u64) };
+                DataLoss { record_count, first_and_last_offset: Some((first, last)), bytes: Some(bytes.len() as u64) };
             Defect::new(code, Location::new(&self.path, position, first), message).lost(lost)
         };
         let computed = header.compute_crc(batch);
@@ -134,20 +134,20 @@ impl ScannedFile {
             self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
         }
         if magic == 2 && header.codec() != Codec::None {
-            let records = batch.get(HEADER_SIZE..).unwrap_or_default();
-            match limits.decompress(header, records) {
+            let record_count = batch.get(HEADER_SIZE..).unwrap_or_default();
+            match limits.decompress(header, record_count) {
                 Ok(bytes) => {
                     entry.record_buffer = self.source.add(bytes);
                     entry.flags |= BatchEntry::DECOMPRESSED;
                 }
                 Err((code, reason)) => {
-                    entry.flags |= BatchEntry::UNDECODABLE;
+                    entry.flags |= BatchEntry::DECOMPRESSION_FAILED;
                     let message = format!("the records of the batch ({}): {reason}", header.codec());
                     let is_our_limit = code == Code::BatchTooLarge;
                     let kafka = if is_our_limit { "has no such limit" } else { "its Raft reader stops at this batch" };
                     // A bad CRC is already reported.
                     if is_valid {
-                        self.defects.push(defect(code, message, records).kafka_behavior(kafka));
+                        self.defects.push(defect(code, message, record_count).kafka_behavior(kafka));
                     }
                 }
             }
@@ -221,7 +221,7 @@ impl ScannedFile {
 
 /// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
 /// one, since they have no name and need a fifth of the memory at most.
-fn measure_image_records(batch: &[u8], buffer: BufferId) -> (u64, u64) {
+fn weighted_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {

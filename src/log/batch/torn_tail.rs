@@ -43,7 +43,7 @@ pub(super) fn next_batch<'a>(
         let header = BatchHeader::parse_any_magic(batch);
         return Ok((header.map_err(|_| Tail::Garbage("its header does not fit its size".into()))?, batch));
     }
-    let expected = previous.filter(|entry| entry.is_trusted()).map(BatchEntry::next_offset);
+    let expected = previous.filter(|entry| entry.is_valid_v2()).map(BatchEntry::next_offset);
     if magic != 2 || offset.0 < 0 || expected.is_some_and(|expected| expected != offset) {
         return Err(Tail::Garbage(format!("{length} bytes declared, {} left, at offset {offset}", rest.len())));
     }

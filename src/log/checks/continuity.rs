@@ -35,7 +35,7 @@ struct ContinuityChecker<'a> {
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
     pending_untrusted: Option<FileBatch<'a>>,
     /// The inferred offset ranges of untrusted batches, by file and position.
-    inferred_ranges: HashMap<(&'a Path, Position), (Offset, Offset)>,
+    untrusted_batch_ranges: HashMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
     misnumbered_files: HashSet<&'a Path>,
 }
@@ -55,7 +55,7 @@ pub(crate) fn check_continuity<'a>(
     files: &'a [ScannedFile],
     defects: &mut Defects,
 ) -> HashSet<&'a Path> {
-    let previous_batch = previous_batch.filter(|entry| entry.is_trusted());
+    let previous_batch = previous_batch.filter(|entry| entry.is_valid_v2());
     let mut checker = ContinuityChecker {
         next_offset: previous_batch.map(BatchEntry::next_offset),
         previous_epoch: previous_batch.map(|entry| entry.epoch),
@@ -92,7 +92,7 @@ pub(crate) fn check_continuity<'a>(
     }
     defects.push_all(checker.pending_misplaced.take().and_then(|misplaced| misplaced.defect));
     defects.push_all(checker.pending_gap.take());
-    if !checker.inferred_ranges.is_empty() {
+    if !checker.untrusted_batch_ranges.is_empty() {
         defects.update_each(|defect| checker.correct_lost_range(defect));
     }
     checker.misnumbered_files
@@ -103,7 +103,7 @@ pub(crate) fn check_continuity<'a>(
 pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
-    /// Maximum number of entries in `inferred_ranges`.
+    /// Maximum number of entries in `untrusted_batch_ranges`.
     const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED_PER_CODE as usize;
 
     fn check_batch(&mut self, (file, entry): FileBatch<'a>, defects: &mut Defects) {
@@ -111,7 +111,7 @@ impl<'a> ContinuityChecker<'a> {
         self.infer_untrusted_range(entry);
         let misplaced = self.detect_misplaced((file, entry));
         defects.push_all(self.pending_gap.take());
-        if !entry.is_trusted() {
+        if !entry.is_valid_v2() {
             self.pending_untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
             defects.push_all(misplaced.and_then(|misplaced| misplaced.defect));
             // Its own last offset is as doubtful as the rest of it.
@@ -155,9 +155,9 @@ impl<'a> ContinuityChecker<'a> {
             return;
         };
         let (first, end) = (untrusted.base_offset, entry.base_offset);
-        if entry.is_trusted() && end > first && self.inferred_ranges.len() < Self::MAX_INFERRED_RANGES {
+        if entry.is_valid_v2() && end > first && self.untrusted_batch_ranges.len() < Self::MAX_INFERRED_RANGES {
             let key = (&*file.path, untrusted.position);
-            self.inferred_ranges.insert(key, (first, end));
+            self.untrusted_batch_ranges.insert(key, (first, end));
         }
     }
 
@@ -167,7 +167,7 @@ impl<'a> ContinuityChecker<'a> {
             return;
         }
         let key = defect.location.file.as_deref().zip(defect.location.position);
-        if let Some(&(first, end)) = key.and_then(|key| self.inferred_ranges.get(&key)) {
+        if let Some(&(first, end)) = key.and_then(|key| self.untrusted_batch_ranges.get(&key)) {
             let bytes = defect.lost.take().and_then(|lost| lost.bytes);
             defect.lost = Some(DataLoss { bytes, ..DataLoss::from_offsets(first..end) });
         }

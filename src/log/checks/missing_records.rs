@@ -8,12 +8,12 @@ impl Log {
     pub(crate) fn find_record_loss_defect(&self) -> Option<&Defect> {
         let stored = || self.defects().stored().iter();
         let lacks_start = |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
-        stored().find(lacks_start).or_else(|| stored().find(|defect| self.may_have_lost_records(defect)))
+        stored().find(lacks_start).or_else(|| stored().find(|defect| self.defect_may_hide_records(defect)))
     }
 
     /// Whether the defect may hide a record. This excludes a truncated snapshot, since Kafka has no more of it either,
     /// and damage to the part of the log that the snapshot covers.
-    pub(crate) fn may_have_lost_records(&self, defect: &Defect) -> bool {
+    pub(crate) fn defect_may_hide_records(&self, defect: &Defect) -> bool {
         let snapshot = self.snapshot().map(|file| &file.path);
         let in_snapshot = defect.location.file.as_ref() == snapshot;
         let is_unrelated = match defect.code {

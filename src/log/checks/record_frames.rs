@@ -8,9 +8,9 @@ use crate::log::{Batch, Log, Record, RecordError, RecordErrorKind};
 
 impl Log {
     /// Checks the frames of all records.
-    pub fn check_records(&self) -> Defects {
+    pub fn check_record_frames(&self) -> Defects {
         // Such batches cannot be fully parsed, and are already reported.
-        let reported = BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::UNDECODABLE | BatchEntry::TRUNCATED;
+        let reported = BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED | BatchEntry::TRUNCATED;
         let mut defects = Defects::default();
         for batch in self.batches().filter(|batch| !batch.entry.has_flag(reported)) {
             for (index, record) in (0..).zip(batch.records()) {
@@ -31,7 +31,7 @@ impl Batch<'_> {
     pub(crate) fn check_not_empty(&self) -> Option<Defect> {
         (self.header.record_count == 0 && self.bytes().len() == HEADER_SIZE).then(|| {
             Defect::new(Code::RecordCountMismatch, self.location(), "a batch without records")
-                .lost(DataLoss { records: Some(0), ..DataLoss::default() })
+                .lost(DataLoss { record_count: Some(0), ..DataLoss::default() })
                 .kafka_behavior("its Raft reader stops at this batch")
         })
     }
@@ -43,7 +43,7 @@ impl Batch<'_> {
         };
         let unread = u64::try_from(i64::from(self.header.record_count) - i64::from(error.index)).ok();
         let (length, index) = (error.length.map(u64::from), error.index);
-        let (code, index, records, bytes) = match error.kind {
+        let (code, index, record_count, bytes) = match error.kind {
             BadLength(_) => (Code::BadRecordFrame, index, unread, length),
             BadFields(_) | BytesAfterFields(_) => (Code::BadRecordFrame, index, Some(1), length),
             TooFewRecords { .. } | NegativeCount(_) => (Code::RecordCountMismatch, index, unread, length),
@@ -58,7 +58,7 @@ impl Batch<'_> {
             return defect.kafka_behavior("reads only the declared number of records");
         }
         defect
-            .lost(DataLoss { records, first_and_last_offset: None, bytes })
+            .lost(DataLoss { record_count, first_and_last_offset: None, bytes })
             .kafka_behavior("its Raft reader stops at this batch")
     }
 

@@ -18,7 +18,7 @@ use std::path::Path;
 /// Reports defects within a snapshot.
 pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     // A missing or untrusted first batch is reported separately.
-    if file.last_contained_time.is_none() && file.entries.first().is_some_and(BatchEntry::is_trusted) {
+    if file.last_contained_time.is_none() && file.entries.first().is_some_and(BatchEntry::is_valid_v2) {
         let (location, message) =
             (file.location().with_position(Position(0)), "the snapshot does not begin with its header");
         defects.push(Defect::new(Code::NoHeader, location, message).kafka_behavior(describe_kafka_loading(file)));
@@ -33,7 +33,7 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     in_batches.update_each(|defect| adjust_for_snapshot(defect, kafka_reads_as_eof(file.tail_bytes())));
     // Kafka: a snapshot of a non-empty log always contains at least the metadata.version.
     let covers_records = file.kind.snapshot_end() > Some(Offset(0));
-    if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_trusted) && !file.has_data_batches()
+    if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_valid_v2) && !file.has_data_batches()
     {
         // This replaces the missing-offsets defect, which has the same cause.
         let gap = in_batches.stored().iter().find(|defect| defect.code == Code::OffsetGap);
@@ -97,7 +97,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
     let (FileKind::Snapshot { .. } | FileKind::Bootstrap, Some(named_epoch)) = (file.kind, file.kind.epoch()) else {
         return;
     };
-    let other = |e: &&BatchEntry| e.is_trusted() && e.epoch != named_epoch;
+    let other = |e: &&BatchEntry| e.is_valid_v2() && e.epoch != named_epoch;
     let mut others = file.entries.iter().filter(other);
     if let Some(first) = others.next() {
         let epoch = first.epoch;
@@ -136,7 +136,11 @@ fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
 }
 
 /// Checks that the log continues from the snapshot, and returns the first log offset to apply.
-pub(crate) fn check_against_log(snapshot: &ScannedFile, segments: &[ScannedFile], defects: &mut Defects) -> Offset {
+pub(crate) fn check_and_find_replay_start(
+    snapshot: &ScannedFile,
+    segments: &[ScannedFile],
+    defects: &mut Defects,
+) -> Offset {
     let (end, epoch) = (snapshot.kind.snapshot_end().unwrap_or_default(), snapshot.kind.epoch().unwrap_or(Epoch(-1)));
     let batches = || segments.iter().flat_map(|file| file.applicable_entries().map(move |entry| (file, entry)));
     let Some((last_file, last)) = batches().next_back() else { return end };

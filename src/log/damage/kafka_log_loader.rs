@@ -29,7 +29,7 @@ pub struct RecoveredLog {
     pub snapshot_id: Option<(Offset, Epoch)>,
 
     /// Whether all segments are deleted because the snapshot is ahead of them.
-    pub drops_log: bool,
+    pub is_dropped_for_snapshot: bool,
 }
 
 /// Why Kafka refuses to open the directory.
@@ -219,8 +219,8 @@ impl RecoveredLog {
             return Ok(());
         };
         let known = self.epoch.max(Epoch(0));
-        self.drops_log = epoch > known || (epoch == known && end > self.end);
-        if self.drops_log {
+        self.is_dropped_for_snapshot = epoch > known || (epoch == known && end > self.end);
+        if self.is_dropped_for_snapshot {
             (self.start, self.end, self.epoch) = (end, end, epoch);
         } else if self.epoch < Epoch(0) {
             if (self.start, self.end) != (end, end) {

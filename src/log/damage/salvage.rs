@@ -60,13 +60,14 @@ fn header_of_complete_records(file: &ScannedFile) -> Option<BatchHeader> {
 }
 
 fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
-    let (offsets, records) = ((header.base_offset, header.last_offset()), header.record_count.unsigned_abs().into());
+    let (offsets, complete_record_count) =
+        ((header.base_offset, header.last_offset()), header.record_count.unsigned_abs().into());
     SalvageableBatch {
         position,
         bytes: header.length.into(),
         first_and_last_offset: offsets,
         epoch: header.epoch,
-        records,
+        complete_record_count,
         verified_crc: crc,
     }
 }
@@ -118,7 +119,7 @@ fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str,
         Some((first, last)) => format!(", offsets {first} to {last} are lost"),
         None => String::new(),
     };
-    let complete = match file.first_salvageable.first().map(|batch| batch.records) {
+    let complete = match file.first_salvageable.first().map(|batch| batch.complete_record_count) {
         None => String::new(),
         Some(1) => format!("; its first record is whole, and {applied}"),
         Some(n) => format!("; its first {n} records are whole, and {applied}"),
@@ -129,7 +130,7 @@ fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str,
         base.zip(epoch).map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
     let location = Location { offset: base.or(location.offset), ..location };
     let lost = DataLoss {
-        records: count.and_then(|count| u64::try_from(count).ok()),
+        record_count: count.and_then(|count| u64::try_from(count).ok()),
         first_and_last_offset: offsets,
         bytes: None,
     };

@@ -31,9 +31,9 @@ pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, 
         // Kafka: RecordsIterator, which checks every CRC, and throws.
         has_stopped |= !entry.is_readable_by_kafka();
         let may_be_applied = match trust {
-            TrustMode::VerifiedOnly => entry.is_trusted() && is_reached,
+            TrustMode::VerifiedOnly => entry.is_valid_v2() && is_reached,
             TrustMode::AllReadable => {
-                entry.is_trusted() || !entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::UNDECODABLE)
+                entry.is_valid_v2() || !entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED)
             }
             TrustMode::AsKafka => is_reached && !has_stopped,
         };
@@ -44,7 +44,7 @@ pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, 
 
 /// Marks the log batches that may be applied, and returns where Kafka would truncate. `first_invalid` is the first
 /// file that is named like a segment but is not one, with the number of segments before it.
-pub(crate) fn mark_applicable_in_log(
+pub(crate) fn mark_and_find_truncation(
     segments: &mut [ScannedFile],
     first_invalid: Option<(usize, Location)>,
     trust: TrustMode,
@@ -76,7 +76,7 @@ impl Log {
     }
 
     fn describe_kafka_startup(&self) -> String {
-        let mut description = match &self.truncation {
+        let mut description = match &self.startup_truncation {
             None => "it leaves the log intact".to_owned(),
             Some(truncation) => {
                 format!("it truncates the log at {}{}", truncation.location, truncation.describe_deletions())

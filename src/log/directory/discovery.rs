@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 /// Files that only a log directory has.
 // Kafka: MetaPropertiesEnsemble, LogManager, ReplicaManager, CleanShutdownFileHandler.
-pub(crate) const LOG_DIR_FILES: [&str; 7] = [
+pub(crate) const LOG_DIR_ONLY_FILES: [&str; 7] = [
     "meta.properties",
     "bootstrap.checkpoint",
     "recovery-point-offset-checkpoint",
@@ -42,7 +42,7 @@ const MAX_DEPTH: u32 = 32;
 /// Whether a search draws conclusions from an entry of this name.
 pub(crate) fn is_discovery_marker(name: &str) -> bool {
     let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_DIR];
-    LOG_DIR_FILES.contains(&name) || others.contains(&name) || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
+    LOG_DIR_ONLY_FILES.contains(&name) || others.contains(&name) || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
 }
 
 /// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
@@ -124,7 +124,7 @@ impl DiscoveredPaths {
         // `rm -rf *` leaves .lock behind.
         let markers = ["lost+found", ".lock"].into_iter().filter(|name| has(name)).count();
         let is_new_disk = markers > 0 && markers == entries.len();
-        let has_own_files = LOG_DIR_FILES.iter().any(|name| has(name));
+        let has_own_files = LOG_DIR_ONLY_FILES.iter().any(|name| has(name));
         let is_dir = |entry: &DirEntry| {
             entry.kind == EntryKind::Dir || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
         };

@@ -1,6 +1,6 @@
 //! Classifies files by content first and name second.
 
-use super::discovery::{BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_FILES};
+use super::discovery::{BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES};
 use super::side_files::is_data_partition;
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
@@ -60,7 +60,7 @@ pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
     if file.last_contained_time.is_some() {
         return FileContent::Snapshot;
     }
-    if file.entries.iter().any(BatchEntry::is_trusted) {
+    if file.entries.iter().any(BatchEntry::is_valid_v2) {
         return match has_metadata_records(file) {
             Some(false) if !file.path.parent().is_some_and(has_metadata_dir_name) => FileContent::DataTopicLog,
             None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => FileContent::DataTopicLog,
@@ -94,7 +94,7 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
         || describe_extension(&name).is_some()
         || name.ends_with("server.properties")
         || [BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_FILE].contains(&&*name)
-        || LOG_DIR_FILES.contains(&&*name)
+        || LOG_DIR_ONLY_FILES.contains(&&*name)
     {
         return RetainDecision::Retain;
     }
@@ -118,7 +118,7 @@ fn has_metadata_records(file: &ScannedFile) -> Option<bool> {
     const MAX_BATCHES: usize = 256;
     const MAX_RECORDS: usize = 64;
     let mut has_data = false;
-    for entry in file.entries.iter().filter(|entry| entry.is_trusted()).take(MAX_BATCHES) {
+    for entry in file.entries.iter().filter(|entry| entry.is_valid_v2()).take(MAX_BATCHES) {
         let is_control = entry.has_flag(BatchEntry::CONTROL);
         for record in file.records(entry).into_iter().flatten().take(MAX_RECORDS).flatten() {
             if is_metadata_record(is_control, &record) {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
-pub(crate) const BUNDLED_CONFIG_FILE: &str = "given-server.properties";
+pub(crate) const GIVEN_CONFIG_IN_BUNDLE: &str = "given-server.properties";
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;
@@ -57,7 +57,7 @@ impl ServerProperties {
     }
 
     /// `metadata.log.dir` if it is set, then the other `log.dirs`. Empty if either is masked, or comes from a config provider.
-    pub(crate) fn log_dirs(&self) -> Vec<&Path> {
+    pub(crate) fn all_dirs(&self) -> Vec<&Path> {
         let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
         let dirs =
             lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim).filter(|dir| !dir.is_empty());

@@ -10,7 +10,7 @@ use std::io;
 use std::path::Path;
 
 /// How many trailing bytes to search for the footer batch. Kafka's is 75 bytes.
-const MAX_FOOTER_BYTES: usize = 256;
+const FOOTER_SEARCH_BYTES: usize = 256;
 /// Maximum size of the first batch (header, kraft.version, voters), in bytes.
 const MAX_HEADER_BYTES: u64 = 64 << 10;
 
@@ -42,7 +42,7 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
 /// Whether the file ends with a snapshot footer that has a valid CRC.
 // Kafka: RecordsSnapshotWriter.freeze writes the footer in a batch of its own.
 pub(crate) fn ends_with_footer(storage: &Storage, path: &Path) -> io::Result<bool> {
-    let tail = storage.tail(path, MAX_FOOTER_BYTES)?;
+    let tail = storage.tail(path, FOOTER_SEARCH_BYTES)?;
     let mut batches = (0..tail.len())
         .filter_map(|start| tail.get(start..))
         .filter(|batch| BatchHeader::parse(batch).is_ok_and(|header| header.length as usize == batch.len()))

@@ -11,7 +11,7 @@ use crate::log::batch::scan::{ScannedFile, scannable_length};
 use crate::log::checks::continuity::OFFSET_OVERFLOW_BEHAVIOR;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
-use crate::log::checks::snapshot::{check_against_log, check_snapshot};
+use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::damage::salvage::salvage_tail;
 use crate::log::damage::trust_mode::mark_applicable_in_file;
 use crate::log::directory::file_type::{FileContent, classify};
@@ -33,7 +33,7 @@ pub(super) struct LogLoader {
 pub(super) enum LoadOutcome {
     File(Box<ScannedFile>),
     /// It has the name of a segment but no batch, so Kafka truncates the log there.
-    InvalidSegment,
+    SegmentWithoutBatches,
     Ignored,
 }
 
@@ -45,7 +45,7 @@ impl LogLoader {
             path: path.into(),
             dir: dir.map(Into::into),
             storage: storage.clone(),
-            source: Arc::default(),
+            buffers: Arc::default(),
             _lease: Arc::clone(&limits.lease),
             files: Vec::new(),
             batch_entries: ChunkedList::new(),
@@ -54,10 +54,10 @@ impl LogLoader {
             first_applied_offset: Offset(0),
             cutoff: None,
             options: options.clone(),
-            truncation: None,
+            startup_truncation: None,
             snapshot_damage_note: None,
             reencoded: Arc::default(),
-            record_cache: Arc::default(),
+            last_record_lookup: Arc::default(),
             unreadable_dirs: Vec::new(),
             defects: storage.archive_defects(dir.unwrap_or(path)),
             side_files: SideFiles::default(),
@@ -70,15 +70,15 @@ impl LogLoader {
     pub(super) fn read(&mut self, path: &Path, is_growing: bool) -> Result<(FileContent, ScannedFile)> {
         let Self { log, limits } = self;
         limits.is_file_compressed = log.storage.is_compressed(path);
-        if !limits.charge_file() {
+        if !limits.try_charge_file() {
             return Err(Error::io(io::Error::other(OVER_LIMIT_REASON), path));
         }
         let buffer = if is_growing {
-            open_growing(&log.source, path)?
+            open_growing(&log.buffers, path)?
         } else {
-            log.storage.load(&log.source, path, log.options.mmap, &mut log.defects)?
+            log.storage.load(&log.buffers, path, log.options.mmap, &mut log.defects)?
         };
-        let mut file = ScannedFile::scan(&log.source, buffer, path, limits, (Position(0), None));
+        let mut file = ScannedFile::scan(&log.buffers, buffer, path, limits, (Position(0), None));
         let content = classify(&log.storage, &file);
         // The content decides where the name contradicts it.
         if content == FileContent::Snapshot && !file.kind.is_snapshot() {
@@ -140,7 +140,7 @@ impl LogLoader {
             ),
         };
         let loaded = if defect.effect == Some(StartupEffect::Truncates) {
-            LoadOutcome::InvalidSegment
+            LoadOutcome::SegmentWithoutBatches
         } else {
             LoadOutcome::Ignored
         };
@@ -206,12 +206,12 @@ impl LogLoader {
         }
         let mut log = self.log;
         log.first_applied_offset = match &snapshot {
-            Some(snapshot) => check_against_log(snapshot, &segments, &mut log.defects),
+            Some(snapshot) => check_and_find_replay_start(snapshot, &segments, &mut log.defects),
             None => segments.first().and_then(|first| first.kind.base_offset()).unwrap_or_default(),
         };
         exclude_unreachable_batches(&mut segments, log.first_applied_offset);
         if let Some(moment) = log.options.at {
-            let cutoff = moment.resolve(snapshot.as_ref(), &segments);
+            let cutoff = moment.resolve_cutoff(snapshot.as_ref(), &segments);
             log.cutoff =
                 Some(cutoff.map_err(|message| {
                     Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
@@ -240,7 +240,8 @@ fn exclude_unreachable_batches(segments: &mut [ScannedFile], first_applied_offse
 pub(crate) fn open_growing(source: &SourceBuffers, path: &Path) -> Result<BufferId> {
     let read = GrowingFile::open(path).and_then(|mut file| {
         let buffer = file.new_buffer(source)?;
-        file.append_to(source, buffer, |bytes| scannable_length(bytes, Position(0), &mut None)).map(|_| buffer)
+        file.read_new_bytes_into(source, buffer, |bytes| scannable_length(bytes, Position(0), &mut None))
+            .map(|_| buffer)
     });
     read.map_err(|error| Error::io(error, path))
 }

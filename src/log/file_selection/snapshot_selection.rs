@@ -66,7 +66,7 @@ pub(super) fn select_snapshot(
             loader.ignore(path, "it has a later epoch than the log, and a later offset of the log was requested");
         } else if let LoadOutcome::File(file) = loader.read_or_ignore(path, FileContent::Snapshot, false)? {
             match trust {
-                _ if at.is_some_and(|at| !at.includes_snapshot(&file, last)) => {
+                _ if at.is_some_and(|at| !at.is_at_or_after_snapshot(&file, last)) => {
                     loader.ignore(path, IgnoredFile::REASON_AFTER_CUTOFF)
                 }
                 TrustMode::VerifiedOnly | TrustMode::AllReadable if !file.has_footer => incomplete.push(*file),
@@ -156,7 +156,7 @@ fn fall_back_to_incomplete(
         loader.ignore(&file.path, "no footer: it is not complete");
         let mut defect = no_footer_defect(&file, ", so kraftlens ignores it");
         // Kafka: FeaturesImage is written before all others, so the first data batch has the metadata.version.
-        let has_data = file.entries.iter().any(|entry| entry.is_trusted() && !entry.has_flag(BatchEntry::CONTROL));
+        let has_data = file.entries.iter().any(|entry| entry.is_valid_v2() && !entry.has_flag(BatchEntry::CONTROL));
         if file.last_contained_time.is_some() && !has_data {
             let kafka = "loads what is there, and 4.x then stops: it has no metadata.version";
             defect = defect.startup_effect(StartupEffect::FailsLoading, kafka);
@@ -174,8 +174,10 @@ pub(super) fn is_snapshot_rebuildable(segments: &[ScannedFile], from: Offset, sn
         return true;
     }
     let mut next = from;
-    for entry in
-        segments.iter().flat_map(ScannedFile::applicable_entries).filter(|e| !e.has_flag(BatchEntry::UNDECODABLE))
+    for entry in segments
+        .iter()
+        .flat_map(ScannedFile::applicable_entries)
+        .filter(|e| !e.has_flag(BatchEntry::DECOMPRESSION_FAILED))
     {
         if entry.base_offset > next {
             return false;

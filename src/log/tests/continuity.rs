@@ -64,7 +64,7 @@ fn lost_range_is_inferred_from_neighbors() {
         let defect = only_defect(&open_with_flipped_bit(byte, 16));
         assert_eq!(defect.code, Code::CrcMismatch);
         let lost = defect.lost.unwrap();
-        assert_eq!(lost.records, Some(1), "byte {byte}");
+        assert_eq!(lost.record_count, Some(1), "byte {byte}");
         assert_eq!(lost.first_and_last_offset, Some((Offset(2), Offset(2))), "byte {byte}");
     }
 }

@@ -69,7 +69,7 @@ fn log_starting_above_zero_needs_covering_snapshot() {
     let alone = TestDir::new().segment(10, segment(10, 1));
     let unknown = only_defect(&alone.open());
     assert_eq!(unknown.code, Code::NoBaseSnapshot);
-    assert_eq!(unknown.lost.unwrap().records, Some(10));
+    assert_eq!(unknown.lost.unwrap().record_count, Some(10));
     let file = alone.path().join(segment_name(Offset(10)));
     let one = only_defect(&Log::open(&file, &LogOptions::default()).unwrap());
     assert_eq!((one.code, one.severity), (Code::LoneSegment, Severity::Warning));

@@ -146,7 +146,7 @@ fn records_have_origin() {
     assert_eq!((origin.offset, origin.epoch, origin.time), (Offset(5), Epoch(7), TIME));
     assert_eq!(origin.position, record.reference.position());
     assert!(!origin.in_snapshot);
-    assert!(log.defects().is_empty() && log.check_records().is_empty());
+    assert!(log.defects().is_empty() && log.check_record_frames().is_empty());
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn headers_keys_and_times_are_read_and_reported() {
     let headers: Vec<_> = record.headers().collect();
     assert_eq!(headers, [(&b"a"[..], Some(&b"b"[..])), (&b"c"[..], None)]);
     assert_eq!(log.record(record.reference).unwrap().key, Some(&b"k"[..]));
-    let defects = log.check_records();
+    let defects = log.check_record_frames();
     assert_eq!(defects.stored()[0].code, Code::UnexpectedRecordForm);
     assert_eq!(defects.stored()[0].location.offset, Some(Offset(6)));
 }
@@ -248,7 +248,7 @@ fn truncated_last_batch_is_warning_with_lost_range() {
         assert_eq!(defect.location.position, Some(Position(last as u64)));
         let lost = defect.lost.unwrap();
         assert_eq!(lost.bytes, Some(left as u64));
-        (lost.records, lost.first_and_last_offset)
+        (lost.record_count, lost.first_and_last_offset)
     };
     assert_eq!(lost(20), (None, None));
     assert_eq!(lost(40), (None, Some((Offset(4), Offset(5)))));
@@ -301,7 +301,7 @@ fn short_batch_followed_by_another_is_not_truncation() {
         assert_eq!((hole.code, hole.severity), (Code::NotABatch, Severity::Error));
         assert_eq!(hole.location.position, Some(Position(position)));
         let salvageable: Vec<_> =
-            hole.salvageable_batches.iter().map(|o| (o.first_and_last_offset.0, o.records)).collect();
+            hole.salvageable_batches.iter().map(|o| (o.first_and_last_offset.0, o.complete_record_count)).collect();
         assert_eq!(salvageable, [(Offset(3), 1)]);
         let lost = hole.lost.unwrap();
         assert_eq!(lost.first_and_last_offset, Some((Offset(1), Offset(2))));
@@ -390,7 +390,7 @@ fn wrong_record_counts_are_reported() {
         update_crc(&mut bytes);
         let log = open_segment(bytes);
         let read = log.batches().next().unwrap().records().filter(Result::is_ok).count();
-        let codes: Vec<_> = log.check_records().stored().iter().map(|defect| defect.code).collect();
+        let codes: Vec<_> = log.check_record_frames().stored().iter().map(|defect| defect.code).collect();
         assert!(codes.iter().all(|c| *c == Code::RecordCountMismatch), "{codes:?}");
         (read, codes.is_empty())
     };
@@ -442,7 +442,7 @@ fn every_truncation_and_bit_flip_is_reported() {
         out.set_len(bytes.len() as u64).unwrap();
         let log = Log::open(&metadata, &LogOptions::default()).unwrap();
         let mut all = log.defects().clone();
-        all.extend(log.check_records());
+        all.extend(log.check_record_frames());
         for batch in log.batches() {
             for record in batch.records().flatten() {
                 let _ = log.origin(record.reference);

@@ -109,7 +109,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// The static configs in a broker's registration, by key; `None` if it reported none.
-    pub(crate) fn reported_configs(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
+    pub(crate) fn reported_static_configs(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
         self.brokers.get(&broker)?.from_registration.as_ref()
     }
 
@@ -121,7 +121,7 @@ impl<'a> BrokerConfigs<'a> {
     /// The keys that are set for a broker anywhere. If its file was given, these include the keys of all other files.
     pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
         let mut keys: BTreeSet<_> =
-            self.reported_configs(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
+            self.reported_static_configs(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
         for name in [String::new(), broker.to_string()] {
             let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
             keys.extend(self.image.configs().get(&resource).into_iter().flat_map(|configs| configs.keys()).cloned());
@@ -163,13 +163,12 @@ impl<'a> BrokerConfigs<'a> {
         layers
     }
 
-    /// The setting that a broker uses for a key, if it is known.
-    pub(crate) fn effective(&self, broker: i32, key: &str) -> Option<Setting> {
+    pub(crate) fn effective_setting(&self, broker: i32, key: &str) -> Option<Setting> {
         self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
     }
 
     fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        if let Some(reported) = self.reported_configs(broker).and_then(|reported| reported.get(key)) {
+        if let Some(reported) = self.reported_static_configs(broker).and_then(|reported| reported.get(key)) {
             return Some(reported.clone());
         }
         let value = self.brokers.get(&broker)?.file?.get(key)?;
@@ -177,7 +176,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// Whether a setting's value must be hidden: it is a secret, or its key may be damaged.
-    pub(crate) fn is_secret(&self, setting: &Setting) -> bool {
+    pub(crate) fn should_redact(&self, setting: &Setting) -> bool {
         setting.value.as_ref().is_some_and(|value| is_secret_static_config(&setting.key, value))
             || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record))
     }
@@ -185,7 +184,7 @@ impl<'a> BrokerConfigs<'a> {
     /// A setting's value as it is compared and shown.
     pub(crate) fn display_value(&self, setting: &Setting) -> ConfigValue {
         let Some(value) = &setting.value else { return ConfigValue::Null };
-        if self.is_secret(setting) {
+        if self.should_redact(setting) {
             return ConfigValue::Secret;
         }
         let normalized = definition(&setting.key).map(|known| known.normalize(value));
@@ -240,8 +239,9 @@ impl<'a> BrokerConfigs<'a> {
 
     // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not null.
     fn overriding_synonym(&self, key: &str) -> Option<&'static str> {
-        let synonyms = configs::topic_synonyms(key).next()?.broker_synonyms.iter().copied();
-        let is_set = |broker: &i32, key: &str| self.effective(*broker, key).is_some_and(|set| set.value.is_some());
+        let synonyms = configs::inheriting_topic_configs(key).next()?.broker_synonyms.iter().copied();
+        let is_set =
+            |broker: &i32, key: &str| self.effective_setting(*broker, key).is_some_and(|set| set.value.is_some());
         synonyms.take_while(|other| *other != key).find(|other| self.brokers.keys().all(|id| is_set(id, other)))
     }
 }

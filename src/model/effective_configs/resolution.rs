@@ -79,13 +79,13 @@ impl Setting {
 #[derive(Clone, Copy, Debug)]
 pub struct EffectiveConfigs<'a> {
     image: &'a Image,
-    file: Option<&'a ServerProperties>,
+    fallback_properties: Option<&'a ServerProperties>,
 }
 
 impl<'a> EffectiveConfigs<'a> {
     /// `file` substitutes for the configuration file of brokers that report none.
-    pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
-        Self { image, file }
+    pub fn new(image: &'a Image, fallback_properties: Option<&'a ServerProperties>) -> Self {
+        Self { image, fallback_properties }
     }
 
     pub(crate) fn image(&self) -> &'a Image {
@@ -94,7 +94,7 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Whether a node's static configs are known, because it reported them or a file was supplied.
     pub(crate) fn knows_static_configs(&self, node: i32) -> bool {
-        self.file.is_some() || self.reported_configs(node).is_some()
+        self.fallback_properties.is_some() || self.reported_static_configs(node).is_some()
     }
 
     /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
@@ -115,7 +115,8 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let synonyms = configs::config(Scope::Topic, key).into_iter().flat_map(|config| &config.broker_synonyms);
+        let synonyms =
+            configs::exact_definition(Scope::Topic, key).into_iter().flat_map(|config| &config.broker_synonyms);
         let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
         let mut settings = self.node_settings(broker, &synonyms);
         // Topics do not inherit a null broker value.
@@ -143,8 +144,9 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
     fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
-        let Some((record, reported)) = self.reported_configs(broker) else {
-            let in_file = keys.iter().find_map(|&(key, factor)| Some((key, scale(self.file?.get(key)?, factor))));
+        let Some((record, reported)) = self.reported_static_configs(broker) else {
+            let in_file =
+                keys.iter().find_map(|&(key, factor)| Some((key, scale(self.fallback_properties?.get(key)?, factor))));
             return in_file.map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
         };
         let settings = keys.iter().filter_map(|&(key, factor)| {
@@ -156,7 +158,7 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// A broker's registration and its static configs, if it reported them.
-    fn reported_configs(&self, broker: i32) -> Option<(RecordRef, StaticConfigs<'a>)> {
+    fn reported_static_configs(&self, broker: i32) -> Option<(RecordRef, StaticConfigs<'a>)> {
         let broker = self.image.cluster().brokers().get(&broker)?;
         Some((broker.registration, self.image.records().static_configs(broker)?))
     }

@@ -26,14 +26,14 @@ const BROKER: Field = Field::number("broker", "broker id", "the broker")
 
 const VALUE_TYPE: Field =
     Field::text("valueType", "the type that Kafka gives its values; null for a key that no release defines")
-        .compute(|o, to| to.put(definition(o).map(|known| known.kind.name())));
+        .derive(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
     .default_column()
-    .compute(|o, to| to.put(definition(o).and_then(Config::default_value)));
+    .derive(|o, to| to.put(definition(o).and_then(Config::default_value)));
 
 const DIFFERS_FROM_DEFAULT: Field =
-    Field::flag("differs", "the value is not the default; null for a key that no release defines").compute(|o, to| {
+    Field::flag("differs", "the value is not the default; null for a key that no release defines").derive(|o, to| {
         to.put(definition(o).map(|known| match value_with_secrecy(o) {
             // No secret has a default.
             Some((value, is_secret)) => is_secret || !known.is_default(&value),
@@ -42,10 +42,10 @@ const DIFFERS_FROM_DEFAULT: Field =
     });
 
 const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
-    .compute(|o, to| to.put(definition(o).map(|known| known.first_release)));
+    .derive(|o, to| to.put(definition(o).map(|known| known.first_release)));
 
 const LAST_RELEASE: Field = Field::text("lastRelease", "last release up to 4.4 that defines it")
-    .compute(|o, to| to.put(definition(o).map(|known| known.last_release)));
+    .derive(|o, to| to.put(definition(o).map(|known| known.last_release)));
 
 pub(super) static CONFIG: &[Field] = &[
     Field::text("type", "TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS or GROUP")
@@ -64,7 +64,7 @@ pub(super) static CONFIG: &[Field] = &[
     DIFFERS_FROM_DEFAULT,
     FIRST_RELEASE,
     LAST_RELEASE,
-    Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").compute(|o, to| {
+    Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").derive(|o, to| {
         let Id::Config(resource, key) = o.id() else { return to.null() };
         to.put(!configs::survives_replay(ConfigResourceType(resource.kind), key));
     }),
@@ -104,7 +104,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     Field::text("staticFile", "its file from --server-properties; null if it reported the key").derive_from_state(
         |o, d, to| match (o.id(), layers(o, d).get(2)) {
             (Id::EffectiveConfig(broker, _), Some(layer)) if layer.source == ConfigSource::File => {
-                to.put(d.configs().properties_path(*broker).map(|path| path.display().to_string()));
+                to.put(d.broker_configs().properties_path(*broker).map(|path| path.display().to_string()));
             }
             _ => to.null(),
         },
@@ -144,12 +144,12 @@ pub(super) static QUOTA: &[Field] = &[
         .identity()
         .read(|o, to| to.put(entity(o).map(quota_entity_name))),
     Field::text("user", "the user; null when it is for every user or names none")
-        .compute(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
+        .derive(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
     Field::text("clientId", "the client id; null when it is for every client or names none")
-        .compute(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
+        .derive(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
     Field::text("ip", "the address; null when it is for every address or names none")
-        .compute(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
-    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").compute(|o, to| {
+        .derive(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
+    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").derive(|o, to| {
         let defaults = entity(o).into_iter().flat_map(QuotaEntity::parts).filter(|(_, name)| name.is_none());
         to.put_all(defaults.map(|(kind, _)| kind));
     }),
@@ -207,7 +207,7 @@ fn definition(object: &Object<'_>) -> Option<&'static Config> {
 
 fn layers(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
     match object.id() {
-        Id::EffectiveConfig(broker, key) => derived.configs().layers(*broker, key).into(),
+        Id::EffectiveConfig(broker, key) => derived.broker_configs().layers(*broker, key).into(),
         _ => Vec::new(),
     }
 }
@@ -219,14 +219,14 @@ fn effective_layer(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<Co
 fn write_layer(layer: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
     match layer.and_then(|layer| layer.setting.as_ref()) {
         Some(setting @ Setting { value: Some(value), .. }) => {
-            to.text_or_secret(value, derived.configs().is_secret(setting))
+            to.text_or_secret(value, derived.broker_configs().should_redact(setting))
         }
         _ => to.null(),
     }
 }
 
 fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComparison> {
-    extract!(object.id(), Id::ConfigDifference(key) => derived.configs().compare(key.clone()))
+    extract!(object.id(), Id::ConfigDifference(key) => derived.broker_configs().compare(key.clone()))
 }
 
 /// The values of a key other than the most common one.

@@ -35,7 +35,7 @@ pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option
         let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
         let (old, new) = (value(before), value(after));
         let is_same =
-            if is_either_masked(&old, &new) { !is_set_by_other_record(kind, before, after) } else { old == new };
+            if is_either_masked(&old, &new) { !is_set_again_in_same_log(kind, before, after) } else { old == new };
         if is_same {
             continue;
         }
@@ -66,7 +66,7 @@ fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
 }
 
 /// Whether one log sets a credential or a config a second time, which shows a change without the values.
-fn is_set_by_other_record(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
+fn is_set_again_in_same_log(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
     let is_set_again =
         |(a, b): (&Object<'_>, &Object<'_>)| std::ptr::eq(a.log(), b.log()) && a.origin_record() != b.origin_record();
     matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)

@@ -19,9 +19,9 @@ pub(super) static FEATURE: &[Field] = &[
             }),
             _ => to.null(),
         }),
-    Field::text("neededRelease", "first release with this metadata.version").default_column().compute(|o, to| {
+    Field::text("neededRelease", "first release with this metadata.version").default_column().derive(|o, to| {
         let level = level(o).filter(|_| feature_name(o) == Some(METADATA_VERSION));
-        to.put(level.and_then(levels::releases_reading).map(|(first, _)| first.to_string()));
+        to.put(level.and_then(levels::release_range_reading).map(|(first, _)| first.to_string()));
     }),
 ];
 

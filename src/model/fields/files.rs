@@ -85,7 +85,7 @@ pub(super) static TRANSACTION: &[Field] = &[
 ];
 
 fn side_file_content(object: &Object<'_>) -> Option<Fields> {
-    extract!(object.id(), Id::SideFile(file) => file.content(object.log().side_files())?)
+    extract!(object.id(), Id::SideFile(file) => file.fields(object.log().side_files())?)
 }
 
 fn file<'a>(object: &Object<'a>) -> Option<&'a LogFile> {

@@ -225,7 +225,7 @@ impl Field {
     }
 
     /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
-    const fn compute(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
+    const fn derive(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
         Self { getter: Getter::FromObject(get), is_derived_from_own_fields: true, ..self }
     }
 
@@ -316,7 +316,7 @@ impl Field {
 }
 
 fn directories<'a>(object: &Object<'a>) -> impl Iterator<Item = Uuid> + use<'a> {
-    object.partition_view().map_or(Directories::Migrating { replica_count: 0 }, |view| view.directories).iter()
+    object.partition_view().map_or(Directories::AllMigrating { replica_count: 0 }, |view| view.directories).iter()
 }
 
 impl fmt::Debug for Field {

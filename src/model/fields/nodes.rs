@@ -21,14 +21,14 @@ const FEATURE_RANGES: Field =
         .read(write_features);
 
 const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
-    .compute(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::infer_release(max))));
+    .derive(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::infer_release(max))));
 
 const METADATA_VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
-    .compute(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
+    .derive(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
 
 const METADATA_VERSION_MAX: Field =
     Field::number("metadataVersionMax", "level", "highest metadata.version it supports")
-        .compute(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
+        .derive(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
 
 pub(super) static BROKER: &[Field] = &[
     Field::number("id", "broker id", "its node.id")
@@ -39,7 +39,7 @@ pub(super) static BROKER: &[Field] = &[
     Field::text("status", "active, fenced, or in controlled shutdown")
         .one_of(|| vec!["active", "fenced", "in controlled shutdown"])
         .default_column()
-        .compute(|o, to| to.put(broker(o).map(|b| b.state().describe()))),
+        .derive(|o, to| to.put(broker(o).map(|b| b.state().describe()))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
     Field::flag("inControlledShutdown", "controlled shutdown in progress")
@@ -79,14 +79,14 @@ pub(super) static BROKER: &[Field] = &[
         .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.broker()?.broker.registration)))),
     Field::number("leads", "partitions", "partitions that it leads")
         .default_column()
-        .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leaders))),
+        .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leader_count))),
     Field::number("replicaCount", "replicas", "replicas that are assigned to it")
         .default_column()
-        .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replicas))),
+        .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replica_count))),
     Field::number("staticConfigs", "keys", "number of static configs reported; null if it does not report them")
         .default_column()
-        .compute(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
-    Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").compute(|o, to| {
+        .derive(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
+    Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").derive(|o, to| {
         let reported = o.broker().and_then(|b| b.registration.static_configs.present());
         let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
         let sum = reported.map(|all| all.iter().map(|config| config.name.bytes().len() + size(config.value)).sum());
@@ -126,7 +126,7 @@ pub(super) static CONTROLLER: &[Field] = &[
     }),
     Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
         .one_of(|| FeatureRangeForm::ALL.map(FeatureRangeForm::name).into())
-        .compute(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission.is_some())) {
+        .derive(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission.is_some())) {
             Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeForm::from_registration(r).name()),
             _ => to.null(),
         }),

@@ -11,18 +11,18 @@ use crate::source::RecordRef;
 pub(super) static ORIGIN: &[Field] = &[
     Field::text("originFile", "file of the record that last set it")
         .same_per_snapshot()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.file.to_string_lossy()))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.file.to_string_lossy()))),
     Field::number("originPosition", "byte", "where the record, or its compressed batch, begins")
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.position))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.position))),
     Field::number("originOffset", "offset", "its offset; for a snapshot, the last offset it contains")
         .same_per_snapshot()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.offset))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
     Field::number("originEpoch", "epoch", "its leader epoch")
         .same_per_snapshot()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
     Field::time("originTime", "when the leader appended it (an upper bound if from a snapshot)")
         .same_per_snapshot()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.time))),
     Field::number("originLeader", "controller id", "the leader of that epoch; null for a snapshot")
         .same_per_snapshot()
         .derive_from_state(|o, d, to| {
@@ -32,10 +32,10 @@ pub(super) static ORIGIN: &[Field] = &[
         }),
     Field::flag("originInSnapshot", "that record is in a snapshot, so originTime is only an upper bound")
         .same_per_snapshot()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.in_snapshot))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.in_snapshot))),
     Field::flag("afterSnapshot", "only in the log after the newest snapshot")
         .same_per_snapshot()
-        .compute(|o, to| to.put(o.origin().map(|origin| o.log().snapshot().is_some() && !origin.in_snapshot))),
+        .derive(|o, to| to.put(o.origin().map(|origin| o.log().snapshot().is_some() && !origin.in_snapshot))),
 ];
 
 /// The location of a record, and the leader that wrote it.

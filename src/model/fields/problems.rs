@@ -42,7 +42,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::new("because", T::Fields, "", "the damage that caused it")
         .read_defect(|p, to| to.put(p.caused_by.as_ref().map(related_location_fields))),
     Field::number("lostRecords", "records", "records lost by it")
-        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.records))),
+        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.record_count))),
     Field::number("lostFrom", "offset", "first offset lost by it").read_defect(|p, to| {
         to.put(p.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(first, _)| first))
     }),
@@ -140,7 +140,7 @@ fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {
         .with("firstOffset", first)
         .with("lastOffset", last)
         .with("epoch", batch.epoch)
-        .with("records", batch.records)
+        .with("records", batch.complete_record_count)
         .with("crc", batch.verified_crc.map(i64::from))
 }
 

@@ -21,7 +21,7 @@ pub(super) static VOTER: &[Field] = &[
     Field::number("id", "controller id", "its node.id").default_column().identity().read(|o, to| to.put(voter_id(o))),
     Field::text("source", "voters-record if the quorum is dynamic, else leader-change or quorum-state")
         .default_column()
-        .compute(|o, to| {
+        .derive(|o, to| {
             to.put(match o.data() {
                 ObjectData::StaticVoter(Some(_)) => "leader-change",
                 ObjectData::StaticVoter(None) => "quorum-state",
@@ -72,10 +72,10 @@ pub(super) static EPOCH_LEADER: &[Field] = &[
         .read(|o, to| to.put_all(leader(o).into_iter().flat_map(|leader| leader.granting_voters.iter().copied()))),
     Field::number("startOffset", "offset", "its first record")
         .default_column()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.offset))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
     Field::time("startTime", "when it began")
         .default_column()
-        .compute(|o, to| to.put(o.origin().map(|origin| origin.time))),
+        .derive(|o, to| to.put(o.origin().map(|origin| origin.time))),
 ];
 
 pub(super) static ZK_MIGRATION: &[Field] = &[
@@ -83,7 +83,7 @@ pub(super) static ZK_MIGRATION: &[Field] = &[
         .one_of(ZkMigrationState::names)
         .default_column()
         .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).display_name().to_string()))),
-    Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2").compute(|o, to| to.put(migration_code(o))),
+    Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2").derive(|o, to| to.put(migration_code(o))),
 ];
 
 fn provenance(object: &Object<'_>) -> Option<Provenance> {

@@ -51,10 +51,10 @@ pub(super) static SCRAM: &[Field] = &[
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
     Field::time("setAt", "when the password was set; null if only a snapshot has it")
         .default_column()
-        .compute(|o, to| to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))),
+        .derive(|o, to| to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))),
     Field::text("setWith", "format (kafka-storage.sh, whose later runs change nothing) or alter")
         .default_column()
-        .compute(|o, to| to.put(is_bootstrap_record(o).map(|is_format| if is_format { "format" } else { "alter" }))),
+        .derive(|o, to| to.put(is_bootstrap_record(o).map(|is_format| if is_format { "format" } else { "alter" }))),
     Field::text("salt", "secret").read(|o, to| write_secret(scram(o).map(|r| r.salt), to)),
     Field::text("storedKey", "secret").read(|o, to| write_secret(scram(o).map(|r| r.stored_key), to)),
     Field::text("serverKey", "secret").read(|o, to| write_secret(scram(o).map(|r| r.server_key), to)),

@@ -11,23 +11,23 @@ pub(super) static TOPIC: &[Field] = &[
     Field::text("name", "its name").default_column().read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
     Field::new("id", T::Uuid, "", "its id").default_column().read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
-        .read(|o, to| to.put(mirror(o).map(|(name, _)| name))),
+        .read(|o, to| to.put(mirror_name_and_state(o).map(|(name, _)| name))),
     Field::text("mirrorDesiredState", "desired mirror state: MIRRORING, PAUSED or STOPPED")
-        .read(|o, to| to.put(mirror(o).map(|(_, state)| state.to_string()))),
+        .read(|o, to| to.put(mirror_name_and_state(o).map(|(_, state)| state.to_string()))),
     Field::number("partitions", "partitions", "how many partitions it has")
         .default_column()
-        .compute(|o, to| to.put(o.topic().map(|t| t.partitions().len()))),
+        .derive(|o, to| to.put(o.topic().map(|t| t.partitions().len()))),
     Field::number("replicationFactor", "replicas", "replicas of its first partition, as kafka-topics.sh reports it")
         .default_column()
-        .compute(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
+        .derive(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
     Field::number("replicaCount", "replicas", "replicas of all its partitions together")
-        .compute(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
+        .derive(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
     Field::number("offline", "partitions", "partitions without a leader")
         .default_column()
-        .compute(|o, to| write_partition_count(o, to, Partition::is_offline)),
+        .derive(|o, to| write_partition_count(o, to, Partition::is_offline)),
     Field::number("underReplicated", "partitions", "partitions with fewer in-sync replicas than replicas")
         .default_column()
-        .compute(|o, to| write_partition_count(o, to, Partition::is_under_replicated)),
+        .derive(|o, to| write_partition_count(o, to, Partition::is_under_replicated)),
     Field::number("underMinIsr", "partitions", "partitions that are offline or below min.insync.replicas")
         .default_column()
         .derive_from_state(|o, d, to| {
@@ -36,7 +36,7 @@ pub(super) static TOPIC: &[Field] = &[
         }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
         .default_column()
-        .compute(|o, to| write_partition_count(o, to, Partition::is_reassigning)),
+        .derive(|o, to| write_partition_count(o, to, Partition::is_reassigning)),
     Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(|o, d, to| {
         let resource = o.topic().map(|t| ConfigResource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
         to.put(resource.map(|resource| d.state().image().configs().get(&resource).map_or(0, |configs| configs.len())));
@@ -98,25 +98,25 @@ pub(super) static PARTITION: &[Field] = &[
     Field::text("minIsrFrom", "where that is set: topic, broker (that leads), cluster-default, broker-static, default")
         .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
-    Field::flag("offline", "it has no leader").compute(|o, to| to.put(o.partition().map(Partition::is_offline))),
+    Field::flag("offline", "it has no leader").derive(|o, to| to.put(o.partition().map(Partition::is_offline))),
     Field::flag("leaderNotLive", "its leader is fenced or not registered").derive_from_state(|o, d, to| {
         to.put(o.partition().map(|p| !p.is_offline() && !d.is_broker_unfenced(p.leader().0)))
     }),
     Field::flag("underReplicated", "fewer in-sync replicas than replicas, not counting those being added")
-        .compute(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
+        .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
     Field::flag("underMinIsr", "offline, or fewer in-sync replicas than minIsr")
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min)))),
     Field::flag("atMinIsr", "exactly minIsr in-sync replicas")
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
     Field::number("preferredLeader", "broker id", "its first replica")
-        .compute(|o, to| to.put(o.partition_view().and_then(|v| v.replicas.first()))),
+        .derive(|o, to| to.put(o.partition_view().and_then(|v| v.replicas.first()))),
     Field::flag("notPreferredLeader", "its first replica does not lead it")
-        .compute(|o, to| to.put(o.partition().map(|p| !p.has_preferred_leader()))),
+        .derive(|o, to| to.put(o.partition().map(|p| !p.has_preferred_leader()))),
     Field::flag("reassigning", "replicas are being added or removed")
-        .compute(|o, to| to.put(o.partition().map(Partition::is_reassigning))),
+        .derive(|o, to| to.put(o.partition().map(Partition::is_reassigning))),
 ];
 
-fn mirror<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
+fn mirror_name_and_state<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
     let record = match object.data() {
         ObjectData::Topic(topic) => topic.mirror_record(),
         ObjectData::TopicMirrorRecord(record) => record,

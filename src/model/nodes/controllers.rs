@@ -86,7 +86,7 @@ impl ControllerLifecycle {
         let level = image.features().metadata_version().map(|(level, _)| level);
         let lifecycle = |id: i32| {
             let controller = registered.get(&id);
-            let leadership = history.leaders.last().copied().filter(|(leader, _)| *leader == NodeId(id));
+            let leadership = history.leader_changes.last().copied().filter(|(leader, _)| *leader == NodeId(id));
             let state = match (controller.map(|controller| controller.decommission.is_some()), voters.contains(&id)) {
                 (Some(true), true) => ControllerState::DecommissionedVoter,
                 (Some(true), false) => ControllerState::Decommissioned,
@@ -120,7 +120,7 @@ impl ControllerLifecycle {
     }
 
     /// The oldest release that supports [`Self::max_metadata_version`].
-    pub(crate) fn release(&self) -> Option<Release> {
+    pub(crate) fn inferred_release(&self) -> Option<Release> {
         levels::first_production_release(self.max_metadata_version?)
     }
 

@@ -75,7 +75,7 @@ pub struct NodeHistory {
     voters: BTreeSet<NodeId>,
     has_dynamic_quorum: bool,
     /// Each leader, with the start of the first of its consecutive epochs.
-    pub(crate) leaders: Vec<(NodeId, EventTime)>,
+    pub(crate) leader_changes: Vec<(NodeId, EventTime)>,
     /// The registrations of each broker with which its static configs changed.
     static_config_changes: BTreeMap<i32, VecDeque<RecordRef>>,
 }
@@ -95,7 +95,7 @@ impl NodeHistory {
             self_registrations: BTreeMap::new(),
             voters: BTreeSet::new(),
             has_dynamic_quorum: false,
-            leaders: Vec::new(),
+            leader_changes: Vec::new(),
             static_config_changes: BTreeMap::new(),
         };
         ReplayPass::new(&log, &mut history).read_all();
@@ -130,7 +130,7 @@ impl NodeHistory {
 
     /// The leader that wrote the record at a point, if the log has both.
     pub(crate) fn leader_at(&self, point: EventTime) -> Option<NodeId> {
-        let elected = self.leaders.iter().rfind(|(_, since)| since.offset <= point.offset);
+        let elected = self.leader_changes.iter().rfind(|(_, since)| since.offset <= point.offset);
         elected.filter(|_| point.is_exact).map(|(leader, _)| *leader)
     }
 
@@ -220,8 +220,8 @@ impl Observer for &mut NodeHistory {
                 if !self.has_dynamic_quorum {
                     self.set_voters(after.voters.iter().copied().collect(), since);
                 }
-                if self.leaders.last().is_none_or(|(leader, _)| *leader != after.leader) {
-                    self.leaders.push((after.leader, since));
+                if self.leader_changes.last().is_none_or(|(leader, _)| *leader != after.leader) {
+                    self.leader_changes.push((after.leader, since));
                 }
             }
             _ => {}

@@ -73,9 +73,9 @@ impl NamePattern {
     /// Whether an ACL applies to a resource of this name.
     // Kafka: StandardAuthorizerData.checkSection.
     fn is_covered_by(&self, acl: AclPattern<'_>) -> bool {
-        let acl_name = acl.name.to_str();
+        let acl_name = acl.resource_name.to_str();
         match (acl.pattern_type, &self.glob) {
-            (AclPatternType::PREFIXED, Some(pattern)) => pattern.matches_prefix(&acl_name),
+            (AclPatternType::PREFIXED, Some(pattern)) => pattern.can_match_prefix(&acl_name),
             (AclPatternType::PREFIXED, None) => self.starts_with(&*acl_name),
             _ => acl_name == "*" || self.matches(&acl_name),
         }
@@ -127,8 +127,7 @@ const OBJECT_TREE_DIRS: &[(&[&str], Kind)] = &[
     (&["static-configs"], Kind::StaticConfig),
 ];
 
-/// The directories that are above or below a path.
-fn overlapping_dirs(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+fn dirs_above_or_below(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
     OBJECT_TREE_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
@@ -327,7 +326,7 @@ impl Selector {
             ),
             Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
             Self::Client(_) => kind == Kind::Quota,
-            Self::Path(path) => overlapping_dirs(path).any(|(_, own)| *own == kind),
+            Self::Path(path) => dirs_above_or_below(path).any(|(_, own)| *own == kind),
             _ => self.targets_directly(kind),
         }
     }
@@ -340,7 +339,7 @@ impl Selector {
             Self::User(name) | Self::Client(name) => name.glob.is_none(),
             Self::Path(path) => {
                 path.iter().all(|part| part.glob.is_none())
-                    && overlapping_dirs(path).all(|(dir, _)| dir.len() < path.len())
+                    && dirs_above_or_below(path).all(|(dir, _)| dir.len() < path.len())
             }
         }
     }
@@ -376,7 +375,7 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
     };
     let objects = kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
     let found = objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
-    found.map(|object| object.id().path(object.id().topic_name(image))).collect()
+    found.map(|object| object.id().path(object.id().reachable_topic_name(image))).collect()
 }
 
 /// Suggests up to three similar objects for a selector with no match, in unescaped selector syntax.

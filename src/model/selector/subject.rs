@@ -4,7 +4,7 @@ use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::Append as _;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
-use crate::model::{Id, Kind, Object, ObjectData, mechanism_name, quota_entity_name};
+use crate::model::{Id, Kind, Object, ObjectData, mechanism_dir_name, quota_entity_name};
 use crate::record::{ControlRecord, MetadataRecord, Text};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -30,14 +30,14 @@ pub struct RecordSubject<'l> {
 pub struct AclPattern<'l> {
     pub(crate) resource_type: AclResourceType,
     pub(crate) pattern_type: AclPatternType,
-    pub(crate) name: Text<'l>,
+    pub(crate) resource_name: Text<'l>,
 }
 
 /// `TOPIC:orders`, with `*` after a prefix.
 impl std::fmt::Display for AclPattern<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let wildcard = if self.pattern_type == AclPatternType::PREFIXED { "*" } else { "" };
-        write!(f, "{}:{}{wildcard}", self.resource_type.display_name(), self.name.to_str())
+        write!(f, "{}:{}{wildcard}", self.resource_type.display_name(), self.resource_name.to_str())
     }
 }
 
@@ -90,7 +90,7 @@ impl ObjectKey {
                 (key.resource, key.name) = (Some(quota_entity_name(entity)), Some(name.to_string()))
             }
             Id::Scram(mechanism, user) => {
-                (key.resource, key.name) = (Some(user.to_string()), Some(mechanism_name(*mechanism)));
+                (key.resource, key.name) = (Some(user.to_string()), Some(mechanism_dir_name(*mechanism)));
             }
             Id::Feature(_) | Id::Acl(_) | Id::Token(_) => key.name = Some(id.name(None)),
             _ => {}
@@ -262,7 +262,7 @@ impl<'l> TopicNames<'l> {
             R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
             R::AccessControlEntry(r) => {
                 let (resource_type, pattern_type) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
-                let acl_pattern = Some(AclPattern { resource_type, pattern_type, name: r.resource_name });
+                let acl_pattern = Some(AclPattern { resource_type, pattern_type, resource_name: r.resource_name });
                 RecordSubject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
             R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),

@@ -31,7 +31,7 @@ pub enum Value {
     /// Milliseconds since 1970. Negative means no time.
     Time(Timestamp),
     /// At or before this time, which is that of a snapshot. JSON and CSV have null, so that no script takes it for exact.
-    AtOrBefore(Timestamp),
+    TimeAtOrBefore(Timestamp),
     /// The id of a topic, an ACL or an incarnation.
     Uuid(Uuid),
     /// A log directory id. Some ids are reserved (`DirectoryId`).
@@ -151,7 +151,7 @@ impl_write_value! {
     ByteSize => |size, sink| sink.scalar(&Value::Size(size.0));
     f64 => |number, sink| sink.scalar(&Value::Real(number));
     Timestamp => |time, sink| sink.scalar(&Value::Time(time));
-    EventTime => |t, sink| sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::AtOrBefore(t.time) });
+    EventTime => |t, sink| sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::TimeAtOrBefore(t.time) });
     Uuid => |id, sink| sink.scalar(&Value::Uuid(id));
     DirectoryId => |id, sink| sink.scalar(&Value::Directory(id.0));
     &str => |text, sink| sink.text(text);
@@ -307,7 +307,7 @@ impl PartialEq for Value {
             (Self::Int(a), Self::Int(b)) => a == b,
             (Self::Count(a), Self::Count(b)) | (Self::Size(a), Self::Size(b)) => a == b,
             (Self::Real(a), Self::Real(b)) => a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan()),
-            (Self::Time(a), Self::Time(b)) | (Self::AtOrBefore(a), Self::AtOrBefore(b)) => a == b,
+            (Self::Time(a), Self::Time(b)) | (Self::TimeAtOrBefore(a), Self::TimeAtOrBefore(b)) => a == b,
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
             (Self::LevelRange(a, b), Self::LevelRange(c, d)) => (a, b) == (c, d),
             (Self::Endpoint(a, b, c), Self::Endpoint(d, e, f)) => (a, b, c) == (d, e, f),
@@ -402,10 +402,10 @@ impl Fields {
                 }
                 Value::List(rows) if matches!(rows.first(), Some(Value::Fields(_))) => {
                     lines.push(TextLine { depth, label, value: String::new() });
-                    let row = |row: &Value| TextLine { depth: child_depth, label: String::new(), value: row.inline() };
+                    let row = |row: &Value| TextLine { depth: child_depth, label: String::new(), value: row.to_line() };
                     lines.extend(rows.iter().map(row));
                 }
-                value => lines.push(TextLine { depth, label, value: value.inline() }),
+                value => lines.push(TextLine { depth, label, value: value.to_line() }),
             }
         }
     }
@@ -442,7 +442,7 @@ impl Serialize for Value {
             // NaN and infinities have no JSON number; Kafka writes their Java text.
             Self::Real(value) => serializer.collect_str(&JavaDouble(*value)),
             Self::Time(time) if time.0 >= 0 => serializer.collect_str(&Rfc3339(*time)),
-            Self::Null | Self::Time(_) | Self::AtOrBefore(_) => serializer.serialize_unit(),
+            Self::Null | Self::Time(_) | Self::TimeAtOrBefore(_) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
             Self::LevelRange(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {
@@ -510,9 +510,9 @@ mod tests {
     fn secret_is_compared_but_masked_until_revealed() {
         let secret = |text: &str| Value::Secret(text.to_owned());
         assert_ne!(secret("one"), secret("two"));
-        assert_eq!(secret("one").inline(), "[redacted]");
+        assert_eq!(secret("one").to_line(), "[redacted]");
         assert_eq!(serde_json::to_value(secret("one")).unwrap(), "[redacted]");
-        assert_eq!(Value::List(vec![secret("one")]).revealed().inline(), "one");
+        assert_eq!(Value::List(vec![secret("one")]).revealed().to_line(), "one");
         assert_eq!(Value::Real(f64::NAN), Value::Real(f64::NAN));
     }
 }

@@ -88,7 +88,7 @@ impl<'t> ValueWriter<'t> {
 
 impl Value {
     /// Formats the value on one line, unescaped and with secrets masked.
-    pub fn inline(&self) -> String {
+    pub fn to_line(&self) -> String {
         let mut out = String::new();
         self.put(&mut ValueWriter { skips_escaping: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) });
         out
@@ -118,8 +118,8 @@ impl ValueSink for ValueWriter<'_> {
                 Some(name) if !is_machine_readable => out.add(name),
                 _ => quote_if_json(format, out, |out| out.id(*id)),
             },
-            Value::AtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
-            Value::Null | Value::Time(_) | Value::AtOrBefore(_) => write_null(format, out),
+            Value::TimeAtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
+            Value::Null | Value::Time(_) | Value::TimeAtOrBefore(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {
                 self.push_json(value);
                 &mut *self.out

@@ -7,7 +7,7 @@ use crate::base::text::JavaDouble;
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{Scope, config as defined};
+use crate::kafka::configs::{Scope, exact_definition as defined};
 use crate::kafka::secrets::is_masked_value;
 use crate::model::Value;
 use std::collections::BTreeMap;
@@ -19,8 +19,8 @@ pub(super) type ConfigEntity = Vec<(&'static str, Option<String>)>;
 /// Settings of one target.
 #[derive(Debug, Default)]
 pub(super) struct ConfigEdits {
-    set: BTreeMap<Arc<str>, String>,
-    delete: Vec<Arc<str>>,
+    to_set: BTreeMap<Arc<str>, String>,
+    to_delete: Vec<Arc<str>>,
     /// Whether a value that is set may make Kafka delete records.
     may_delete_records: bool,
 }
@@ -92,8 +92,8 @@ impl RevertPlanner<'_> {
     fn add_config_edit(&mut self, phase: RevertPhase, target: ConfigEntity, key: &Arc<str>, value: Option<String>) {
         let edits = self.config_edits.entry((phase, target)).or_default();
         match value {
-            Some(value) => drop(edits.set.insert(key.clone(), value)),
-            None => edits.delete.push(key.clone()),
+            Some(value) => drop(edits.to_set.insert(key.clone(), value)),
+            None => edits.to_delete.push(key.clone()),
         }
     }
 }
@@ -118,20 +118,20 @@ fn config_entity(resource: &ConfigResource) -> Option<ConfigEntity> {
 
 pub(super) fn alter_configs_step(
     target: &[(&'static str, Option<String>)],
-    ConfigEdits { set, delete, may_delete_records }: &ConfigEdits,
+    ConfigEdits { to_set, to_delete, may_delete_records }: &ConfigEdits,
 ) -> RevertStep {
-    let file = (!set.values().all(|value| fits_add_config_option(value))).then(|| format_properties(set));
+    let file = (!to_set.values().all(|value| fits_add_config_option(value))).then(|| format_properties(to_set));
     let change = ConfigChange {
         entity: target.to_vec(),
-        set: set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
+        set: to_set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
         add_config_file: file.as_ref().map(|_| TEMP_FILE_VARIABLE.to_owned()),
-        delete: delete.iter().map(ToString::to_string).collect(),
+        delete: to_delete.iter().map(ToString::to_string).collect(),
         is_sent_to_controllers: false,
     };
     RevertStep::Run(RevertCommand {
         admin: AdminCommand::AlterConfigs(change),
         file_content: file,
-        is_destructive: *may_delete_records || !delete.is_empty(),
+        is_destructive: *may_delete_records || !to_delete.is_empty(),
     })
 }
 

@@ -123,7 +123,7 @@ impl<'a> RevertPlanner<'a> {
         self.add_step(phase, RevertStep::Note { path: difference.path(), message: message.into() });
     }
 
-    pub(crate) fn add(&mut self, difference: &Difference) {
+    pub(crate) fn add_difference(&mut self, difference: &Difference) {
         match &difference.id {
             Id::Topic(id) => {
                 if difference.action == Action::Changed && difference.field("mirrorName").is_some() {
@@ -180,7 +180,7 @@ fn format_manual_command(admin: &AdminCommand) -> String {
 fn describe_former_values(difference: &Difference, is_wanted: impl Fn(&str) -> bool) -> String {
     let fields = difference.fields.iter().filter(|field| is_wanted(&field.name));
     let parts = fields.map(|field| {
-        let value = field.before.as_ref().map_or_else(|| "none".to_owned(), Value::inline);
+        let value = field.before.as_ref().map_or_else(|| "none".to_owned(), Value::to_line);
         format!("{} was {value}", field.name)
     });
     parts.collect::<Vec<_>>().join("; ")

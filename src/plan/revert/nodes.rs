@@ -129,7 +129,7 @@ impl RevertPlanner<'_> {
         let message = match &field.before {
             None => format!("broker {id} did not report it"),
             Some(Value::Null) => format!("not set in the file of broker {id}: {key}"),
-            Some(value) => format!("in the file of broker {id}: {key}={}", value.inline()),
+            Some(value) => format!("in the file of broker {id}: {key}={}", value.to_line()),
         };
         self.add_note(RestoreNodesByHand, difference, message);
     }

@@ -60,8 +60,8 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
         [rule.resource_name, rule.principal, rule.host].map(|text| text.to_str().into_owned());
     let kind = AclResourceType(rule.resource_type);
     let operation = AclOperation(rule.operation);
-    let operation =
-        operation_name(kind, operation).ok_or("Kafka 4.4 does not support this operation on this resource type")?;
+    let operation = supported_operation_name(kind, operation)
+        .ok_or("Kafka 4.4 does not support this operation on this resource type")?;
     let is_prefixed = match AclPatternType(rule.pattern_type) {
         AclPatternType::LITERAL => false,
         AclPatternType::PREFIXED => true,
@@ -94,7 +94,7 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
 
 /// The name Kafka's tools use for an operation, or `None` if the resource type does not support it.
 // Kafka: AclEntry.supportedOperations of 4.4.0, SecurityUtils.operationName.
-fn operation_name(kind: AclResourceType, operation: AclOperation) -> Option<String> {
+fn supported_operation_name(kind: AclResourceType, operation: AclOperation) -> Option<String> {
     use AclOperation as O;
     use AclResourceType as R;
     let supported: &[O] = match kind {

@@ -32,7 +32,7 @@ struct TopicChange {
     topic_differs: bool,
     /// Whether any partitions were removed.
     has_removed_partitions: bool,
-    added_partitions: usize,
+    added_partition_count: usize,
     moved_partitions: BTreeSet<i32>,
     partitions_with_new_leader: BTreeSet<i32>,
 }
@@ -61,7 +61,7 @@ impl TopicChanges {
         let Some(change) = self.entry(difference, topic) else { return };
         match difference.action {
             Action::Removed => change.has_removed_partitions = true,
-            Action::Added => change.added_partitions += 1,
+            Action::Added => change.added_partition_count += 1,
             _ => {
                 change
                     .moved_partitions
@@ -160,8 +160,8 @@ impl RevertPlanner<'_> {
             let step = creation_step(self.before, old, current.is_none(), &mut to_reassign);
             self.add_step(CreateTopics, step.unwrap_or_else(note));
         }
-        if change.added_partitions > 0 {
-            let more = counted(change.added_partitions, "partition", "partitions");
+        if change.added_partition_count > 0 {
+            let more = counted(change.added_partition_count, "partition", "partitions");
             self.add_unrestorable_note(path, &format!("it has gained {more}, and Kafka cannot remove partitions"));
         }
         for partition in to_reassign.into_iter().filter_map(|number| old.partition(number)) {

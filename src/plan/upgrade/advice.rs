@@ -28,7 +28,7 @@ enum NodeTask {
 
 impl FeatureVerdict {
     /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
-    pub(crate) fn describe_refusal(&self) -> Option<String> {
+    pub(crate) fn describe_request_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
         let (from, to) = (format_level(feature, self.from), format_level(feature, self.change.level));
         let draft = features::feature(feature).is_some_and(|known| !known.is_released());
@@ -70,7 +70,7 @@ pub(super) struct Adviser<'a> {
 
 impl Adviser<'_> {
     /// The commands that send the request, as the remedy has edited it; none if they would fail or change nothing.
-    pub(super) fn commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
+    pub(super) fn update_commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
         let changes = match remedy {
             None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
             None => self.request.changes.clone(),
@@ -152,7 +152,8 @@ impl Adviser<'_> {
                 }
                 RemedyAction::DropFeature { feature } => {
                     let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
-                    let reason = verdict.and_then(FeatureVerdict::describe_refusal).map(|reason| format!(": {reason}"));
+                    let reason =
+                        verdict.and_then(FeatureVerdict::describe_request_refusal).map(|reason| format!(": {reason}"));
                     fixes.push(Fix::new(format!("leave out {feature}{}", reason.unwrap_or_default())));
                 }
             }

@@ -136,7 +136,7 @@ pub(crate) fn preflight(
     let mut preflight =
         Preflight { accepted: None, safe, request, cluster, retirements, variants, configs, losses, notes, steps };
     let accepted = accepted && !preflight.is_kraft_upgrade_ignored();
-    preflight.accepted = (!accepted || state.unapplied().count == 0).then_some(accepted);
+    preflight.accepted = (!accepted || state.newer_kafka_records().count == 0).then_some(accepted);
     if !preflight.retirements.iter().any(Retirement::is_impossible) {
         preflight.steps.extend(preflight.feature_update_steps());
     }
@@ -157,7 +157,7 @@ fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVe
         blockers: find_blockers(image, cluster, variant, &verdicts),
         skipped: skipped.map(|controller| controller.id).collect(),
         fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &verdicts)).unwrap_or_default(),
-        commands: adviser.commands(remedy.as_ref(), &verdicts),
+        commands: adviser.update_commands(remedy.as_ref(), &verdicts),
         verdicts,
         remedy,
     }

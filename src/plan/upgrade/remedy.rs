@@ -109,7 +109,7 @@ pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: K
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
 fn find_intermediate_upgrade(cluster: &ClusterFeatures, needed_release: Option<Release>) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
-    let (release, level) = levels::releases().filter(|(release, _)| release.major < 4).last()?;
+    let (release, level) = levels::latest_level_by_release().filter(|(release, _)| release.major < 4).last()?;
     let lacks = |node: &RegisteredNode| node.range(METADATA_VERSION).1 < level;
     let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
     (is_old && needed_release > Some(release)).then_some(RemedyAction::IntermediateUpgrade { release, is_newer })
@@ -211,7 +211,7 @@ fn find_node_actions(
             _ => {}
         }
     }
-    let supporting_release = first_supporting_release(cluster, changes);
+    let supporting_release = min_required_release(cluster, changes);
     let run = |node| supporting_release.map(|release| RemedyAction::RunRelease { node, release });
     let removable = cluster.metadata_version >= Some(levels::CONTROLLER_UNREGISTRATION);
 
@@ -239,7 +239,7 @@ fn find_node_actions(
 }
 
 /// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
-fn first_supporting_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) -> Option<Release> {
+fn min_required_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) -> Option<Release> {
     let finalized = cluster.finalized_levels().chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
     let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
@@ -247,7 +247,7 @@ fn first_supporting_release(cluster: &ClusterFeatures, changes: &[FeatureChange]
     let raises_kraft = changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
         && (cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
             || changes.iter().all(|c| c.feature != METADATA_VERSION));
-    let releases = levels::releases_with_next().map(|(release, _)| release);
+    let releases = levels::latest_levels_with_next().map(|(release, _)| release);
     releases.filter(|release| !raises_kraft || *release >= FIRST_KRAFT_UPGRADE_RELEASE).find(|&release| {
         let supports = |&(name, level): &(&str, i16)| {
             let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));

@@ -81,7 +81,7 @@ impl FailedComponents {
     /// If a part does not exist. The message lists those that do.
     pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, String> {
         let mut failed = Self { components: components.iter().map(ToString::to_string).collect(), ..Self::default() };
-        let voters: BTreeSet<i32> = voters(image).into_iter().collect();
+        let voters: BTreeSet<i32> = voter_ids(image).into_iter().collect();
         let cluster = image.cluster();
         let is_broker = |id: &i32| cluster.brokers().contains_key(id);
         let is_controller = |id: &i32| cluster.controllers().contains_key(id) || voters.contains(id);
@@ -165,7 +165,7 @@ fn find_voter_by_directory(image: &Image, directory: Uuid) -> Option<i32> {
 }
 
 /// The voters from the log. In a static quorum, those of the last leader change, or else of quorum-state.
-pub(super) fn voters(image: &Image) -> Vec<i32> {
+pub(super) fn voter_ids(image: &Image) -> Vec<i32> {
     image.quorum().voter_ids().iter().map(|id| id.0).collect()
 }
 
@@ -184,7 +184,7 @@ fn list_known_components(image: &Image, component: &Component) -> String {
         let ids = image.cluster().brokers().keys();
         list("brokers", ids.map(i32::to_string).collect())
     };
-    let voters = || list("voters", voters(image).iter().map(i32::to_string).collect());
+    let voters = || list("voters", voter_ids(image).iter().map(i32::to_string).collect());
     match component {
         Component::Node(_) => brokers() + &voters(),
         Component::Broker(_) => brokers(),

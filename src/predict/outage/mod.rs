@@ -43,7 +43,7 @@ pub struct AffectedPartition<'a> {
     /// The worst effect.
     pub impact: Impact,
     /// The leader after the failure.
-    pub leader: Option<i32>,
+    pub leader_after: Option<i32>,
     /// The effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
 }
@@ -178,7 +178,7 @@ impl<'a> Outage<'a> {
         let outcome = self.elect_leader(topic, view);
         let min_isr = self.min_isr.for_partition(topic, partition);
         let is_under_min_isr = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < min_isr.0;
-        let leader = outcome.leader;
+        let leader_after = outcome.leader;
         let impact = if partition.is_offline() {
             self.already_offline += 1;
             if !self.loses_last_replica(view, &outcome.candidates) {
@@ -186,10 +186,10 @@ impl<'a> Outage<'a> {
             }
             if outcome.is_unclean { Impact::Loss } else { Impact::LosesLastReplica }
         } else {
-            if let Some(next) = leader.filter(|next| *next != partition.leader().0) {
+            if let Some(next) = leader_after.filter(|next| *next != partition.leader().0) {
                 *self.new_leaders_by_broker.entry(next).or_default() += 1;
             }
-            match leader {
+            match leader_after {
                 None => Impact::NoLeader,
                 Some(_) if outcome.is_unclean => Impact::Loss,
                 // A partition that was already below the minimum is no worse off.
@@ -200,7 +200,7 @@ impl<'a> Outage<'a> {
             }
         };
         *self.impacts.entry(impact).or_default() += 1;
-        self.affected_partitions.push(AffectedPartition { topic, partition, impact, leader, min_isr });
+        self.affected_partitions.push(AffectedPartition { topic, partition, impact, leader_after, min_isr });
     }
 
     /// Whether all replicas that may lead a partition without loss are gone.
@@ -243,7 +243,7 @@ impl<'a> Outage<'a> {
         let candidates = LeaderCandidates::with_failed_brokers(view, self.elr_enabled, active, |id| !is_left(id));
         let before = view.partition.leader().0;
         let clean = if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
-        let unclean = candidates.unclean.first().copied();
+        let unclean = candidates.out_of_sync_live.first().copied();
         let unclean = unclean.filter(|_| clean.is_none() && self.unclean_policy.is_enabled(topic));
         let in_sync = ReplicaSet::new(view.isr);
         let mut isr: Vec<i32> = left.into_iter().filter(|id| in_sync.contains(*id)).collect();
@@ -285,7 +285,7 @@ fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> 
 
 // Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
 fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
-    let all = component::voters(image);
+    let all = component::voter_ids(image);
     let remaining: Vec<i32> = all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
     let unknown_rack: Vec<i32> = remaining.iter().copied().filter(|id| failed.unknown_rack.contains(id)).collect();
     let majority = if all.is_empty() { 0 } else { all.len() / 2 + 1 };

@@ -51,7 +51,8 @@ impl<'a> BrokerRestart<'a> {
         // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
         // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
         let epoch = image.cluster().brokers().get(&broker_id).map(|b| b.epoch);
-        let clean = |dir: &LogDir| dir.clean_shutdown_epoch.is_some() && dir.clean_shutdown_epoch == epoch;
+        let clean =
+            |dir: &LogDir| dir.clean_shutdown_broker_epoch.is_some() && dir.clean_shutdown_broker_epoch == epoch;
         Self {
             image,
             broker_id,

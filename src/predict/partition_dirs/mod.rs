@@ -134,7 +134,7 @@ pub struct ReplicaInventory {
     /// Sorted by topic and partition.
     pub missing: Vec<MissingReplica>,
     /// By directory id.
-    pub(crate) absent_dirs: BTreeMap<Uuid, AbsentDirReplicas>,
+    pub(crate) replicas_by_absent_dir: BTreeMap<Uuid, AbsentDirReplicas>,
     /// Partitions, as topic id and index, whose only complete replica should be on this node and is not, while other
     /// brokers have incomplete ones.
     pub lost_last_replicas: Vec<(Uuid, i32)>,
@@ -320,7 +320,7 @@ impl ReplicaInventory {
                     renamed_dirs.insert((*id, partition_dir.partition), (dir.path.join(&*partition_dir.name), suffix));
                 }
                 (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate) => {
-                    let set = if partition_dir.ends_too_early { &mut incomplete } else { &mut present };
+                    let set = if partition_dir.ends_before_saved_offset { &mut incomplete } else { &mut present };
                     set.insert((*id, partition_dir.partition));
                 }
                 (TopicIdFile::Valid(id), DirClass::Future) if classified.action == DirStartupAction::Promotes => {
@@ -353,7 +353,7 @@ impl ReplicaInventory {
                     self.lost_last_replicas.push(key);
                 }
                 if !incomplete.contains(&key) && !here.contains(&directory) && registered_dirs.contains(&directory) {
-                    let absent_dir = self.absent_dirs.entry(directory).or_default();
+                    let absent_dir = self.replicas_by_absent_dir.entry(directory).or_default();
                     absent_dir.count += 1;
                     if absent_dir.first_lost_partitions.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
                         absent_dir.first_lost_partitions.push(format!("{}-{}", topic.name(), partition.id()));

@@ -50,14 +50,14 @@ pub(crate) fn find_downgrade_losses(image: &Image, cluster: &ClusterFeatures, re
             let lost = CAPABILITY_BY_LEVEL.iter().rev().filter(|(name, level, _)| name == feature && is_lost(*level));
             lost.map(|&(.., text)| text).collect()
         };
-        let objects = if feature == ELR_VERSION { find_lost_elrs(image) } else { None };
+        let objects = if feature == ELR_VERSION { count_partitions_with_elr(image) } else { None };
         DowngradeLoss { feature: feature.clone(), capabilities, objects: Vec::from_iter(objects) }
     };
     lowered.map(loss).collect()
 }
 
 // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
-fn find_lost_elrs(image: &Image) -> Option<LostObjects> {
+fn count_partitions_with_elr(image: &Image) -> Option<LostObjects> {
     let partitions = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
     let count = partitions.filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty()).count();
     (count > 0).then_some(LostObjects { description: "partitions with eligible leader replicas", count })

@@ -222,7 +222,7 @@ impl ClusterFeatures {
 
     /// Whether the active controller checks the voters in the log rather than those in its configuration.
     pub(crate) fn checks_dynamic_voters(&self) -> bool {
-        self.live_voters.is_some() && self.active_controller.release >= Some(levels::DYNAMIC_VOTER_CHECK_SINCE)
+        self.live_voters.is_some() && self.active_controller.release >= Some(levels::LIVE_VOTER_CHECK_SINCE)
     }
 
     /// Whether the active controller accepts kraft.version 1 and then ignores it.
@@ -304,16 +304,16 @@ fn find_active_controller(
         from_node(own, RangeSource::Registration)
     } else if let Some(newest) = newest {
         from_node(newest, RangeSource::Controllers)
-    } else if let Some(release) = newest_release(brokers) {
+    } else if let Some(release) = newest_broker_release(brokers) {
         from_release(Some(release), RangeSource::Brokers)
     } else {
-        from_release(levels::releases().last().map(|(release, _)| release), RangeSource::NewestRelease)
+        from_release(levels::latest_level_by_release().last().map(|(release, _)| release), RangeSource::NewestRelease)
     };
     ActiveController { leader, release, supported_ranges: ranges, source }
 }
 
 /// The newest release among the brokers that are up, or else among all brokers.
-fn newest_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
+fn newest_broker_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
     let release = |broker: &RegisteredNode| broker.inferred_release().filter(|_| !broker.has_unbounded_ranges());
     let up = brokers.values().filter(|broker| !broker.fenced).filter_map(release).max();
     up.or_else(|| brokers.values().filter_map(release).max())

@@ -1,7 +1,7 @@
 //! Decides whether Kafka accepts a feature update.
 
 use super::cluster_features::{ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE};
-use super::node::{BlockingNode, range};
+use super::node::{BlockingNode, supported_range};
 use super::request::FeatureChange;
 use crate::base::text::named;
 use crate::kafka::admin_commands::UpgradeType;
@@ -151,7 +151,7 @@ fn check_support(cluster: &ClusterFeatures, change: &FeatureChange, kafka: Kafka
             refusals.push(Refusal::Unsupported { node, range });
         }
     };
-    check_range(BlockingNode::ActiveController, range(&cluster.active_controller.supported_ranges, feature));
+    check_range(BlockingNode::ActiveController, supported_range(&cluster.active_controller.supported_ranges, feature));
     for (id, broker) in &cluster.brokers {
         check_range(BlockingNode::Broker(*id), broker.range(feature));
     }
@@ -249,7 +249,7 @@ fn check_other_feature(
         asked.map_or_else(|| cluster.level(name), |c| c.level)
     };
     // Kafka: any level above 0 requires at least the lowest metadata.version that 4.x supports.
-    let requires = std::iter::once(&(METADATA_VERSION, MIN_LEVEL_FOR_4X)).chain(level.requires);
+    let requires = std::iter::once(&(METADATA_VERSION, MIN_LEVEL_FOR_4X)).chain(level.dependencies);
     for &(feature, needed) in requires {
         let has = proposed(feature);
         if has < needed {

@@ -39,7 +39,7 @@ impl RegisteredNode {
 
     /// The range of a feature.
     pub(crate) fn range(&self, feature: &str) -> (i16, i16) {
-        range(&self.supported_ranges, feature)
+        supported_range(&self.supported_ranges, feature)
     }
 
     /// The oldest release that registers these levels of metadata.version.
@@ -52,7 +52,7 @@ impl RegisteredNode {
 }
 
 /// The range of a feature; 0 to 0 if it is not listed.
-pub(super) fn range(ranges: &SupportedRanges, feature: &str) -> (i16, i16) {
+pub(super) fn supported_range(ranges: &SupportedRanges, feature: &str) -> (i16, i16) {
     // Kafka: QuorumFeatures.DISABLED.
     ranges.get(feature).copied().unwrap_or((0, 0))
 }

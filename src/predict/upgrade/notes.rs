@@ -2,7 +2,7 @@
 
 use super::cluster_features::ClusterFeatures;
 use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
-use super::node::range;
+use super::node::supported_range;
 use super::request::Request;
 use crate::base::text::Thousands;
 use crate::image::{ConfigResource, Image};
@@ -60,7 +60,7 @@ pub(crate) fn collect_notes(
         add("records-missing", message + "; check a complete copy");
     }
     let current_level = MetadataVersionText(cluster.metadata_version.unwrap_or(0));
-    let (min, max) = range(&cluster.active_controller.supported_ranges, METADATA_VERSION);
+    let (min, max) = supported_range(&cluster.active_controller.supported_ranges, METADATA_VERSION);
     if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {
         let message =
             format!("the release of the active controller does not start at metadata.version {current_level}");
@@ -116,7 +116,7 @@ pub(crate) fn collect_notes(
             add("unknown-feature", message);
         }
     }
-    all.extend(describe_candidate_levels(cluster, request, variants));
+    all.extend(candidate_levels_note(cluster, request, variants));
     all
 }
 
@@ -159,7 +159,7 @@ fn describe_min_isr_changes(image: &Image) -> String {
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
-fn describe_candidate_levels(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
+fn candidate_levels_note(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
     let requested = request.release_metadata_version?;
     let kind = request.changes.first()?.kind;
     let candidates = request.next_release_levels.iter().filter_map(|&n| levels::level(n));

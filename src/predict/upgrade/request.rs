@@ -75,7 +75,7 @@ impl Request {
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
             if arg.parse() == Ok(levels::NEXT_RELEASE) && levels::level_by_name(arg).is_none() {
-                request.next_release_levels = levels::NEXT_RELEASE_MAX_LEVELS;
+                request.next_release_levels = levels::NEXT_MAX_LEVEL_CANDIDATES;
             }
             return Ok(request);
         }

@@ -84,11 +84,13 @@ impl StaticConfigCheck {
                 check.unchecked_brokers.push(broker.id);
             }
             // A given file is what the broker starts with next, whatever it reported at its last start.
-            let reported = configs.reported_configs(broker.id).filter(|_| configs.properties_path(broker.id).is_none());
+            let reported =
+                configs.reported_static_configs(broker.id).filter(|_| configs.properties_path(broker.id).is_none());
             for setting in reported.into_iter().flat_map(|reported| reported.values()) {
                 let Some(value) = &setting.value else { continue };
                 // Brokers report their defaults too, and another release brings its own.
-                if !configs::config(Scope::Broker, &setting.key).is_some_and(|known| known.is_default(value)) {
+                if !configs::exact_definition(Scope::Broker, &setting.key).is_some_and(|known| known.is_default(value))
+                {
                     check.check_config(Some(BlockingNode::Broker(broker.id)), None, release, &setting.key, value);
                 }
             }
@@ -104,7 +106,7 @@ impl StaticConfigCheck {
         key: &str,
         value: &str,
     ) {
-        let Some(definition) = configs::config(Scope::Broker, key) else { return };
+        let Some(definition) = configs::exact_definition(Scope::Broker, key) else { return };
         let problem = |reason| ConfigProblem {
             node,
             file: file.map(str::to_owned),

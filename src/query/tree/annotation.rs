@@ -189,14 +189,14 @@ impl Tree<'_> {
             ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
             ObjectData::SingleRecord(_) if matches!(object.id(), Id::Acl(_)) => {
                 let fields = ["permissionType", "principal", "operation", "resourceType", "resourceName"];
-                Annotation::plain(fields.iter().filter_map(|field| Some(object.get(field)?.inline())).join(" "))
+                Annotation::plain(fields.iter().filter_map(|field| Some(object.get(field)?.to_line())).join(" "))
             }
             _ => {
                 let value = ["value", "nextProducerId", "state"].iter().find_map(|field| object.get(field));
                 match value.map(|value| if self.reveals_secrets() { value.revealed() } else { value }) {
                     // Distinguish an empty string from null.
                     Some(Value::Text(text)) if text.is_empty() => Annotation::plain("\"\""),
-                    Some(value) => Annotation::plain(value.inline()),
+                    Some(value) => Annotation::plain(value.to_line()),
                     None => Annotation::default(),
                 }
             }

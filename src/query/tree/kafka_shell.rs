@@ -50,7 +50,7 @@ impl ShellEntry {
 /// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
 /// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
 pub fn read_as_kafka_shell(log: Arc<Log>) -> State {
-    if !log.has_only_built_in_schemas() {
+    if !log.uses_only_typed_readers() {
         State::read_filtered(log, |parsed| is_applied_by_shell(&parsed.record))
     } else {
         State::read_filtered(log, |parsed| is_readable_by_shell(parsed) && is_applied_by_shell(&parsed.record))
@@ -84,13 +84,13 @@ fn is_applied_by_shell(record: &MetadataRecord<'_>) -> bool {
 
 // Kafka: SnapshotFileReader delivers each batch as if it were committed to a log, and Batch.data counts only the
 // readable records.
-fn provenance(log: &Log) -> Provenance {
+fn shell_provenance(log: &Log) -> Provenance {
     let batch_provenance = |batch: Batch<'_>| {
         if batch.header.is_control() || !batch.is_applied() {
             return None;
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
-            DecodedRecord::Builtin(parsed) if log.has_only_built_in_schemas() => is_readable_by_shell(&parsed),
+            DecodedRecord::Builtin(parsed) if log.uses_only_typed_readers() => is_readable_by_shell(&parsed),
             DecodedRecord::SuppliedOnlyType(_) => true,
             other => other.parsed().is_some(),
         });
@@ -107,7 +107,7 @@ fn provenance(log: &Log) -> Provenance {
 impl<'a> KafkaShellTree<'a> {
     /// Wraps the tree of a state from [`read_as_kafka_shell`], or of any other state.
     pub fn new(tree: Tree<'a>) -> Self {
-        Self { tree, provenance: provenance(tree.state().image().log()) }
+        Self { tree, provenance: shell_provenance(tree.state().image().log()) }
     }
 
     pub(crate) fn is_directory(&self, node: &ShellNode) -> bool {

@@ -17,7 +17,7 @@ impl Tree<'_> {
     /// nodes outside Kafka's tree.
     pub fn metadata_shell_text(&self, node: &Node) -> Option<String> {
         let object = match node {
-            Node::TopicField(_, _, field) => return Some(self.object(node)?.get(field)?.inline()),
+            Node::TopicField(_, _, field) => return Some(self.object(node)?.get(field)?.to_line()),
             Node::Partition(..) | Node::Object(_) => self.object(node)?,
             _ => return None,
         };

@@ -25,7 +25,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::{decimal_sort_key, java_cmp};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
 use crate::model::{
-    DerivedState, Fields, Id, Kind, NamedValue, Object, find_data, ids, mechanism_name, static_config_ids,
+    DerivedState, Fields, Id, Kind, NamedValue, Object, find_data, ids, mechanism_dir_name, static_config_ids,
 };
 use crate::source::RecordRef;
 use itertools::Itertools;
@@ -224,7 +224,7 @@ impl<'a> Tree<'a> {
             }
             Node::ConfigResource(resource) => entity_names::resource_name(resource),
             Node::QuotaEntity(entity) => entity_names::quota_entity_name(entity),
-            Node::ScramMechanism(mechanism) => mechanism_name(*mechanism),
+            Node::ScramMechanism(mechanism) => mechanism_dir_name(*mechanism),
             Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
             Node::Object(Id::IgnoredFile(n)) => {
                 log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
@@ -262,8 +262,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// A node and the directories above it.
-    pub(crate) fn ancestors(&self, node: &Node) -> impl Iterator<Item = Node> {
+    pub(crate) fn self_and_ancestors(&self, node: &Node) -> impl Iterator<Item = Node> {
         std::iter::successors(Some(node.clone()), move |node| (*node != Node::Root).then(|| self.parent(node)))
     }
 
@@ -326,7 +325,7 @@ impl<'a> Tree<'a> {
     pub fn fields(&self, node: &Node, derived: &DerivedState<'a>) -> Fields {
         let fields = match node {
             Node::ProgramVersion => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
-            Node::Object(Id::SideFile(file)) => file.content(self.state.image().log().side_files()).unwrap_or_default(),
+            Node::Object(Id::SideFile(file)) => file.fields(self.state.image().log().side_files()).unwrap_or_default(),
             Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_) => {
                 let entry = |Child { name, node }| {
                     Some(NamedValue { name: name.into_owned().into(), value: self.object(&node)?.get("value")? })

@@ -176,7 +176,7 @@ impl<'a> Struct<'a> {
     /// Every field of the schema in schema order, absent ones too.
     pub fn fields(&self) -> impl Iterator<Item = FieldView<'a>> + use<'a> {
         let this = *self;
-        let tags = self.tag_positions();
+        let tags = self.known_tag_positions();
         let mut cursor = Cursor::at(self.record_bytes, self.start);
         this.layout.fields.iter().enumerate().map_while(move |(index, field)| {
             let mut tagged;
@@ -203,7 +203,7 @@ impl<'a> Struct<'a> {
 
     /// A bit for the tag of each known tagged field that the record holds.
     pub fn known_tag_mask(&self) -> u32 {
-        self.tag_positions().iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
+        self.known_tag_positions().iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
     }
 
     /// A field by its schema name.
@@ -212,7 +212,7 @@ impl<'a> Struct<'a> {
     }
 
     /// Where the value of each known tagged field starts, by tag; 0 if absent. If a tag is repeated, the last one wins.
-    fn tag_positions(&self) -> [usize; 32] {
+    fn known_tag_positions(&self) -> [usize; 32] {
         let mut tags = [0; 32];
         if self.has_tags() {
             self.walk_tags(&mut |tag| {
@@ -226,8 +226,7 @@ impl<'a> Struct<'a> {
         tags
     }
 
-    /// Counts unknown tagged fields, including those in nested structs.
-    pub(crate) fn count_unknown_tags(&self) -> u32 {
+    pub(crate) fn count_unknown_tags_recursive(&self) -> u32 {
         let mut count = 0u32;
         unknown_tags::for_each_unknown_tag(self, &mut |_, _, _| count = count.saturating_add(1));
         count

@@ -39,8 +39,7 @@ enum Scalar {
     Uuid,
 }
 
-/// The values of tagged fields by tag.
-type TaggedValues<'a> = [Option<&'a [u8]>; 16];
+type ValuesByTag<'a> = [Option<&'a [u8]>; 16];
 
 impl JsonTemplate {
     /// The template for the type and version in a frame, if there is one.
@@ -75,7 +74,7 @@ impl JsonTemplate {
         let mut tags = 0u32;
         // Tagged fields come last on the wire but not in the JSON, so rewrite the text if there are any.
         if let count @ 1.. = rest.uvarint().ok()? {
-            let mut tagged: TaggedValues<'_> = Default::default();
+            let mut tagged: ValuesByTag<'_> = Default::default();
             for _ in 0..count {
                 let (tag, size) = (rest.uvarint().ok()?, rest.uvarint().ok()?);
                 if tagged.get_mut(tag as usize)?.replace(rest.take(size as usize).ok()?).is_some() {
@@ -101,7 +100,7 @@ impl JsonTemplate {
     fn write_fields<'a>(
         &self,
         body: &'a [u8],
-        tagged: &mut Option<&mut TaggedValues<'a>>,
+        tagged: &mut Option<&mut ValuesByTag<'a>>,
         text: &mut [u8],
     ) -> Option<(usize, Cursor<'a>)> {
         let (mut out, mut cursor) = (FixedBuffer { text, length: 0 }, Cursor::new(body));
@@ -169,7 +168,7 @@ struct FixedBuffer<'t> {
 impl FixedBuffer<'_> {
     /// Returns space for `N` bytes, but advances by only `used`.
     #[inline(always)]
-    fn reserve<const N: usize>(&mut self, used: usize) -> Option<&mut [u8; N]> {
+    fn reserve_and_advance<const N: usize>(&mut self, used: usize) -> Option<&mut [u8; N]> {
         let slot = self.text.get_mut(self.length..)?.first_chunk_mut()?;
         self.length = self.length.wrapping_add(used);
         Some(slot)
@@ -177,7 +176,7 @@ impl FixedBuffer<'_> {
 
     #[inline(always)]
     fn put<const N: usize>(&mut self, bytes: [u8; N], used: usize) -> Option<()> {
-        self.reserve(used).map(|slot| *slot = bytes)
+        self.reserve_and_advance(used).map(|slot| *slot = bytes)
     }
 
     #[inline(always)]
@@ -187,7 +186,7 @@ impl FixedBuffer<'_> {
             Scalar::Int32 => cursor.i32().ok()?.into(),
             Scalar::Int64 => cursor.i64().ok()?,
             Scalar::Uuid => {
-                let [open, id @ .., close] = self.reserve::<24>(24)?;
+                let [open, id @ .., close] = self.reserve_and_advance::<24>(24)?;
                 (*open, *close) = (b'"', b'"');
                 cursor.uuid().ok()?.write_base64(id);
                 return Some(());

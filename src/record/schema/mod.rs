@@ -65,7 +65,7 @@ impl Schemas {
     }
 
     /// The schema that knows the highest version of a metadata record.
-    pub(crate) fn newest_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn newest_metadata_schema(&self, api_key: i16) -> Option<&Arc<Record>> {
         // Of two that go equally far, the last one is returned.
         [self.builtin_metadata(api_key), find_by_key(&self.supplied, api_key)]
             .into_iter()

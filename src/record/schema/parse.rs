@@ -59,7 +59,7 @@ pub(super) struct RawScalar {
 
 impl RawScalar {
     /// The number that is the value of `key`.
-    pub(super) fn number<T: std::str::FromStr>(&self, key: &str) -> SchemaResult<T> {
+    pub(super) fn parse_number<T: std::str::FromStr>(&self, key: &str) -> SchemaResult<T> {
         let message = || format!("{key:?} is {:?}, which is not a valid number here", self.text);
         self.text.parse().map_err(|_| SchemaError::new(self.position, message()))
     }

@@ -15,7 +15,7 @@ const MAX_FILES: usize = 4096;
 const JAR_SCHEMA_DIR: &str = "common/metadata";
 
 /// The decompression limit for a small jar, in bytes.
-const MAX_EXPANDED_BYTES: u64 = 64 << 20;
+const JAR_DECOMPRESSION_BUDGET: u64 = 64 << 20;
 
 /// The result of loading user-supplied schemas.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ impl SuppliedSchemas {
         let jar = find_metadata_jar(path);
         let path = jar.as_deref().unwrap_or(path);
         let options =
-            ArchiveOptions { mmap: false, decompression_budget: MAX_EXPANDED_BYTES, classifier: retain_if_json };
+            ArchiveOptions { mmap: false, decompression_budget: JAR_DECOMPRESSION_BUDGET, classifier: retain_if_json };
         let files = Storage::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);
         let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
@@ -91,7 +91,7 @@ impl SuppliedSchemas {
 }
 
 fn schema_error(path: &Path, message: impl Into<String>) -> Error {
-    Error::new(ErrorKind::Schema(message.into()), Location::file(path))
+    Error::new(ErrorKind::InvalidSchema(message.into()), Location::file(path))
 }
 
 fn is_json(file: &Path) -> bool {

@@ -9,7 +9,7 @@ use crate::base::sort::sort_by_key;
 use std::sync::Arc;
 
 /// Structs may be nested this deep. Kafka's deepest is three.
-const MAX_DEPTH: usize = 8;
+const MAX_STRUCT_DEPTH: usize = 8;
 /// The maximum number of fields in a record, counting nested structs each time they are used.
 const MAX_FIELDS: usize = 4096;
 /// The maximum input size in bytes. Kafka's largest record schema has 3,000.
@@ -36,7 +36,7 @@ pub fn load(text: &str) -> Result<SchemaFile> {
     let text = if text.len() > MAX_SCHEMA_BYTES { text.into() } else { parse::blank_comments(text) };
     load_text(&text).map_err(|error| {
         let message = format!("line {}: {}", error.position.line_in(&text), error.message);
-        Error::new(ErrorKind::Schema(message), Location::default())
+        Error::new(ErrorKind::InvalidSchema(message), Location::default())
     })
 }
 
@@ -66,7 +66,7 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
 /// Builds a record schema. Returns `None` if it has no valid versions left.
 fn build_record(raw: RawRecord) -> SchemaResult<Option<Record>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
-    let api_key: i16 = api_key.number("apiKey")?;
+    let api_key: i16 = api_key.parse_number("apiKey")?;
     let versions = parse_versions(valid_versions, &name.text)?;
     if versions.is_empty() {
         return Ok(None);
@@ -97,8 +97,8 @@ struct LayoutBuilder<'r> {
 impl LayoutBuilder<'_> {
     fn build_struct(&mut self, name: &RawScalar, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
         check_name(name, path)?;
-        if depth > MAX_DEPTH {
-            let message = format!("{path} is nested deeper than {MAX_DEPTH}, or in itself");
+        if depth > MAX_STRUCT_DEPTH {
+            let message = format!("{path} is nested deeper than {MAX_STRUCT_DEPTH}, or in itself");
             return Err(SchemaError::new(name.position, message));
         }
         let mut fields: Vec<Field> = Vec::new();
@@ -134,7 +134,7 @@ impl LayoutBuilder<'_> {
         let versions = parse_versions(&raw.versions, path)?;
         let nullable = optional(&raw.nullable_versions)?.intersect(&versions);
         let tagged = optional(&raw.tagged_versions)?;
-        let tag = raw.tag.as_ref().map(|tag| tag.number("tag")).transpose()?;
+        let tag = raw.tag.as_ref().map(|tag| tag.parse_number("tag")).transpose()?;
         let valid_versions_of_field = versions.intersect(&self.record_versions);
         let error = |message: &str| Err(SchemaError::new(raw.name.position, format!("{path} {message}")));
         if tagged.is_empty() == tag.is_some() {

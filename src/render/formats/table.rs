@@ -2,7 +2,7 @@
 
 use super::color::Paint;
 use super::csv::quote_csv_cell;
-use super::json::VERSION;
+use super::json::SCHEMA_VERSION;
 use super::parallel::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
 use super::rows::RowFormat;
 use crate::base::text::{Append as _, display_width, truncate_end};
@@ -140,7 +140,7 @@ impl TableWriter<'_> {
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
             RowFormat::Json => {
                 let [kind, list] = self.json_kind_and_key;
-                write!(out, "{{\"version\":{VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
+                write!(out, "{{\"version\":{SCHEMA_VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
                 writeln!(out, "{}", if rows == 0 { "]}" } else { "" })?;
             }
         }

@@ -1,6 +1,6 @@
 //! Changes field by field, for `history`, `diff -v` and the browser.
 
-use crate::base::text::ShortUtc;
+use crate::base::text::UtcNoSuffix;
 use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
@@ -29,8 +29,8 @@ pub(crate) fn field_rows<'a>(
     let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() } {
         Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
         Value::Int(level) if is_level => MetadataVersionText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
-        Value::List(all) if !all.is_empty() => all.iter().map(Value::inline).collect::<Vec<_>>().join(","),
-        value => value.inline(),
+        Value::List(all) if !all.is_empty() => all.iter().map(Value::to_line).collect::<Vec<_>>().join(","),
+        value => value.to_line(),
     };
     let row = |field: &FieldChange| {
         let text = match (field.before.as_ref().map(text), field.after.as_ref().map(text)) {
@@ -98,7 +98,7 @@ impl Page {
         // A snapshot does not say when its objects were set.
         let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
         let time = event.time.filter(|time| time.0 >= 0);
-        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", ShortUtc(time)));
+        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", UtcNoSuffix(time)));
         self.line(format!("{time}{} {} (offset {})", event.subject.describe(), event.kind.label(), event.offset), tone);
         let mut rows = field_rows(event.subject.id.as_ref(), &event.field_changes, reveal);
         if rows.is_empty() && event.kind == ObjectEventKind::Changed {

@@ -85,7 +85,7 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
 fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
     let value = match (value, id) {
         (Value::Time(time), _) if time.0 >= 0 => Value::Text(Utc(time).to_string()),
-        (Value::AtOrBefore(time), _) if time.0 >= 0 => Value::Text(format!("before {}", Utc(time))),
+        (Value::TimeAtOrBefore(time), _) if time.0 >= 0 => Value::Text(format!("before {}", Utc(time))),
         (Value::List(steps), _) if name == "life" => Value::Fields(
             (1..).zip(steps).map(|(n, value)| NamedValue { name: format!("{n}.").into(), value }).collect(),
         ),
@@ -115,7 +115,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         self.tree.state().image()
     }
 
-    fn link(&self, row: Row, id: Id) -> Row {
+    fn link_to_object(&self, row: Row, id: Id) -> Row {
         row.with_link(self.tree.path(&self.tree.node_for_object(id)))
     }
 
@@ -146,7 +146,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
             if let Some(config) = self.derived.object(id.clone()) {
                 self.track_last_change(&config, format!("{key} set"));
             }
-            rows.push(self.link(Row::new(&*key, format_setting_value(&key, &value)), id));
+            rows.push(self.link_to_object(Row::new(&*key, format_setting_value(&key, &value)), id));
         }
         let count = rows.len();
         self.add_section("Configs", rows, count);
@@ -196,14 +196,14 @@ impl<'a> DetailsBuilder<'_, 'a> {
         } else {
             partition.is_under_replicated().then_some(Tone::Warning)
         };
-        self.link(Row::new(partition.id().to_string(), text).with_tone(tone), object.id().clone())
+        self.link_to_object(Row::new(partition.id().to_string(), text).with_tone(tone), object.id().clone())
     }
 
     fn add_acls(&mut self, topic: &Topic) {
         let ids = self.derived.topic_acl_ids(topic.name());
         let (count, mut rows) = (ids.len(), Vec::new());
         for acl in ids.into_iter().take(self.row_limit()).filter_map(|id| self.derived.object(Id::Acl(id))) {
-            let text = |field| acl.get(field).map(|value| value.inline()).unwrap_or_default();
+            let text = |field| acl.get(field).map(|value| value.to_line()).unwrap_or_default();
             let (principal, operation, name, host) =
                 (text("principal"), text("operation"), text("resourceName"), text("host"));
             let is_denied = text("permissionType") == "DENY";
@@ -217,9 +217,10 @@ impl<'a> DetailsBuilder<'_, 'a> {
                 rule += &format!(" from {host}");
             }
             self.track_last_change(&acl, format!("ACL added: {principal} {rule}"));
-            rows.push(
-                self.link(Row::new(principal, rule).with_tone(is_denied.then_some(Tone::Warning)), acl.id().clone()),
-            );
+            rows.push(self.link_to_object(
+                Row::new(principal, rule).with_tone(is_denied.then_some(Tone::Warning)),
+                acl.id().clone(),
+            ));
         }
         sort_by(&mut rows, |a, b| (&a.label, &a.text).cmp(&(&b.label, &b.text)));
         self.add_section("ACLs", rows, count);

@@ -4,7 +4,7 @@ use super::plan::{fix_rows, loss_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted, join_and, join_with_noun, sentence};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
@@ -45,7 +45,7 @@ impl Page {
             steps = vec![Row::new("plan", format!("{} steps: `kraftlens audit` shows them", plan.steps.len()))];
         }
         let others: Vec<String> =
-            diagnosis.actionable_causes().skip(1).map(|cause| sentence(&cause.title(cluster))).collect();
+            diagnosis.actionable_causes().skip(1).map(|cause| to_sentence(&cause.title(cluster))).collect();
         if let Some(second) = diagnosis.actionable_causes().nth(1) {
             let label = if others.len() == 1 { "also".to_owned() } else { format!("{} more", others.len()) };
             notes.push(
@@ -164,7 +164,7 @@ fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         fix.when.is_none() && fix.command.is_none() && condition.is_none()
     };
     let plain = assessment.fixes_for_cause(0).take_while(|fix| is_plain(*fix)).count();
-    let sentences: Vec<String> = rows.drain(..plain).map(|row| sentence(&row.text)).collect();
+    let sentences: Vec<String> = rows.drain(..plain).map(|row| to_sentence(&row.text)).collect();
     ((plain > 0).then(|| sentences.join(" ")), rows)
 }
 
@@ -319,7 +319,7 @@ fn describe_quorum(image: &Image) -> String {
 }
 
 /// Whether the cluster is shut down and its earlier state is unknown.
-fn is_all_stopped(image: &Image, situation: &Situation) -> bool {
+fn is_stopped_and_all_fenced(image: &Image, situation: &Situation) -> bool {
     matches!(situation, Situation::Stopped { .. }) && image.cluster().brokers().values().all(|broker| broker.fenced)
 }
 
@@ -333,7 +333,7 @@ fn describe_brokers(image: &Image, situation: &Situation) -> String {
     };
     match (brokers.len(), brokers.len() - down.len()) {
         (0, _) => "none registered".to_owned(),
-        (all, _) if is_all_stopped(image, situation) => format!("{all}, all stopped"),
+        (all, _) if is_stopped_and_all_fenced(image, situation) => format!("{all}, all stopped"),
         (all, 0) => format!("{all}, none up"),
         (1, _) => format!("1, up{until}"),
         (all, _) if down.is_empty() => format!("{all}, all up{until}"),
@@ -346,7 +346,7 @@ fn describe_topics(image: &Image, situation: &Situation) -> String {
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     match Thousands(topics.len() as u64) {
         Thousands(0) => "none".to_owned(),
-        count if offline == 0 || is_all_stopped(image, situation) => format!("{count} with {partitions}"),
+        count if offline == 0 || is_stopped_and_all_fenced(image, situation) => format!("{count} with {partitions}"),
         count => format!("{count} with {partitions}, {} offline", Thousands(offline)),
     }
 }

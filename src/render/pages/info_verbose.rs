@@ -25,7 +25,7 @@ const MAX_BATCH_BYTES: u32 = 8 << 20;
 const MAX_BATCH_RECORDS: i32 = 10_000;
 
 /// How many rows one label gets, except for lists of nodes.
-const MAX_ROWS: usize = 6;
+const MAX_ROWS_PER_LABEL: usize = 6;
 
 impl Page {
     /// The files of every node, then the quorum, the objects and the records of the copy to keep.
@@ -101,18 +101,18 @@ fn file_rows(node: &Node) -> Vec<Row> {
     let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
-    rows.extend(limited_rows("--at takes", MAX_ROWS, ranges));
+    rows.extend(limited_rows("--at takes", MAX_ROWS_PER_LABEL, ranges));
     let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
-    rows.extend(limited_rows("ignored", MAX_ROWS, ignored));
+    rows.extend(limited_rows("ignored", MAX_ROWS_PER_LABEL, ignored));
     let large = log.batches().filter(Batch::may_be_applied).filter_map(|batch| describe_oversized_batch(&batch));
-    rows.extend(limited_rows("large", MAX_ROWS, large));
+    rows.extend(limited_rows("large", MAX_ROWS_PER_LABEL, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_or_overridden_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
             format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.type_id)
         })
     });
-    rows.extend(limited_rows("--schema", MAX_ROWS, schemas));
+    rows.extend(limited_rows("--schema", MAX_ROWS_PER_LABEL, schemas));
     rows
 }
 
@@ -175,7 +175,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
         gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
-    rows.extend(limited_rows("removed", MAX_ROWS, removed));
+    rows.extend(limited_rows("removed", MAX_ROWS_PER_LABEL, removed));
     let registered = controllers.values().map(|controller| {
         let is_voter = voter_ids.iter().any(|id| id.0 == controller.id);
         let since = since_suffix(log, controller.registration);

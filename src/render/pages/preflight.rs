@@ -35,7 +35,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         }
     }
     rows.extend(layout.refused_config_rows());
-    rows.extend(others.iter().filter_map(|other| layout.other_variant_row(other)));
+    rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
     let describe = |fix: &Fix| fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action));
     rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
     let effects = preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.is_unsafe());
@@ -113,7 +113,7 @@ impl PreflightPage<'_> {
         let is_decisive =
             self.main_verdict.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
         let mut verdicts = self.main_verdict.verdicts.iter().filter(|_| is_decisive);
-        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_refusal))
+        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_request_refusal))
     }
 
     fn blocked_headline(&self) -> String {
@@ -184,7 +184,7 @@ impl PreflightPage<'_> {
     }
 
     /// What the other variant of Kafka does, if it decides otherwise.
-    fn other_variant_row(&self, other: &VariantVerdict) -> Option<Row> {
+    fn differing_variant_row(&self, other: &VariantVerdict) -> Option<Row> {
         if other.accepted == self.main_verdict.accepted {
             return None;
         }

@@ -57,10 +57,9 @@ impl Page {
     }
 }
 
-/// How many objects are named.
-const MAX_LISTED: usize = 3;
+const MAX_LISTED_OBJECTS: usize = 3;
 
-fn labeled_details(problem: &Problem) -> impl Iterator<Item = Row> {
+fn labeled_fact_rows(problem: &Problem) -> impl Iterator<Item = Row> {
     problem.labeled_facts.iter().map(|(label, text)| Row::new(label, text))
 }
 
@@ -69,8 +68,8 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
-    let mut rows: Vec<Row> = consequence_rows(problem).chain(labeled_details(problem)).collect();
-    rows.extend(affected_rows(problem, MAX_LISTED));
+    let mut rows: Vec<Row> = consequence_rows(problem).chain(labeled_fact_rows(problem)).collect();
+    rows.extend(affected_rows(problem, MAX_LISTED_OBJECTS));
     if problem.affected.is_none()
         && problem.location != Location::default()
         && (problem.labeled_facts.is_empty()
@@ -121,14 +120,14 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     for (n, batch) in problem.salvageable_batches.iter().take(MAX_DETAILS).enumerate() {
         let crc = if batch.verified_crc.is_some() { "CRC right" } else { "CRC not checked" };
         let (first, last) = batch.first_and_last_offset;
-        let records = counted(Thousands(batch.records), "record", "records");
+        let records = counted(Thousands(batch.complete_record_count), "record", "records");
         let text = format!("byte {}: {}, {records}, {crc}, not applied", batch.position, describe_offsets(first, last));
         rows.push(Row::new(if n == 0 { "readable" } else { "" }, text));
     }
     if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_DETAILS) {
         rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
     }
-    rows.extend(consequence_rows(problem).chain(labeled_details(problem)));
+    rows.extend(consequence_rows(problem).chain(labeled_fact_rows(problem)));
     rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     rows.extend(problem.loads_if_record_skipped.map(|loads| {
         let not = if loads { "" } else { "also " };
@@ -175,7 +174,7 @@ pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
 
 fn describe_loss(loss: &DataLoss) -> Option<String> {
     let parts = [
-        loss.records.map(|records| counted(Thousands(records), "record", "records")),
+        loss.record_count.map(|records| counted(Thousands(records), "record", "records")),
         loss.first_and_last_offset.map(|(first, last)| describe_offsets(first, last)),
         loss.bytes.map(|bytes| counted(Thousands(bytes), "byte", "bytes")),
     ];

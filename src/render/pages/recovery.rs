@@ -7,16 +7,16 @@ use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
 /// How many objects of a note are listed without `-v`: more of those that are lost.
-const MAX_LISTED: usize = 3;
+const MAX_LISTED_NOTE_ITEMS: usize = 3;
 const MAX_LISTED_LOSSES: usize = 20;
 
 fn note_rows(note: &Note, verbose: bool) -> Vec<Row> {
     let (label, tone, max) = match note.section {
         NoteSection::Lost => ("lost", Some(Tone::Error), MAX_LISTED_LOSSES),
-        NoteSection::Unwanted => ("may return", Some(Tone::Warning), MAX_LISTED),
-        NoteSection::Guessed => ("guessed", Some(Tone::Warning), MAX_LISTED),
-        NoteSection::Changed => ("changed", None, MAX_LISTED),
-        NoteSection::Remaining => ("remains", Some(Tone::Warning), MAX_LISTED),
+        NoteSection::Unwanted => ("may return", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
+        NoteSection::Guessed => ("guessed", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
+        NoteSection::Changed => ("changed", None, MAX_LISTED_NOTE_ITEMS),
+        NoteSection::Remaining => ("remains", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
     };
     let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
     let items = note.items[..shown].iter().map(|item| match &*item.detail {
@@ -103,8 +103,7 @@ pub(crate) fn recovery_page(
     page
 }
 
-/// What `apply` is about to do.
-pub(crate) fn apply_page(
+pub(crate) fn apply_preview_page(
     plan: &RecoveryPlan,
     node: i32,
     repair: &crate::recover::apply::NodeRepair<'_>,

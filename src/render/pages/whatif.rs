@@ -30,7 +30,7 @@ pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
 }
 
 /// The failure of each broker in turn. `command` makes the command line that shows a single one.
-pub(crate) fn each_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: impl Fn(i32) -> String) -> Page {
+pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: impl Fn(i32) -> String) -> Page {
     let mut page = Page::default();
     let safe: Vec<i32> = all.iter().filter(|(_, outage)| outage.is_safe_to_stop()).map(|(id, _)| *id).collect();
     let (text, tone) = match safe.as_slice() {
@@ -103,7 +103,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
         let is_open = affected.impact == Impact::NoLeader && !outage.unclean_policy.is_setting_known(affected.topic);
-        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.unclean.is_empty()
+        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.out_of_sync_live.is_empty()
     };
     if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
         let text = "whether unclean.leader.election.enable is set on the controllers; if so, others lead and records \
@@ -124,7 +124,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
 fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
     let outcome = outage.predict_election(affected.topic, affected.partition);
     let complete = &outcome.candidates.electable_once_active;
-    let text = match affected.leader {
+    let text = match affected.leader_after {
         Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
             [] => format!("broker {leader} leads, and may lack records"),
             others => format!("broker {leader} leads; what only {} had is lost", join_or(others)),
@@ -141,7 +141,7 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
                 }
                 others => format!("offline until broker {} is back", join_or(others)),
             };
-            match outcome.candidates.unclean.as_slice() {
+            match outcome.candidates.out_of_sync_live.as_slice() {
                 [] => until,
                 others => format!("{until}; broker {} lacks records", join_or(others)),
             }

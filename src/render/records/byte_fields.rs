@@ -34,9 +34,9 @@ pub(crate) struct ByteField<'a> {
     pub(crate) position: u64,
     pub(crate) length: usize,
     /// `None` if redacted.
-    pub(crate) bytes: Option<&'a [u8]>,
+    pub(crate) unredacted_bytes: Option<&'a [u8]>,
     /// The decoded value, escaped; empty if there is none.
-    pub(crate) text: String,
+    pub(crate) value_text: String,
     /// Whether it consists of the parts that follow.
     pub(crate) has_children: bool,
 }
@@ -47,8 +47,8 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
         return Vec::new();
     }
     let to_field = |&(path, start, length): &(&str, usize, usize)| {
-        let bytes = batch.bytes().get(start..start + length);
-        let number = bytes.unwrap_or_default().iter().enumerate();
+        let unredacted_bytes = batch.bytes().get(start..start + length);
+        let number = unredacted_bytes.unwrap_or_default().iter().enumerate();
         // All fields are signed except the CRC.
         let value = number.fold(0i64, |sum, (n, byte)| match n {
             0 if path != "crc" => i64::from(*byte as i8),
@@ -58,8 +58,8 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
             path: path.to_owned(),
             position: batch.position().0 + start as u64,
             length,
-            bytes,
-            text: value.to_string(),
+            unredacted_bytes,
+            value_text: value.to_string(),
             has_children: false,
         }
     };
@@ -88,8 +88,8 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
         ByteField {
             position: start + label.span.start as u64,
             length: label.span.len(),
-            bytes: field.filter(|_| !hidden),
-            text: if hidden { String::new() } else { describe(&label) },
+            unredacted_bytes: field.filter(|_| !hidden),
+            value_text: if hidden { String::new() } else { describe(&label) },
             has_children: label.has_children,
             path: label.path,
         }

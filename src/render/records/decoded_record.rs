@@ -16,7 +16,7 @@ use crate::source::RecordRef;
 #[derive(Clone, Debug)]
 pub(crate) enum RecordContent<'l> {
     /// A metadata record, or its decoding error.
-    Data(Result<ParsedRecord<'l>, ParseError<'l>>),
+    Metadata(Result<ParsedRecord<'l>, ParseError<'l>>),
     /// A metadata record decoded with a user-supplied schema or a layout assumed to be compatible.
     SuppliedSchema(DecodedRecord<'l>),
     /// A control record, or its decoding error.
@@ -29,21 +29,20 @@ impl<'l> RecordContent<'l> {
         if batch.header.is_control() {
             let key = record.key.unwrap_or_default();
             Self::Control(record::read_control_with_spans(key, value, &mut ()))
-        } else if batch.log.has_only_built_in_schemas() {
-            Self::Data(record::read(value))
+        } else if batch.log.uses_only_typed_readers() {
+            Self::Metadata(record::read(value))
         } else {
             match DecodedRecord::decode(batch.log, record) {
-                DecodedRecord::Builtin(parsed) => Self::Data(Ok(parsed)),
-                DecodedRecord::Undecodable(error) => Self::Data(Err(error)),
+                DecodedRecord::Builtin(parsed) => Self::Metadata(Ok(parsed)),
+                DecodedRecord::Undecodable(error) => Self::Metadata(Err(error)),
                 external => Self::SuppliedSchema(external),
             }
         }
     }
 
-    /// The metadata record that was read.
-    pub(crate) fn record(&self) -> Option<&MetadataRecord<'l>> {
+    pub(crate) fn metadata_record(&self) -> Option<&MetadataRecord<'l>> {
         match self {
-            Self::Data(Ok(parsed)) => Some(&parsed.record),
+            Self::Metadata(Ok(parsed)) => Some(&parsed.record),
             Self::SuppliedSchema(external) => external.record_ignoring_trailing_bytes(),
             _ => None,
         }
@@ -52,10 +51,10 @@ impl<'l> RecordContent<'l> {
     /// The defect with this record, if any.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         match self {
-            Self::Data(Ok(parsed)) if parsed.unknown_tag_count > 0 => {
+            Self::Metadata(Ok(parsed)) if parsed.unknown_tag_count > 0 => {
                 Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tag_count))
             }
-            Self::Data(Err(error)) => Some(parse_error_defect(location(), error)),
+            Self::Metadata(Err(error)) => Some(parse_error_defect(location(), error)),
             Self::SuppliedSchema(external) => external.defect(location),
             Self::Control(Err(error)) => Some(Defect::new(Code::BadControlRecord, location(), error.to_string())),
             Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
@@ -82,23 +81,25 @@ pub(crate) struct RecordContext<'w, 'l> {
 impl<'l> RecordContext<'_, 'l> {
     /// The log offset. For a snapshot record, the last offset that the snapshot contains.
     pub(crate) fn log_offset(&self) -> Offset {
-        self.batch.log_offset(self.record)
+        self.batch.origin_offset(self.record)
     }
 
     /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
     pub(crate) fn log_time(&self) -> Timestamp {
-        self.batch.log_time(self.record)
+        self.batch.origin_time(self.record)
     }
 
     pub(crate) fn subject(&self) -> RecordSubject<'l> {
         match self.content {
-            RecordContent::Data(Err(ParseError::TrailingBytes(_, record, _))) => {
+            RecordContent::Metadata(Err(ParseError::TrailingBytes(_, record, _))) => {
                 self.topic_names.record_subject(record)
             }
             RecordContent::Control(Ok(control)) => {
                 self.topic_names.control_subject(&control.record, self.batch.header.epoch)
             }
-            content => content.record().map(|record| self.topic_names.record_subject(record)).unwrap_or_default(),
+            content => {
+                content.metadata_record().map(|record| self.topic_names.record_subject(record)).unwrap_or_default()
+            }
         }
     }
 
@@ -112,7 +113,7 @@ impl<'l> RecordContext<'_, 'l> {
         {
             return set.voters.iter().any(|voter| matches_id(Id::Voter(voter.voter_id)));
         }
-        match self.content.record() {
+        match self.content.metadata_record() {
             Some(MetadataRecord::RegisterBroker(broker)) => {
                 let mut keys = broker.static_configs.present().into_iter().flat_map(|configs| configs.iter());
                 keys.any(|config| matches_id(Id::StaticConfig(broker.broker_id, config.name.to_str().into())))

@@ -33,7 +33,7 @@ pub(crate) struct RecordLine<'s, 'w, 'l> {
 impl Display for RecordLine<'_, '_, '_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
-            RecordContent::Data(content) => self.write_data(f, content)?,
+            RecordContent::Metadata(content) => self.write_metadata(f, content)?,
             RecordContent::SuppliedSchema(external) => self.write_supplied_schema_record(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
             RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
@@ -66,7 +66,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
         hex_or_redacted(bytes, !self.reveal && redaction::redacts_unparsed_bytes(batch, record))
     }
 
-    fn write_data(
+    fn write_metadata(
         &self,
         f: &mut fmt::Formatter<'_>,
         content: &Result<ParsedRecord<'l>, ParseError<'l>>,
@@ -118,10 +118,10 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
                 write!(f, "  {}", self.paint_warning(text))?;
             }
-            DecodedRecord::Incompatible(_, error) => {
+            DecodedRecord::SuppliedIncompatible(_, error) => {
                 write!(f, "  {}", self.paint_error(format!("not applied: {error}")))?
             }
-            DecodedRecord::TrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
+            DecodedRecord::SuppliedTrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
             _ => {}
         }
         self.write_unknown_tags(f, decoded)

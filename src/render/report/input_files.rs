@@ -4,7 +4,7 @@ use super::Report;
 use super::markup::{table, text_to_html};
 use crate::base::problem::Defects;
 use crate::base::text::{Thousands, join_and};
-use crate::evidence::{Cluster, sha256};
+use crate::evidence::{Cluster, sha256_hex};
 use crate::log::{Log, ServerProperties};
 use crate::source::{SourceBuffers, Storage};
 use maud::{Markup, html};
@@ -46,7 +46,7 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
     let partitions: usize = cluster.log_dirs().map(|dir| dir.partitions.len()).sum();
     html! {
         p.intro {
-            "Read from " (text_to_html(&join_and(report.paths.iter().map(|path| path.display())))) "."
+            "Read from " (text_to_html(&join_and(report.input_paths.iter().map(|path| path.display())))) "."
             @if partitions > 0 {
                 " The names and ids of " (Thousands(partitions as u64)) " partition directories were checked too."
             }
@@ -58,10 +58,10 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
 
 /// The size of a file, and its SHA-256 if that is wanted and the file can be read.
 fn size_and_sha256(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, Option<String>)> {
-    let hash = |bytes: &[u8]| has_checksum.then(|| sha256(bytes));
+    let hash = |bytes: &[u8]| has_checksum.then(|| sha256_hex(bytes));
     // On a running node, the file may have grown since these bytes were read.
     if let Some(file) = log.file(path) {
-        return Some((file.size, hash(log.source().bytes(file.buffer))));
+        return Some((file.size, hash(log.buffers().bytes(file.buffer))));
     }
     // Opening a path would look into an archive.
     let storage = if Storage::Disk.is_file(path) { &Storage::Disk } else { log.storage() };

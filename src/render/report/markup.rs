@@ -1,7 +1,7 @@
 //! Pages, rows and tables as HTML.
 
 use crate::base::problem::Severity;
-use crate::base::text::{ShortUtc, Thousands, capitalize, escape_keeping_commands};
+use crate::base::text::{Thousands, UtcNoSuffix, capitalize, escape_keeping_commands};
 use crate::model::{DerivedState, Field, Kind, Value, ValueFormat};
 use crate::query::table::Table;
 use crate::render::{Block, Page, Row, Tone};
@@ -80,8 +80,8 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
     let row = |cells: &Vec<(&str, Value)>| {
         let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
         html! { tr { @for (_, value) in shown { @match value {
-            Value::Time(time) if time.0 >= 0 => td.time { (ShortUtc(*time)) },
-            Value::AtOrBefore(time) if time.0 >= 0 => td.time { "before " (ShortUtc(*time)) },
+            Value::Time(time) if time.0 >= 0 => td.time { (UtcNoSuffix(*time)) },
+            Value::TimeAtOrBefore(time) if time.0 >= 0 => td.time { "before " (UtcNoSuffix(*time)) },
             _ if value.is_empty() => td { "–" },
             _ => td { (value.format(ValueFormat::Inline)) },
         } } } }

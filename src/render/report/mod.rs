@@ -10,7 +10,7 @@ use super::pages::info::cluster_summary_rows;
 use super::{Page, Row, loss_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::{ShortUtc, Thousands, Utc, capitalize, counted, escape, sentence};
+use crate::base::text::{Thousands, Utc, UtcNoSuffix, capitalize, counted, escape, to_sentence};
 use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds};
 use crate::log::ServerProperties;
@@ -41,7 +41,7 @@ pub(crate) struct Report<'a> {
     /// What the clusters have to do with each other.
     pub(crate) id_collision_notes: Vec<String>,
     /// The paths as they were given.
-    pub(crate) paths: &'a [PathBuf],
+    pub(crate) input_paths: &'a [PathBuf],
     /// Why some of them could not be read.
     pub(crate) read_errors: Vec<String>,
     pub(crate) shows_checksums: bool,
@@ -51,10 +51,9 @@ pub(crate) struct Report<'a> {
 pub(crate) struct ClusterReport<'a> {
     pub(crate) assessment: &'a Assessment,
     pub(crate) server_properties: Vec<ServerProperties>,
-    /// The period of the histories.
-    pub(crate) bounds: HistoryBounds,
+    pub(crate) history_bounds: HistoryBounds,
     /// The history of the copy to keep, then one for each group of copies that diverged from it.
-    pub(crate) histories: Vec<(Vec<NodeIndex>, ClusterHistory)>,
+    pub(crate) histories_by_branch: Vec<(Vec<NodeIndex>, ClusterHistory)>,
 }
 
 impl Report<'_> {
@@ -120,7 +119,7 @@ impl ClusterReport<'_> {
         incomplete
             .into_iter()
             .chain(read_errors)
-            .chain(node.log.damage_handling_note().map(|note| sentence(&note)))
+            .chain(node.log.damage_handling_note().map(|note| to_sentence(&note)))
             .collect()
     }
 
@@ -140,16 +139,17 @@ impl ClusterReport<'_> {
         let (end, derived) =
             (state.image().provenance(), || DerivedState::with_server_properties(state, &self.server_properties));
         let objects = |kind| object_table(derived().with_full_replay(), kind);
-        let timeline =
-            |(nodes, history): &(Vec<NodeIndex>, _)| Timeline::new(history, &cluster.nodes[nodes[0]].log, self.bounds);
-        let timelines: Vec<_> = self.histories.iter().map(timeline).collect();
+        let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
+            Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
+        };
+        let timelines: Vec<_> = self.histories_by_branch.iter().map(timeline).collect();
         let count = |severity| diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count();
         let unknown_configs = describe_unknown_configs(&derived());
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
         let sections = [
             self.problems_section(),
-            html! { @for (index, ((nodes, history), timeline)) in self.histories.iter().zip(&timelines).enumerate() {
+            html! { @for (index, ((nodes, history), timeline)) in self.histories_by_branch.iter().zip(&timelines).enumerate() {
                 // What all copies have is listed once.
                 @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
                 (self.source_nodes_note(nodes, fork))
@@ -157,7 +157,7 @@ impl ClusterReport<'_> {
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
             html! {
-                (self.source_nodes_note(&self.histories[0].0, None))
+                (self.source_nodes_note(&self.histories_by_branch[0].0, None))
                 h3 { "Controllers" } (objects(Kind::Controller))
                 h3 { "Brokers" } (objects(Kind::Broker))
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
@@ -169,7 +169,7 @@ impl ClusterReport<'_> {
             },
             html! {
                 (self.access_changes(timelines.iter().any(Option::is_some)))
-                (self.source_nodes_note(&self.histories[0].0, None))
+                (self.source_nodes_note(&self.histories_by_branch[0].0, None))
                 @for (kind, name) in ACCESS_KINDS {
                     @if !derived().ids(kind).is_empty() { h3 { (name) " at the end of the log" } (objects(kind)) }
                 }
@@ -184,7 +184,7 @@ impl ClusterReport<'_> {
                 p.kicker { "Metadata report" }
                 h1 { (text_to_html(&self.title())) }
                 p.intro {
-                    @if end.time.0 > 0 { "State on " (ShortUtc(end.time)) ", up to offset " (end.offset) ". " }
+                    @if end.time.0 > 0 { "State on " (UtcNoSuffix(end.time)) ", up to offset " (end.offset) ". " }
                     "All times are UTC."
                 }
             }
@@ -200,7 +200,7 @@ impl ClusterReport<'_> {
                 @for caveat in caveats.iter().take(3) { p { strong { (text_to_html(caveat)) } } }
             }
             (markup::rows_to_html(&cluster_summary_rows(self.assessment, 6)))
-            @for ((nodes, _), timeline) in self.histories.iter().zip(&timelines) {
+            @for ((nodes, _), timeline) in self.histories_by_branch.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) } }
             }
             nav { @for (index, name) in (1..).zip(SECTIONS) { a href={ "#c" (number) "-" (index) } { (name) } } }
@@ -212,7 +212,7 @@ impl ClusterReport<'_> {
 
     /// Says whose records follow, if the copies diverged.
     fn source_nodes_note(&self, nodes: &[NodeIndex], from: Option<Offset>) -> Markup {
-        html! { @if self.histories.len() > 1 { p.source {
+        html! { @if self.histories_by_branch.len() > 1 { p.source {
             "According to " (text_to_html(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
         } } }
@@ -233,7 +233,7 @@ impl ClusterReport<'_> {
         let notes = notes
             .iter()
             .take(MAX_ROWS)
-            .map(|(_, note)| Row::new(note.problem.code.as_str(), sentence(&note.title(cluster))));
+            .map(|(_, note)| Row::new(note.problem.code.as_str(), to_sentence(&note.title(cluster))));
         html! {
             @if problems.is_empty() { p.empty { "No problem found in the files that were read." } }
             @for (index, _) in problems.iter().take(MAX_ROWS) { div.card { (card(*index)) } }
@@ -250,15 +250,16 @@ impl ClusterReport<'_> {
     /// Every change, however many there are. Of diverged copies, each has its own.
     fn access_changes(&self, has_history: bool) -> Markup {
         let mut changes: BTreeMap<_, Vec<NodeIndex>> = BTreeMap::new();
-        for (nodes, history) in &self.histories {
+        for (nodes, history) in &self.histories_by_branch {
             for event in history.expanded_events().into_iter().filter(|event| is_access_change(event)) {
                 changes.entry((event.start, event.summary())).or_default().extend(nodes);
             }
         }
-        let head = &["Time", "Offset", "Change", "Recorded on"][..if self.histories.len() > 1 { 4 } else { 3 }];
+        let head =
+            &["Time", "Offset", "Change", "Recorded on"][..if self.histories_by_branch.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
-                td.time { (ShortUtc(point.time)) } td.number { (point.offset) } td.what { (text_to_html(&capitalize(summary))) }
+                td.time { (UtcNoSuffix(point.time)) } td.number { (point.offset) } td.what { (text_to_html(&capitalize(summary))) }
                 @if head.len() > 3 { td { (text_to_html(&self.assessment.cluster.node_names(nodes))) } }
             } }
         });
@@ -281,21 +282,27 @@ impl ClusterReport<'_> {
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let mut gaps: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
-        for (nodes, history) in &self.histories {
-            let on =
-                if self.histories.len() > 1 { format!("on {}, ", cluster.node_names(nodes)) } else { String::new() };
-            if let Some((first, _)) = history.range.filter(|(first, _)| first.offset.0 > 0) {
+        for (nodes, history) in &self.histories_by_branch {
+            let on = if self.histories_by_branch.len() > 1 {
+                format!("on {}, ", cluster.node_names(nodes))
+            } else {
+                String::new()
+            };
+            if let Some((first, _)) = history.replayed_range.filter(|(first, _)| first.offset.0 > 0) {
                 let (time, offset) = (Utc(first.time), first.offset);
-                gaps.push(sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
+                gaps.push(to_sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
             }
             gaps.extend(
-                history.range.is_none().then(|| sentence(&format!("{on}the history is unknown: there is no log"))),
+                history
+                    .replayed_range
+                    .is_none()
+                    .then(|| to_sentence(&format!("{on}the history is unknown: there is no log"))),
             );
             let missing = history
                 .expanded_events()
                 .into_iter()
                 .filter(|event| matches!(event.kind, ClusterEventKind::MissingOffsets { .. }));
-            gaps.extend(missing.take(MAX_ROWS).map(|event| sentence(&format!("{on}{}", event.summary()))));
+            gaps.extend(missing.take(MAX_ROWS).map(|event| to_sentence(&format!("{on}{}", event.summary()))));
         }
         gaps.push("Kafka records what changed and when, but not who asked for it.".to_owned());
         gaps.push("Access through super.users, certificates or another authorizer is not in the metadata.".to_owned());
@@ -306,7 +313,7 @@ impl ClusterReport<'_> {
 
 fn describe_unknown_configs(derived: &DerivedState<'_>) -> Option<String> {
     let brokers = derived.state().image().cluster().brokers().keys();
-    let count = brokers.filter(|id| !derived.configs().knows_static_configs(**id)).count();
+    let count = brokers.filter(|id| !derived.broker_configs().knows_static_configs(**id)).count();
     (count > 0).then(|| format!("The static configs of {} are unknown.", counted(count, "broker", "brokers")))
 }
 
@@ -322,7 +329,7 @@ fn event_table(history: &ClusterHistory, fork_offset: Option<Offset>) -> Markup 
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {
         html! { tr.(markup::severity_class(event.severity())) {
-            td.time { (ShortUtc(event.start.time)) } td.number { (event.start.offset) }
+            td.time { (UtcNoSuffix(event.start.time)) } td.number { (event.start.offset) }
             td.what { (text_to_html(&capitalize(&event.summary()))) }
         } }
     });

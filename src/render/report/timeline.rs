@@ -4,7 +4,7 @@ use super::is_access_change;
 use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::base::text::{DAY_MS, ShortUtc, capitalize, counted, escape, named};
+use crate::base::text::{DAY_MS, UtcNoSuffix, capitalize, counted, escape, named};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -69,7 +69,7 @@ impl LaneInterval {
 impl Bar<'_> {
     fn label(&self) -> String {
         match (&self.longest.interval.kind, self.interval_count) {
-            (IntervalKind::Leader { id: Some(id), .. }, 1) => format!("controller {id}"),
+            (IntervalKind::QuorumLeader { id: Some(id), .. }, 1) => format!("controller {id}"),
             _ if self.longest.severity <= BarSeverity::AccessChange => String::new(),
             (_, 1) => self.longest.duration_text(),
             (_, count) => format!("{count}×, longest {}", self.longest.duration_text()),
@@ -86,18 +86,18 @@ pub(super) struct Timeline {
 impl Timeline {
     /// `None` if the history has no records within the bounds.
     pub(super) fn new(history: &ClusterHistory, log: &Log, bounds: HistoryBounds) -> Option<Self> {
-        let (first, last) = history.range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
+        let (first, last) = history.replayed_range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
         let time = |bound: Option<Moment>| match bound? {
             Moment::Time(time) => Some(time),
-            Moment::Offset(offset) => Some(log.batch_at_offset(offset)?.header.max_timestamp),
+            Moment::Offset(offset) => Some(log.trusted_batch_at(offset)?.header.max_timestamp),
         };
         let from = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
         let to = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from.saturating_add(1));
         let mut lanes: BTreeMap<Lane, Vec<LaneInterval>> = BTreeMap::new();
         for interval in &history.intervals {
             let (lane, severity) = match interval.kind {
-                IntervalKind::Leader { .. } => (Lane::Leader, BarSeverity::Up),
-                IntervalKind::NoLeader => (Lane::Leader, BarSeverity::Failed),
+                IntervalKind::QuorumLeader { .. } => (Lane::Leader, BarSeverity::Up),
+                IntervalKind::NoQuorumLeader => (Lane::Leader, BarSeverity::Failed),
                 IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), BarSeverity::Up),
                 IntervalKind::Broker { id, state: BrokerPhase::Down } => (Lane::Broker(id), BarSeverity::Failed),
                 IntervalKind::Broker { id, .. } => (Lane::Broker(id), BarSeverity::Planned),
@@ -158,7 +158,7 @@ impl Timeline {
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
         let is_used =
             |severity: &BarSeverity| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity));
-        let (from, to) = (ShortUtc(Timestamp(self.from_ms)), ShortUtc(Timestamp(self.to_ms)));
+        let (from, to) = (UtcNoSuffix(Timestamp(self.from_ms)), UtcNoSuffix(Timestamp(self.to_ms)));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
@@ -193,7 +193,7 @@ impl Timeline {
         let ticks: Vec<i64> =
             ticks.filter(|time| *time >= self.from_ms && self.x_of_time(*time) < WIDTH - 24).collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
-            @let (x, text) = (self.x_of_time(time), ShortUtc(Timestamp(time)).to_string());
+            @let (x, text) = (self.x_of_time(time), UtcNoSuffix(Timestamp(time)).to_string());
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
             @if index == 0 || time / DAY_MS != ticks[index - 1] / DAY_MS { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
@@ -255,7 +255,7 @@ impl Timeline {
                 @let (span, width) = (bar.longest, bar.right - bar.left);
                 rect.(span.severity.name()) x=(bar.left) y=(top + margin) width=(width) height=(height - 2 * margin) {
                     title {
-                        (ShortUtc(span.interval.start.time)) " " (escape(&span.title))
+                        (UtcNoSuffix(span.interval.start.time)) " " (escape(&span.title))
                         @if span.severity != BarSeverity::AccessChange { " (" (span.duration_text()) ")" }
                     }
                 }
@@ -275,7 +275,7 @@ impl Timeline {
         sort_by_key(&mut outages, |span| (span.interval.start.offset, span.cause.is_some()));
         let rows = outages.iter().map(|span| {
             html! { tr.(span.severity.name()) {
-                td.time { @if span.interval.began_before_log { "before " } (ShortUtc(span.interval.start.time)) }
+                td.time { @if span.interval.began_before_log { "before " } (UtcNoSuffix(span.interval.start.time)) }
                 td.number { (span.interval.start.offset) }
                 td.what { (text_to_html(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }
                 td.time { (span.duration_text()) }

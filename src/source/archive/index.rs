@@ -18,7 +18,13 @@ const MAX_ALWAYS_RETAINED_SIZE: u64 = 4 << 10;
 
 impl Archive {
     /// Adds a member; false when there is no budget for more of them.
-    fn add_member(&mut self, name: PathBuf, size: u64, data: MemberData, permissions: Option<FilePermissions>) -> bool {
+    fn try_add_member(
+        &mut self,
+        name: PathBuf,
+        size: u64,
+        data: MemberData,
+        permissions: Option<FilePermissions>,
+    ) -> bool {
         if !self.budget.try_take(member_cost(&name)) {
             let count = self.members.len();
             let message = format!("more than {count} members; the rest are ignored");
@@ -44,7 +50,7 @@ impl Archive {
                 TarEntryKind::Ignored => continue,
                 TarEntryKind::Directory => {
                     if self.budget.try_take(member_cost(&entry.name)) {
-                        self.directories.insert(entry.name, entry.permissions);
+                        self.explicit_dirs.insert(entry.name, entry.permissions);
                     }
                     continue;
                 }
@@ -88,7 +94,7 @@ impl Archive {
                 _ => entry.size,
             };
             let is_retained = matches!(data, MemberData::Plain { .. }) && contents.is_none();
-            if !self.add_member(entry.name.clone(), size, data, entry.permissions) {
+            if !self.try_add_member(entry.name.clone(), size, data, entry.permissions) {
                 break;
             }
             if is_retained {
@@ -154,10 +160,10 @@ impl Archive {
                 let member = found.and_then(|found| self.members.get(&found));
                 if let Some(member) = member {
                     let (size, data) = (member.size, member.data.clone());
-                    self.add_member(name, size, data, None);
+                    self.try_add_member(name, size, data, None);
                 } else if round == MAX_LINK_DEPTH {
                     let message = format!("it is a link to {}, which is not in the archive", target.display());
-                    self.add_member(name, 0, MemberData::Unreadable(message.into()), None);
+                    self.try_add_member(name, 0, MemberData::Unreadable(message.into()), None);
                 } else {
                     left.push((name, target, is_symbolic));
                 }
@@ -190,7 +196,7 @@ impl Archive {
             Ok(retained) => (retained.bytes.len() as u64, retained.into_data()),
             Err(reason) => (0, MemberData::Unreadable(reason)),
         };
-        self.add_member(name.into(), size, data, None);
+        self.try_add_member(name.into(), size, data, None);
     }
 
     pub(super) fn index_zip(&mut self, contents: &Arc<Bytes>) {
@@ -205,7 +211,7 @@ impl Archive {
                 }
                 Err(reason) => (entry.size, MemberData::Unreadable(reason.into())),
             };
-            self.add_member(name, size, data, None)
+            self.try_add_member(name, size, data, None)
         });
         if let Err(damage) = result {
             self.report_damage(damage);

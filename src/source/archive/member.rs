@@ -53,7 +53,7 @@ impl DeferredMember {
 
 impl Archive {
     /// Returns a member's bytes and any damage. With `limit`, only that many leading bytes are needed.
-    pub(crate) fn bytes(&self, path: &Path, limit: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
+    pub(crate) fn read_member(&self, path: &Path, limit: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
         let missing = || io::Error::from(io::ErrorKind::NotFound);
         let member = self.member(path).ok_or_else(missing)?;
         let content = match &member.data {
@@ -63,7 +63,7 @@ impl Archive {
             MemberData::Deferred(deferred) if deferred.data_location.is_uncompressed() => {
                 let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.data_location.range.clone());
                 let damage = match limit {
-                    None => deferred.data_location.check_crc(&bytes).map(Into::into),
+                    None => deferred.data_location.describe_crc_mismatch(&bytes).map(Into::into),
                     Some(_) => None,
                 };
                 Ok((bytes, damage))
@@ -86,7 +86,7 @@ impl Archive {
         let last = |bytes: &[u8]| bytes.get(bytes.len().saturating_sub(limit)..).unwrap_or_default().to_vec();
         match self.member(path).map(|member| &member.data) {
             Some(MemberData::Deferred(deferred)) if deferred.tail.len() >= limit => Ok(last(&deferred.tail)),
-            _ => Ok(last(&self.bytes(path, None)?.0)),
+            _ => Ok(last(&self.read_member(path, None)?.0)),
         }
     }
 }

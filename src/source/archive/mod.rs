@@ -53,7 +53,7 @@ pub(crate) struct Archive {
     pub(crate) is_bundle: bool,
     members: BTreeMap<PathBuf, Member>,
     /// The directories that have entries of their own. Others exist only as parents.
-    directories: BTreeMap<PathBuf, Option<FilePermissions>>,
+    explicit_dirs: BTreeMap<PathBuf, Option<FilePermissions>>,
     defects: Defects,
     budget: MemoryBudget,
     /// Archive bytes already credited to the budget.
@@ -159,7 +159,7 @@ impl Archive {
             format,
             is_bundle: false,
             members: BTreeMap::new(),
-            directories: BTreeMap::new(),
+            explicit_dirs: BTreeMap::new(),
             defects: Defects::default(),
             budget: MemoryBudget::new(options.decompression_budget),
             budgeted_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
@@ -291,7 +291,7 @@ impl Archive {
         self.members
             .get(relative)
             .map(|member| member.permissions)
-            .or_else(|| self.directories.get(relative).copied())?
+            .or_else(|| self.explicit_dirs.get(relative).copied())?
     }
 
     /// Whether a member is compressed in the archive.
@@ -321,7 +321,7 @@ impl Archive {
         let Ok(relative) = path.strip_prefix(&self.path) else {
             return false;
         };
-        let mut directories = self.directories.range::<Path, _>((Bound::Included(relative), Bound::Unbounded));
+        let mut directories = self.explicit_dirs.range::<Path, _>((Bound::Included(relative), Bound::Unbounded));
         // A single piped file has the empty name.
         (relative == Path::new("") && !self.members.contains_key(relative))
             || directories.next().is_some_and(|(name, _)| name.starts_with(relative))
@@ -346,7 +346,7 @@ impl Archive {
                 descendants = self.descendants(relative, Path::new(&next));
             }
         }
-        let directories = self.directories.range::<Path, _>((Bound::Excluded(relative), Bound::Unbounded));
+        let directories = self.explicit_dirs.range::<Path, _>((Bound::Excluded(relative), Bound::Unbounded));
         let directories = directories.map_while(|(name, _)| name.strip_prefix(relative).ok()?.components().next());
         found.extend(directories.map(|child| dir.join(child)));
         found.sort();

@@ -65,8 +65,7 @@ pub(super) struct TarEntry {
 
 pub(super) struct TarReader<S> {
     stream: S,
-    /// Tar bytes consumed so far.
-    consumed: u64,
+    tar_bytes_consumed: u64,
     /// Unread content bytes of the current member, which `padding` follows.
     unread_content: u64,
     padding: u64,
@@ -107,7 +106,7 @@ pub(super) fn is_header(block: &[u8; BLOCK_SIZE as usize]) -> bool {
 impl<S: TarInput> TarReader<S> {
     /// Creates a reader that consumes at most `max_bytes` bytes.
     pub(super) fn new(stream: S, max_bytes: u64) -> Self {
-        Self { stream, consumed: 0, unread_content: 0, padding: 0, max_bytes }
+        Self { stream, tar_bytes_consumed: 0, unread_content: 0, padding: 0, max_bytes }
     }
 
     /// The read position in the archive file.
@@ -132,13 +131,13 @@ impl<S: TarInput> TarReader<S> {
         let mut is_resyncing = false;
         loop {
             let left = self.unread_content.saturating_add(self.padding);
-            if self.consumed.saturating_add(left) > self.max_bytes {
+            if self.tar_bytes_consumed.saturating_add(left) > self.max_bytes {
                 let max_bytes = self.max_bytes >> 30;
                 report(self.damage(format!("only the first {max_bytes} GiB are read")));
                 return Ok(None);
             }
             let skipped = self.stream.skip(left)?;
-            self.consumed = self.consumed.saturating_add(skipped);
+            self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(skipped);
             if skipped < left {
                 report(self.damage(match self.unread_content.saturating_sub(skipped) {
                     0 => TRUNCATED_END_MESSAGE.to_owned(),
@@ -149,7 +148,7 @@ impl<S: TarInput> TarReader<S> {
             (self.unread_content, self.padding) = (0, 0);
             let mut block = [0; BLOCK_SIZE as usize];
             let read = fill(&mut self.stream, &mut block)?;
-            self.consumed = self.consumed.saturating_add(read as u64);
+            self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(read as u64);
             if read < block.len() {
                 if !is_resyncing {
                     report(self.damage(TRUNCATED_END_MESSAGE));
@@ -255,7 +254,7 @@ impl<S: TarInput> TarReader<S> {
             Some(FilePermissions { uid: id(header.uid())?, gid: id(header.gid())?, mode: header.mode().ok()? & 0o7777 })
         };
         let mut entry = TarEntry {
-            content_position: self.consumed,
+            content_position: self.tar_bytes_consumed,
             name: PathBuf::new(),
             kind: TarEntryKind::File,
             size: stored,
@@ -336,11 +335,11 @@ impl<S: TarInput> TarReader<S> {
             if fill(&mut self.stream, block.as_mut_bytes())? < BLOCK_SIZE as usize {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
-            self.consumed = self.consumed.saturating_add(BLOCK_SIZE);
+            self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(BLOCK_SIZE);
             take(block.sparse());
             more = block.is_extended();
         }
-        entry.content_position = self.consumed;
+        entry.content_position = self.tar_bytes_consumed;
         let size = gnu.real_size().ok().filter(|_| is_complete);
         set_sparse_regions(entry, size, regions, self.unread_content);
         Ok(())
@@ -378,7 +377,7 @@ impl<S: TarInput> TarReader<S> {
                 }
             }
         }
-        entry.content_position = self.consumed;
+        entry.content_position = self.tar_bytes_consumed;
         let is_complete = numbers.len() == wanted;
         let regions = numbers.get(1..).unwrap_or_default().chunks_exact(2);
         let regions = regions.filter_map(|pair| Some((*pair.first()?, *pair.get(1)?)));
@@ -388,7 +387,8 @@ impl<S: TarInput> TarReader<S> {
 
     /// Consumes the padding of the last record.
     pub(super) fn finish(&mut self, report: &mut dyn FnMut(ArchiveDamage)) {
-        let padding = self.consumed.next_multiple_of(TAPE_RECORD_SIZE).saturating_sub(self.consumed);
+        let padding =
+            self.tar_bytes_consumed.next_multiple_of(TAPE_RECORD_SIZE).saturating_sub(self.tar_bytes_consumed);
         if let Err(error) = self.stream.finish(padding) {
             report(self.damage(error.to_string()));
         }
@@ -433,7 +433,7 @@ impl<S: TarInput> Read for TarReader<S> {
         let budget = out.len().min(max_bytes);
         let read = self.stream.read(out.get_mut(..budget).unwrap_or_default())?;
         self.unread_content = self.unread_content.saturating_sub(read as u64);
-        self.consumed = self.consumed.saturating_add(read as u64);
+        self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(read as u64);
         Ok(read)
     }
 }

@@ -22,8 +22,7 @@ pub(super) struct ZipEntry {
 pub(super) struct DataLocation {
     pub(super) range: Range<usize>,
     is_deflated: bool,
-    /// The expected CRC.
-    crc: u32,
+    expected_crc: u32,
 }
 
 /// Calls `consume` for every member until it returns false. Fails at damage to the directory.
@@ -74,9 +73,17 @@ pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> 
     Ok(())
 }
 
-fn data_location((start, end): (u64, u64), method: CompressionMethod, crc: u32) -> Result<DataLocation, String> {
+fn data_location(
+    (start, end): (u64, u64),
+    method: CompressionMethod,
+    expected_crc: u32,
+) -> Result<DataLocation, String> {
     let to_usize = |n: u64| usize::try_from(n).map_err(|e| e.to_string());
-    Ok(DataLocation { range: to_usize(start)?..to_usize(end)?, is_deflated: method == CompressionMethod::DEFLATE, crc })
+    Ok(DataLocation {
+        range: to_usize(start)?..to_usize(end)?,
+        is_deflated: method == CompressionMethod::DEFLATE,
+        expected_crc,
+    })
 }
 
 impl DataLocation {
@@ -88,7 +95,7 @@ impl DataLocation {
         // Reading from memory cannot fail.
         let _ = DeflateEncoder::new(plain, Compression::fast()).read_to_end(&mut packed);
         let range = 0..packed.len();
-        (packed, Self { range, is_deflated: true, crc: crc.sum() })
+        (packed, Self { range, is_deflated: true, expected_crc: crc.sum() })
     }
 
     pub(super) fn is_uncompressed(&self) -> bool {
@@ -119,16 +126,15 @@ impl DataLocation {
             Ok(_) if decoder.read(&mut [0]).is_ok_and(|n| n > 0) => {
                 Some("it expands to more bytes than declared".to_owned())
             }
-            Ok(_) => self.check_crc(&out),
+            Ok(_) => self.describe_crc_mismatch(&out),
         };
         (out, damage)
     }
 
-    /// Verifies the CRC and returns a message on failure.
-    pub(super) fn check_crc(&self, bytes: &[u8]) -> Option<String> {
+    pub(super) fn describe_crc_mismatch(&self, bytes: &[u8]) -> Option<String> {
         let mut crc = Crc::new();
         crc.update(bytes);
-        let (stored, computed) = (self.crc, crc.sum());
+        let (stored, computed) = (self.expected_crc, crc.sum());
         (computed != stored).then(|| format!("its CRC in the zip is {stored}, but the computed CRC is {computed}"))
     }
 }

@@ -13,7 +13,7 @@ use crate::tui::data::log_position::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
 use crate::tui::frame::layout::{Layout, LayoutRequest, content_area};
-use crate::tui::task::{Task, take_result};
+use crate::tui::task::{Task, take_if_finished};
 use crate::tui::views::records::{is_at_offset, record_at_or_after};
 use crate::tui::views::table::TableView;
 use crate::tui::views::{Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview};
@@ -69,7 +69,7 @@ pub(crate) struct Browser {
     pub(crate) detail: Option<DetailPane>,
     detail_section: Section,
     /// Whether the user opened the details, which then get more room.
-    expands_details: bool,
+    are_details_expanded: bool,
     pub(crate) focus: Focus,
     /// The text above the panels.
     pub(crate) banner: Vec<Line<'static>>,
@@ -93,7 +93,7 @@ impl Browser {
             reuses_stale_diagnosis: false,
             detail: None,
             detail_section: Section::Summary,
-            expands_details: false,
+            are_details_expanded: false,
             focus: Focus::View,
             banner: Vec::new(),
             cd_path: None,
@@ -210,7 +210,7 @@ impl Browser {
         &self.stack().filler_panels
     }
 
-    /// The panels of the screen and then the fillers, as [`Layout::panel_areas`] has them.
+    /// The panels of the screen and then the fillers, as [`Layout::panel_slots`] has them.
     pub(crate) fn views_mut(&mut self) -> (impl Iterator<Item = &mut Box<dyn View>>, &Context) {
         let (stack, ctx) = self.stack_mut();
         let panels = stack.screens.last_mut().into_iter().flat_map(|screen| &mut screen.panels);
@@ -308,7 +308,7 @@ impl Browser {
     /// Goes to a target. Returns a status message.
     pub(crate) fn go(&mut self, target: Target) -> Option<String> {
         match target {
-            Target::Details => (self.expands_details, self.focus) = (true, Focus::Detail),
+            Target::Details => (self.are_details_expanded, self.focus) = (true, Focus::Detail),
             Target::Screen(id) => self.show_main_screen(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
@@ -339,7 +339,7 @@ impl Browser {
 
     /// Opens the best view for a node: the partitions of a topic, otherwise its table.
     fn open_node(&mut self, node: Node) {
-        if let Some(id) = ScreenId::for_node(&node) {
+        if let Some(id) = ScreenId::for_directory_node(&node) {
             return self.show_main_screen(id);
         }
         let mut view = match &node {
@@ -363,7 +363,7 @@ impl Browser {
     }
 
     /// Goes to the previous screen. Returns false if there is none.
-    pub(crate) fn back(&mut self) -> bool {
+    pub(crate) fn try_go_back(&mut self) -> bool {
         match self.stacks.as_mut_slice() {
             [.., stack] if stack.screens.len() > 1 => drop(stack.screens.pop()),
             [_, _, ..] => self.closed_stacks.extend(self.stacks.pop()),
@@ -379,23 +379,23 @@ impl Browser {
     }
 
     /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
-    pub(crate) fn close_topmost(&mut self) -> bool {
+    pub(crate) fn try_close_topmost(&mut self) -> bool {
         if self.focus == Focus::Detail {
             self.close_details();
             return true;
         }
-        self.can_close() && self.back()
+        self.can_close() && self.try_go_back()
     }
 
     pub(crate) fn close_details(&mut self) {
-        (self.focus, self.expands_details, self.detail_section) = (Focus::View, false, Section::Summary);
+        (self.focus, self.are_details_expanded, self.detail_section) = (Focus::View, false, Section::Summary);
     }
 
     /// The node that the selection is or describes.
     pub(crate) fn selected_node(&self) -> Option<Node> {
         match self.active_view().selected(&self.ctx)? {
             Selection::Node(node) => Some(node),
-            Selection::Custom(details) => self.find_node(&details.path),
+            Selection::Custom(details) => self.find_node(&details.object_path),
             Selection::Record(_) => None,
         }
     }
@@ -431,7 +431,11 @@ impl Browser {
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
             Command::GoToRecord => {
                 let detail = self.detail.as_ref()?;
-                return match detail.last_set_offset.map(Target::RecordAtOffset).or(detail.record.map(Target::Record)) {
+                return match detail
+                    .last_set_offset
+                    .map(Target::RecordAtOffset)
+                    .or(detail.origin_record.map(Target::Record))
+                {
                     Some(target) => self.go(target),
                     None => Some("it has no record: select something inside it".to_owned()),
                 };
@@ -441,10 +445,10 @@ impl Browser {
             Command::ToggleShowAll => Section::AllFields,
             _ => Section::Summary,
         };
-        match (self.detail_section == section && self.expands_details, section) {
+        match (self.detail_section == section && self.are_details_expanded, section) {
             (true, Section::Summary) => self.close_details(),
             (true, _) => self.detail_section = Section::Summary,
-            (false, _) => (self.detail_section, self.expands_details, self.focus) = (section, true, Focus::Detail),
+            (false, _) => (self.detail_section, self.are_details_expanded, self.focus) = (section, true, Focus::Detail),
         }
         None
     }
@@ -457,7 +461,7 @@ impl Browser {
     /// The commands available now, most useful first, except movement.
     pub(crate) fn available_commands(&self) -> Vec<Command> {
         let (screen, view) = (self.screen(), self.active_view());
-        let is_object = self.detail.as_ref().is_some_and(|detail| detail.record.is_some());
+        let is_object = self.detail.as_ref().is_some_and(|detail| detail.origin_record.is_some());
         let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {
             commands.push(Command::Back);
@@ -475,7 +479,7 @@ impl Browser {
         }
         if self.time_travel.shows_time_bar {
             commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
-            commands.extend([Command::Diff, Command::Mark]);
+            commands.extend([Command::Diff, Command::ToggleMark]);
         }
         commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));
         commands.extend([Command::History, Command::GoToRecord, Command::Bytes].into_iter().filter(|_| is_object));
@@ -502,12 +506,12 @@ impl Browser {
             is_overview: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
             detail_placement: screen.panels[0].detail_placement(),
-            expands_details: self.expands_details,
+            are_details_expanded: self.are_details_expanded,
             has_time_bar: self.time_travel.shows_time_bar,
         };
         let layout = Layout::new(size, &request)?;
         // The focus is never on a hidden pane.
-        request.expands_details = true;
+        request.are_details_expanded = true;
         if self.focus == Focus::Detail && layout.detail.is_empty() { Layout::new(size, &request) } else { Some(layout) }
     }
 
@@ -551,7 +555,7 @@ impl Browser {
 
     /// Collects background results, syncs the details with the selection, and fits the views to their panels.
     pub(crate) fn update(&mut self, size: (u16, u16)) {
-        if let Some(diagnosis) = take_result(&mut self.diagnosis_task) {
+        if let Some(diagnosis) = take_if_finished(&mut self.diagnosis_task) {
             self.ctx.diagnosis = Some(Arc::new(diagnosis));
             self.ctx.results_revision += 1;
         }
@@ -562,14 +566,14 @@ impl Browser {
             || self.ctx.diagnosis.is_some() && (self.main_screen_id() == ScreenId::Overview || has_filler_panels);
         if shows_events
             && self.history_task.is_none()
-            && (std::mem::take(&mut self.history_is_stale) || self.ctx.events.is_none())
+            && (std::mem::take(&mut self.history_is_stale) || self.ctx.event_history.is_none())
         {
             self.history_task = self.ctx.spawn(|ctx, progress| {
                 ctx.with_derived_state(progress, |_| EventHistory::load(&ctx.state, ctx.secrets, progress))?
             });
         }
-        if let Some(events) = take_result(&mut self.history_task) {
-            self.ctx.events = Some(Arc::new(events));
+        if let Some(events) = take_if_finished(&mut self.history_task) {
+            self.ctx.event_history = Some(Arc::new(events));
             self.ctx.results_revision += 1;
         }
         let width = usize::from(size.0).saturating_sub(2);
@@ -587,7 +591,7 @@ impl Browser {
 
     fn update_views(&mut self, layout: Option<&Layout>) {
         let (views, ctx) = self.views_mut();
-        let sizes = layout.into_iter().flat_map(Layout::panel_areas).map(content_size).chain(std::iter::repeat((0, 0)));
+        let sizes = layout.into_iter().flat_map(Layout::panel_slots).map(content_size).chain(std::iter::repeat((0, 0)));
         views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
         let selected = self.active_view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.selection) {
@@ -602,7 +606,7 @@ impl Browser {
         if let Some(layout) = layout.filter(|layout| !layout.detail.is_empty()) {
             detail.update(self.detail_section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
         }
-        let lines = if self.expands_details { 0 } else { detail.scroll_top_and_len().1 };
+        let lines = if self.are_details_expanded { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();
         screen.max_detail_lines = screen.max_detail_lines.max(lines).max(MIN_DETAIL_LINES);
     }

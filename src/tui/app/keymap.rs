@@ -98,10 +98,9 @@ pub(crate) enum Command {
     /// Opens the next node's copy of the metadata.
     NextNodeCopy,
     /// Sets the mark that other moments are compared with.
-    Mark,
+    ToggleMark,
     Diff,
-    /// Follows the log as it grows.
-    Follow,
+    ToggleFollow,
     /// Shows a tab, by its index.
     SelectTab(usize),
     OpenPrompt,
@@ -194,7 +193,7 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(List, &[K::Char('a')], C::ToggleShowAll, "all", "show or hide the remaining rows, columns or fields"),
         bind(List, &[K::Char(' ')], C::ToggleFold, "unfold", "unfold or fold an event or a directory"),
         bind(Time, &[K::Char('D')], C::Diff, "what changed", "changes since the mark, or those of this event"),
-        bind(Time, &[K::Char('m')], C::Mark, "mark", "mark this moment, to compare with D"),
+        bind(Time, &[K::Char('m')], C::ToggleMark, "mark", "mark this moment, to compare with D"),
         bind(
             Time,
             &[K::Char('K'), K::ShiftLeft],
@@ -213,7 +212,7 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(Time, &[K::Char('E')], C::EndOfLog, "end of log", "back to the end of the log"),
         bind(Time, &[K::Char('+'), K::Char('=')], C::ZoomIn, "zoom in", "zoom into the timeline"),
         bind(Time, &[K::Char('-')], C::ZoomOut, "out", "zoom out of the timeline"),
-        bind(Time, &[K::Char('F')], C::Follow, "follow", "follow a running node's log; again: stop"),
+        bind(Time, &[K::Char('F')], C::ToggleFollow, "follow", "follow a running node's log; again: stop"),
         bind(Move, &[K::Down, K::Char('j')], C::Down, "down", "one line down"),
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),
         bind(Move, &[K::PageDown, K::Ctrl('f')], C::PageDown, "page down", "a page down"),

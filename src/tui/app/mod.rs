@@ -112,7 +112,7 @@ pub(super) struct Model {
     pub(super) loading: LoadingState,
     pub(super) mode: Mode,
     /// Shown until the next key, escaped.
-    pub(super) message: Option<String>,
+    pub(super) status_message: Option<String>,
     /// Columns and rows.
     pub(super) size: (u16, u16),
     pub(super) settings: Settings,
@@ -138,7 +138,7 @@ impl Model {
             browser: None,
             loading,
             mode: Mode::Panes,
-            message: None,
+            status_message: None,
             size,
             settings,
             is_reloading: false,
@@ -157,7 +157,8 @@ impl Model {
             Mode::Help { .. } | Mode::Sort { .. } => false,
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
-                let needs_moment = matches!(command, Some(Command::Mark | Command::Diff | Command::ShowCommandLine));
+                let needs_moment =
+                    matches!(command, Some(Command::ToggleMark | Command::Diff | Command::ShowCommandLine));
                 self.browser.is_none()
                     || !self.has_loaded_rows() && command.is_some_and(needs_rows)
                     || self.is_traveling() && needs_moment
@@ -208,11 +209,11 @@ impl Model {
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
         let effect = match action {
             Action::Command(command) => {
-                self.message = None;
+                self.status_message = None;
                 self.handle_command(command)
             }
             Action::Click { column, row, double } => {
-                self.message = None;
+                self.status_message = None;
                 self.click(Position::new(column, row), double)
             }
             Action::Wheel { column, row, lines } => {
@@ -259,7 +260,7 @@ impl Model {
             if matches!(self.mode, Mode::Panes | Mode::Help { .. })
                 && let Some(message) = browser.poll_time_travel()
             {
-                self.message = Some(message);
+                self.status_message = Some(message);
             }
             browser.update(self.size);
         }
@@ -273,7 +274,7 @@ impl Model {
 
     /// Asks for files to be read, unless some are being read already.
     pub(super) fn request_load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
-        self.message = Some("reading …".to_owned());
+        self.status_message = Some("reading …".to_owned());
         (!std::mem::replace(&mut self.is_reloading, true)).then_some(Effect::Load { paths, copy })
     }
 
@@ -287,7 +288,7 @@ impl Model {
         self.is_reloading = false;
         let loaded = match result {
             Ok(loaded) => loaded,
-            Err(reason) => return self.message = Some(escape(&reason).into_owned()),
+            Err(reason) => return self.status_message = Some(escape(&reason).into_owned()),
         };
         let mut ctx = Context::new(loaded, &self.settings);
         let time = TimeTravel::new(ctx.input.timeline.clone(), ctx.log_position.clone());
@@ -298,7 +299,7 @@ impl Model {
         ctx.mark = browser.ctx.mark.take().filter(|_| ctx.input.paths == browser.ctx.input.paths);
         browser.time_travel = time;
         browser.time_travel.shows_time_bar |= ctx.mark.is_some();
-        self.message = Some(format!("read {}", escape(&ctx.state.image().log().path().to_string_lossy())));
+        self.status_message = Some(format!("read {}", escape(&ctx.state.image().log().path().to_string_lossy())));
         browser.set_context(ctx);
         // The rows have changed, so the old selection is gone.
         if let Mode::Filter { .. } = self.mode {
@@ -319,7 +320,7 @@ impl Model {
                 if command == Command::Open {
                     browser.active_view_mut().0.sort(list.cursor());
                 }
-                if !list.handle(command, 8) {
+                if !list.try_handle_movement(command, 8) {
                     self.mode = Mode::Panes;
                 }
             }
@@ -336,7 +337,7 @@ impl Model {
         let layout = self.layout();
         let browser = self.browser.as_mut()?;
         let in_details = browser.focus == Focus::Detail;
-        let message = &mut self.message;
+        let message = &mut self.status_message;
         match command {
             Command::OpenPrompt => self.open_prompt(),
             Command::Filter => {
@@ -362,13 +363,15 @@ impl Model {
             Command::StepInTime { forward } => browser.travel(Destination::Step { forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
             Command::EndOfLog => browser.travel(Destination::MomentText("end".to_owned())),
-            Command::Follow => *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned()),
-            Command::Mark => *message = Some(browser.toggle_mark().to_owned()),
+            Command::ToggleFollow => {
+                *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned())
+            }
+            Command::ToggleMark => *message = Some(browser.toggle_mark().to_owned()),
             Command::Diff if !browser.active_view().commands().contains(&command) => {
                 browser.show_main_screen(ScreenId::Changes)
             }
-            Command::Back | Command::Close if browser.time_travel.cancel_travel() => {}
-            Command::Close => return (!browser.close_topmost()).then_some(Effect::Quit),
+            Command::Back | Command::Close if browser.time_travel.try_cancel_travel() => {}
+            Command::Close => return (!browser.try_close_topmost()).then_some(Effect::Quit),
             Command::Back if in_details => browser.close_details(),
             Command::Back if browser.active_view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
                 // The selected row stays selected.
@@ -376,7 +379,7 @@ impl Model {
                 view.begin_filter();
                 view.end_filter(false);
             }
-            Command::Back => _ = browser.back(),
+            Command::Back => _ = browser.try_go_back(),
             Command::Reload | Command::NextNodeCopy => {
                 let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextNodeCopy);
                 let index = browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
@@ -431,11 +434,11 @@ impl Model {
             _ => detail.clipboard_text(browser.focus == Focus::Detail, &browser.ctx),
         });
         let Some(text) = text.filter(|text| !text.is_empty()) else {
-            self.message = Some("nothing to copy here".to_owned());
+            self.status_message = Some("nothing to copy here".to_owned());
             return None;
         };
         let fits = text.len() <= clipboard::MAX_BYTES;
-        self.message = Some(match text.lines().next() {
+        self.status_message = Some(match text.lines().next() {
             Some(first) if fits => format!("copied, and printed when you leave: {}", first.trim()),
             _ => "too long for a clipboard: it is printed when you leave".to_owned(),
         });
@@ -464,9 +467,9 @@ impl Model {
         } else if let Some(position) = relative(layout.detail) {
             let response = browser.detail.as_mut()?.click(position, double);
             browser.focus = Focus::Detail;
-            self.message = browser.apply_response(response?);
+            self.status_message = browser.apply_response(response?);
         } else {
-            let (index, area) = layout.panel_areas().enumerate().find(|(_, area)| area.contains(click))?;
+            let (index, area) = layout.panel_slots().enumerate().find(|(_, area)| area.contains(click))?;
             // A filler cannot have the focus, so one click opens what it shows.
             let is_filler = index >= layout.panels.len();
             if !is_filler {
@@ -475,7 +478,7 @@ impl Model {
             }
             let (views, ctx) = browser.views_mut();
             let response = { views }.nth(index)?.click(relative(area)?, double || is_filler, ctx);
-            self.message = browser.apply_response(response);
+            self.status_message = browser.apply_response(response);
         }
         None
     }
@@ -488,7 +491,7 @@ impl Model {
             browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
         } else {
             let (views, _) = browser.views_mut();
-            let (view, area) = views.zip(layout.panel_areas()).find(|(_, area)| area.contains(position))?;
+            let (view, area) = views.zip(layout.panel_slots()).find(|(_, area)| area.contains(position))?;
             view.scroll(by, content_size(area).1);
         }
         Some(())

@@ -21,8 +21,7 @@ pub(crate) enum PromptOutcome {
     Done(Option<String>),
     /// Failed, with an escaped reason; the line stays editable.
     Failed(String),
-    /// Another path on the disk is to be read.
-    Open(PathBuf),
+    LoadPath(PathBuf),
     Quit,
 }
 
@@ -38,7 +37,7 @@ impl Browser {
             ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
             ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
             ("open", "") => return PromptOutcome::Failed("open needs a directory, file or archive".to_owned()),
-            ("open", path) => return PromptOutcome::Open(path.into()),
+            ("open", path) => return PromptOutcome::LoadPath(path.into()),
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
             ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
             ("compare", "") => self.go(Target::Screen(ScreenId::Copies)),
@@ -81,7 +80,7 @@ impl Browser {
     /// Whether a topic is in the history, but not in the state on the screen.
     fn is_history_only_topic(&self, name: &str) -> bool {
         let object = format!("topic:{name}");
-        let mut events = self.ctx.events.iter().flat_map(|log| &log.rows);
+        let mut events = self.ctx.event_history.iter().flat_map(|log| &log.rows);
         self.ctx.state.image().topics().by_name(name).is_none()
             && events.any(|event| event.object_selector.as_ref() == Some(&object))
     }
@@ -133,7 +132,7 @@ impl Browser {
     /// Completes a line as far as it is unambiguous. None if nothing matches.
     pub(crate) fn complete_prompt_line(&self, line: &str) -> Option<Completion> {
         let (tree, base) = (self.ctx.tree(), self.working_directory());
-        let exact = |text: String| Completion { text, candidates: None };
+        let exact = |text: String| Completion { text, candidates_hint: None };
         let line = line.trim_start();
         match line.split_once(' ') {
             Some((command @ ("cd" | "ls" | "cat" | "find"), path)) => {
@@ -157,8 +156,8 @@ impl Browser {
 fn complete_keyword<'a>(keywords: impl Iterator<Item = &'a str>, start: &str) -> Option<Completion> {
     match keywords.filter(|keyword| keyword.starts_with(start)).collect::<Vec<_>>().as_slice() {
         [] => None,
-        [keyword] => Some(Completion { text: format!("{keyword} "), candidates: None }),
-        several => Some(Completion { text: start.to_owned(), candidates: Some(several.join("  ")) }),
+        [keyword] => Some(Completion { text: format!("{keyword} "), candidates_hint: None }),
+        several => Some(Completion { text: start.to_owned(), candidates_hint: Some(several.join("  ")) }),
     }
 }
 

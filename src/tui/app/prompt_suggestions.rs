@@ -12,7 +12,7 @@ use crate::query::tree::{Node, TopicsBy, Tree};
 use crate::render::records::{record_type_label, with_record};
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
-use crate::tui::task::{Task, TaskProgress, take_result};
+use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use crate::tui::views::records::record_at_or_after;
 use crate::tui::views::{ScreenId, Target};
 use crate::tui::widgets::cursor::ListCursor;
@@ -65,7 +65,7 @@ impl PromptSearch {
     }
 
     /// Selects another one. Returns whether there are any.
-    pub(crate) fn move_selection(&mut self, by: isize) -> bool {
+    pub(crate) fn try_move_selection(&mut self, by: isize) -> bool {
         match (self.results.is_empty(), self.has_user_selection) {
             (true, _) => return false,
             (false, true) => self.result_cursor.step(by),
@@ -77,7 +77,7 @@ impl PromptSearch {
 
     /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
     pub(crate) fn update(&mut self, ctx: &Context) {
-        if let Some(found) = take_result(&mut self.task) {
+        if let Some(found) = take_if_finished(&mut self.task) {
             let views = self.results.len();
             let nodes = found.into_iter().map(|node| Target::Node(ctx.prefer_by_name_node(node)));
             self.results.extend(nodes);

@@ -5,8 +5,8 @@ use super::{Effect, Mode, Model};
 use crate::tui::app::keymap::Command;
 use tui_input::{Input, InputRequest};
 
-/// What may be typed at `:`.
-const EXAMPLES: &str = "orders, broker 2, 14:00, -2h, offset 1234; 9:00.. shows what changed since; cd, ls, cat, find";
+const PROMPT_EXAMPLES: &str =
+    "orders, broker 2, 14:00, -2h, offset 1234; 9:00.. shows what changed since; cd, ls, cat, find";
 
 /// Whether a command closes the prompt without a result.
 fn cancels_input(command: Command, line: &Input) -> bool {
@@ -16,7 +16,7 @@ fn cancels_input(command: Command, line: &Input) -> bool {
 impl Model {
     pub(crate) fn open_prompt(&mut self) {
         self.prompt_search = Default::default();
-        self.mode = Mode::Prompt { line: Input::default(), hint: Some(EXAMPLES.to_owned()), history_index: 0 };
+        self.mode = Mode::Prompt { line: Input::default(), hint: Some(PROMPT_EXAMPLES.to_owned()), history_index: 0 };
     }
 
     pub(crate) fn handle_in_filter(&mut self, command: Command) -> Option<Effect> {
@@ -27,7 +27,7 @@ impl Model {
         match command {
             _ if command == Command::Accept || cancels_input(command, line) => {
                 let response = view.end_filter(command == Command::Accept);
-                (self.message, self.mode) = (browser.apply_response(response), Mode::Panes);
+                (self.status_message, self.mode) = (browser.apply_response(response), Mode::Panes);
             }
             Command::Edit(request) => {
                 line.handle(request);
@@ -57,13 +57,13 @@ impl Model {
                     _ => browser.execute_prompt_line(line.value()),
                 };
                 match (outcome, found) {
-                    (PromptOutcome::Done(message), _) => self.message = message,
-                    (PromptOutcome::Failed(_), Some(target)) => self.message = browser.go(target),
+                    (PromptOutcome::Done(message), _) => self.status_message = message,
+                    (PromptOutcome::Failed(_), Some(target)) => self.status_message = browser.go(target),
                     (PromptOutcome::Failed(reason), None) => {
                         *hint = Some(reason);
                         return None;
                     }
-                    (PromptOutcome::Open(path), _) => {
+                    (PromptOutcome::LoadPath(path), _) => {
                         self.mode = Mode::Panes;
                         return self.request_load(vec![path], None);
                     }
@@ -74,7 +74,7 @@ impl Model {
             Command::Complete => match browser.complete_prompt_line(line.value()) {
                 Some(completion) => {
                     self.prompt_search.start(&completion.text, &browser.ctx);
-                    (*line, *hint) = (Input::new(completion.text), completion.candidates);
+                    (*line, *hint) = (Input::new(completion.text), completion.candidates_hint);
                 }
                 None => *hint = Some("no match".to_owned()),
             },
@@ -82,7 +82,7 @@ impl Model {
                 let older = command == Command::PreviousMatch;
                 if *history_index == 0
                     && !line.value().is_empty()
-                    && self.prompt_search.move_selection(if older { -1 } else { 1 })
+                    && self.prompt_search.try_move_selection(if older { -1 } else { 1 })
                 {
                     return None;
                 }

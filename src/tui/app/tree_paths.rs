@@ -48,7 +48,7 @@ pub(crate) struct Completion {
     /// The unambiguous part.
     pub(crate) text: String,
     /// The escaped candidates, if there are several.
-    pub(crate) candidates: Option<String>,
+    pub(crate) candidates_hint: Option<String>,
 }
 
 /// Completes the last component of a path.
@@ -71,5 +71,5 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
     if found.total > names.len() {
         names.push(format!("… {} in all", Thousands(found.total as u64)));
     }
-    Some(Completion { text: out, candidates: (found.total > 1).then(|| names.join("  ")) })
+    Some(Completion { text: out, candidates_hint: (found.total > 1).then(|| names.join("  ")) })
 }

@@ -32,15 +32,15 @@ pub(crate) struct LoadedState {
     /// Set when the files were opened, and not after a move.
     pub(crate) input: Option<Arc<Inputs>>,
     /// The history of its log, if that is known already.
-    pub(crate) events: Option<Arc<EventHistory>>,
+    pub(crate) event_history: Option<Arc<EventHistory>>,
 }
 
 impl LoadedState {
     /// A state without time travel.
     pub(crate) fn new(state: Arc<State>) -> Self {
         let log_position = LogPosition::end_of(&state);
-        let (changed, mark, message, diagnosis, input, events) = Default::default();
-        Self { state, log_position, changed_nodes: changed, mark, message, diagnosis, input, events }
+        let (changed, mark, message, diagnosis, input, event_history) = Default::default();
+        Self { state, log_position, changed_nodes: changed, mark, message, diagnosis, input, event_history }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -56,8 +56,10 @@ impl LoadedState {
 
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
-        let changed =
-            Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes(&point.last_step_changes.first_changes));
+        let changed = Arc::new(
+            Tree::new(&point.state, Secrets::Masked)
+                .changed_nodes_and_ancestors(&point.last_step_changes.first_changes),
+        );
         Self {
             log_position: LogPosition::from_point(&point),
             changed_nodes: changed,
@@ -89,7 +91,7 @@ pub(crate) struct Context {
     /// The diagnosis, once it is ready.
     pub(crate) diagnosis: Option<Arc<DiagnosisSummary>>,
     /// The history of the whole log, once it is ready.
-    pub(crate) events: Option<Arc<EventHistory>>,
+    pub(crate) event_history: Option<Arc<EventHistory>>,
     /// Starts what may take longer than a frame.
     pub(crate) executor: Executor,
     /// The position of the state in the log.
@@ -108,13 +110,14 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, log_position, changed_nodes: changed, mark, diagnosis, input, events, .. } = loaded;
+        let LoadedState { state, log_position, changed_nodes: changed, mark, diagnosis, input, event_history, .. } =
+            loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
             state,
             input,
-            events,
+            event_history,
             secrets: settings.secrets,
             diagnosis,
             executor: settings.executor.clone(),
@@ -135,10 +138,10 @@ impl Context {
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
-        Self { secrets, events: None, tables: Arc::default(), ..self.clone() }
+        Self { secrets, event_history: None, tables: Arc::default(), ..self.clone() }
     }
 
-    /// Starts a task that works on a copy of the context. It is an `Option`, as `take_result` takes it.
+    /// Starts a task that works on a copy of the context. It is an `Option`, as `take_if_finished` takes it.
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Self, &TaskProgress) -> Option<T> + Send + 'static,
@@ -156,7 +159,7 @@ impl Context {
     pub(crate) fn has_timeline(&self) -> bool {
         let log = self.state.image().log();
         let may_have_events = || !log.segments().is_empty() || log.has_older_history();
-        self.events.as_ref().map_or_else(may_have_events, |events| events.log_range.is_some())
+        self.event_history.as_ref().map_or_else(may_have_events, |events| events.log_range.is_some())
     }
 
     /// The state of a node, given its annotation.

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use crate::base::problem::Severity;
-use crate::base::text::{capitalize, sentence};
+use crate::base::text::{capitalize, to_sentence};
 use crate::diagnosis::rule_runner::rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
@@ -68,7 +68,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     let Assessment { cluster, plan, .. } = assessment;
     let (problem, title) = (&cause.problem, cause.title(cluster));
     let mut details = Page::default();
-    details.line(sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
+    details.line(to_sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
     details.blank_line();
     let mut rows = evidence_rows(cause);
     let condition = partition_filter_for(problem.code);

@@ -21,8 +21,7 @@ pub(crate) struct EventHistory {
     pub(crate) offline_counts: Vec<(LogPoint, u64)>,
     /// The times of all events, unfolded and sorted, in milliseconds.
     pub(crate) event_times_ms: Vec<i64>,
-    /// The brokers that have a lane.
-    pub(crate) brokers: BTreeSet<i32>,
+    pub(crate) lane_broker_ids: BTreeSet<i32>,
     /// The first and last record; None for a snapshot without a log.
     pub(crate) log_range: Option<(LogPoint, LogPoint)>,
 }
@@ -61,19 +60,19 @@ impl EventHistory {
         let mut times: Vec<i64> = history.expanded_events().iter().map(|event| event.start.time.0).collect();
         times.sort_unstable();
         let mut rows = Vec::new();
-        history.events.iter().for_each(|event| flatten(event, 0, &mut rows));
-        let brokers = history.intervals.iter().filter_map(|interval| match interval.kind {
+        history.events.iter().for_each(|event| append_event_rows(event, 0, &mut rows));
+        let lane_broker_ids = history.intervals.iter().filter_map(|interval| match interval.kind {
             IntervalKind::Broker { id, .. } => Some(id),
             _ => None,
         });
-        let brokers = brokers.collect();
+        let lane_broker_ids = lane_broker_ids.collect();
         Some(Self {
             rows,
             event_times_ms: times,
-            brokers,
+            lane_broker_ids,
             intervals: history.intervals,
             offline_counts: history.offline_counts,
-            log_range: history.range,
+            log_range: history.replayed_range,
         })
     }
 
@@ -83,7 +82,7 @@ impl EventHistory {
     }
 }
 
-fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
+fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
     let (index, start, end, object_kind) = (rows.len(), event.start, event.end, subject_kind(event));
     let status = event.severity().map_or(Status::Plain, Status::from);
     let plain_row = |depth, subtree_end, folded_text| EventRow {
@@ -103,7 +102,7 @@ fn flatten(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
     for detail in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
         rows.push(plain_row(depth + 1, rows.len() + 1, detail));
     }
-    event.children.iter().for_each(|child| flatten(child, depth + 1, rows));
+    event.children.iter().for_each(|child| append_event_rows(child, depth + 1, rows));
     rows[index].subtree_end = rows.len();
 }
 
@@ -113,8 +112,8 @@ fn subject_kind(event: &ClusterEvent) -> Option<Kind> {
         K::Election { .. } | K::Controller(..) => Kind::Controller,
         K::Broker(..) | K::Restart { .. } | K::RollingRestart => Kind::Broker,
         K::StaticConfigChange { .. } => Kind::Config,
-        K::Topic { .. } | K::PartitionChanges => Kind::Topic,
-        K::Object(update) => update.id.kind(),
+        K::Topic { .. } | K::OtherPartitionChanges => Kind::Topic,
+        K::OtherObject(update) => update.id.kind(),
         K::Group | K::MissingOffsets { .. } => subject_kind(event.children.first()?)?,
     })
 }

@@ -64,8 +64,8 @@ impl Inputs {
         progress: &TaskProgress,
     ) -> Result<(Self, TimelinePoint), Error> {
         let mut evidence = options.collect_evidence(paths);
-        if evidence.clusters.is_empty() && !evidence.unreadable.is_empty() {
-            return Err(evidence.unreadable.remove(0));
+        if evidence.clusters.is_empty() && !evidence.read_errors.is_empty() {
+            return Err(evidence.read_errors.remove(0));
         }
         let mut copies = Vec::new();
         for cluster in &evidence.clusters {
@@ -73,7 +73,7 @@ impl Inputs {
             let nodes = sorted_by_key(nodes, |(i, node)| Reverse((*i == cluster.best_node_index, node.log_end())));
             copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
         }
-        copies.extend(evidence.unreadable.iter().filter_map(|error| {
+        copies.extend(evidence.read_errors.iter().filter_map(|error| {
             let path = error.location().file.as_deref()?.to_owned();
             Some(NodeCopy { path, node_id: None, cluster_id: None, last_record: Err(error.to_string()) })
         }));

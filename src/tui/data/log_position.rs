@@ -1,8 +1,8 @@
 //! A moment of the log, and the change that led to it.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::text::{ShortUtc, Thousands, escape};
-use crate::diff::{Action, Difference, for_each_difference_in};
+use crate::base::text::{Thousands, UtcNoSuffix, escape};
+use crate::diff::{Action, Difference, for_each_record_diff};
 use crate::history::record_type_name;
 use crate::image::{State, TimelinePoint};
 use crate::log::Record;
@@ -34,7 +34,7 @@ impl LogPosition {
     pub(crate) fn from_point(point: &TimelinePoint) -> Self {
         let image = point.state.image();
         let log = image.log();
-        let batch = log.batch_at_offset(point.offset);
+        let batch = log.trusted_batch_at(point.offset);
         let epoch = batch.as_ref().map(|batch| batch.header.epoch);
         let leader = epoch.and_then(|epoch| image.quorum().leader_of(epoch));
         let provenance = image.provenance();
@@ -69,7 +69,7 @@ impl LogPosition {
         let offset = Thousands(self.offset.0.unsigned_abs());
         match self.time {
             _ if self.offset.0 < 0 => "before the first record".to_owned(),
-            Some(time) => format!("{} (offset {offset})", ShortUtc(time)),
+            Some(time) => format!("{} (offset {offset})", UtcNoSuffix(time)),
             None => format!("offset {offset}"),
         }
     }
@@ -92,7 +92,7 @@ impl MarkedState {
 fn first_difference(point: &TimelinePoint) -> Option<Difference> {
     point.last_step_changes.first_changes.iter().find_map(|(_, change)| {
         let mut first = None;
-        for_each_difference_in(change, point.state.image(), &mut |difference, is_side_effect| {
+        for_each_record_diff(change, point.state.image(), &mut |difference, is_side_effect| {
             first = first.take().or((!is_side_effect).then_some(difference));
         });
         first

@@ -9,7 +9,7 @@ use crate::base::text::{TimeSpec, escape};
 use crate::history::find_last_healthy;
 use crate::image::{LiveState, Progress as _, State, StepSize, Timeline};
 use crate::log::Moment;
-use crate::tui::task::{Executor, Task, TaskProgress, take_result};
+use crate::tui::task::{Executor, Task, TaskProgress, take_if_finished};
 use std::sync::Arc;
 
 /// A way to another moment.
@@ -96,7 +96,7 @@ impl TimeTravel {
         self.travel_task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
             let mut timeline = timeline.lock().ok()?;
-            let result = travel(&mut timeline, &from, &moves, progress).transpose()?;
+            let result = apply_moves(&mut timeline, &from, &moves, progress).transpose()?;
             Some(result.map_or_else(StateUpdate::Failed, StateUpdate::changed))
         }));
     }
@@ -107,7 +107,7 @@ impl TimeTravel {
     }
 
     /// Cancels the move. Returns whether there was one.
-    pub(crate) fn cancel_travel(&mut self) -> bool {
+    pub(crate) fn try_cancel_travel(&mut self) -> bool {
         self.pending_moves.clear();
         self.travel_task.take().is_some()
     }
@@ -115,7 +115,7 @@ impl TimeTravel {
     /// Takes the result of a move, or newly written records.
     pub(crate) fn poll(&mut self, executor: &Executor) -> Option<StateUpdate> {
         let update =
-            take_result(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
+            take_if_finished(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
         self.pending_moves.clear();
         match &update {
             StateUpdate::Changed { loaded, replaced_log_range } => {
@@ -154,7 +154,7 @@ impl TimeTravel {
             return "no longer following";
         }
         self.shows_time_bar = true;
-        self.cancel_travel();
+        self.try_cancel_travel();
         self.following = Some(FollowState {
             task: None,
             start_offset: self.log_position.offset,
@@ -207,7 +207,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
     Ok(match (timeline.poll(progress)?, timeline.last_offset()) {
         (Some((point, Some(divergence))), _) => {
             let offset_range = offset_range(timeline).unwrap_or((point.offset, point.offset));
-            let message = Some(if divergence.has_lost_records() {
+            let message = Some(if divergence.has_truncation_or_gap() {
                 "the node truncated or replaced its log; showing the new contents"
             } else {
                 "the log begins with a snapshot that the node fetched"
@@ -242,7 +242,7 @@ fn offset_range(timeline: &Timeline) -> Option<(Offset, Offset)> {
 }
 
 /// Applies all moves and loads the resulting state. None if canceled.
-fn travel(
+fn apply_moves(
     timeline: &mut Timeline,
     from: &LogPosition,
     moves: &[Destination],

@@ -89,14 +89,14 @@ impl HexView {
         for part in parts {
             let from = usize::try_from(part.position.saturating_sub(start)).unwrap_or(usize::MAX);
             let span = from..from.saturating_add(part.length);
-            let is_secret = part.bytes.is_none();
+            let is_secret = part.unredacted_bytes.is_none();
             if is_secret && let Some(bytes) = bytes.get_mut(span.clone()) {
                 bytes.fill(None);
             }
 
             fields.push(DecodedField {
                 name: escape(part.path.strip_prefix("data.").unwrap_or(&part.path)).into_owned(),
-                value: if is_secret { REDACTED.to_owned() } else { part.text },
+                value: if is_secret { REDACTED.to_owned() } else { part.value_text },
                 span,
                 has_parts: part.has_children,
             });
@@ -138,8 +138,7 @@ impl HexView {
         }
     }
 
-    /// Handles a command. Returns whether it was used.
-    pub(super) fn handle(&mut self, command: Command, height: usize) -> bool {
+    pub(super) fn try_handle(&mut self, command: Command, height: usize) -> bool {
         match command {
             Command::Left if self.selected_byte == 0 => return false,
             Command::Left => self.select_byte(self.selected_byte - 1),
@@ -155,24 +154,26 @@ impl HexView {
     /// A click on a field or on a byte.
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
         let HexLayout { bytes_per_line, field_lines: fields, .. } = self.layout;
-        if (1..=fields).contains(&line) && self.field_cursor.select_screen_line(line - 1) {
+        if (1..=fields).contains(&line) && self.field_cursor.try_select_screen_line(line - 1) {
             self.select(self.field_cursor.cursor());
         }
-        let byte =
-            column.checked_sub(self.position_width() + COLUMN_GAP).map(|x| x / 3).filter(|byte| *byte < bytes_per_line);
+        let byte = column
+            .checked_sub(self.position_digits() + COLUMN_GAP)
+            .map(|x| x / 3)
+            .filter(|byte| *byte < bytes_per_line);
         if let (Some(byte), Some(row)) = (byte, line.checked_sub(fields + 2)) {
             self.select_byte((self.top_byte_line + row) * bytes_per_line + byte);
         }
     }
 
     /// Digits of the greatest position.
-    fn position_width(&self) -> usize {
+    fn position_digits(&self) -> usize {
         (self.record_position + self.bytes.len() as u64).to_string().len()
     }
 
     /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
-        let fits = |count: &usize| self.position_width() + COLUMN_GAP + count * 3 <= width + 1;
+        let fits = |count: &usize| self.position_digits() + COLUMN_GAP + count * 3 <= width + 1;
         let bytes_per_line = BYTES_PER_LINE.into_iter().find(fits).unwrap_or(1);
         let all = self.bytes.len().div_ceil(bytes_per_line);
         // Two lines are headings.
@@ -202,7 +203,7 @@ impl HexView {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
             let mut writer = canvas.line_writer(fields + 2 + row - self.top_byte_line);
             writer.write(
-                &format!("{:>1$}  ", self.record_position + indexes.start as u64, self.position_width()),
+                &format!("{:>1$}  ", self.record_position + indexes.start as u64, self.position_digits()),
                 theme::DIM,
             );
             for (index, byte) in indexes.clone().zip(bytes) {
@@ -256,10 +257,10 @@ pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secre
         let Some(name) = part.path.strip_prefix("data.") else {
             continue;
         };
-        match part.bytes {
+        match part.unredacted_bytes {
             None => facts.add(name.to_owned(), REDACTED),
-            Some(_) if part.text.is_empty() => {}
-            Some(_) => facts.add(name.to_owned(), part.text),
+            Some(_) if part.value_text.is_empty() => {}
+            Some(_) => facts.add(name.to_owned(), part.value_text),
         }
     }
     Some(facts)

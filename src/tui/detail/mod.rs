@@ -5,7 +5,7 @@ mod history;
 mod summary;
 
 use super::data::context::Context;
-use super::task::{Task, take_result};
+use super::task::{Task, take_if_finished};
 use super::theme;
 use super::views::{Response, Selection, Target};
 use super::widgets::canvas::Canvas;
@@ -36,10 +36,9 @@ pub(super) struct DetailPane {
     pub(super) selection: Selection,
     /// Its path, escaped.
     pub(super) path: String,
-    /// The record that set it.
-    pub(super) record: Option<RecordRef>,
+    pub(super) origin_record: Option<RecordRef>,
     /// What is loaded or loading; None while the pane is hidden.
-    section: Option<Section>,
+    loaded_section: Option<Section>,
     page_task: Option<Task<Page>>,
     /// Looks up in older records what the snapshot only knows as "before".
     exact_times_task: Option<Task<(Page, Option<Offset>)>>,
@@ -52,9 +51,9 @@ pub(super) struct DetailPane {
 
 impl DetailPane {
     pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
-        let (path, record) = match &selection {
+        let (path, origin_record) = match &selection {
             Selection::Node(node) => (ctx.tree().path(node), ctx.tree().origin_record(node)),
-            Selection::Custom(details) => (details.path.clone(), details.record),
+            Selection::Custom(details) => (details.object_path.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
                 _ => (format!("a record of a snapshot, at byte {}", record_ref.position()), Some(*record_ref)),
@@ -64,8 +63,8 @@ impl DetailPane {
         Self {
             selection,
             path,
-            record,
-            section: None,
+            origin_record,
+            loaded_section: None,
             page_task: None,
             exact_times_task: None,
             last_set_offset: None,
@@ -84,19 +83,20 @@ impl DetailPane {
         let revealed = node_value.map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
         let selected = self.page_view.selected_value().filter(|_| focused);
         selected
-            .or_else(|| revealed.map(|value| escape(&value.inline()).into_owned()))
+            .or_else(|| revealed.map(|value| escape(&value.to_line()).into_owned()))
             .unwrap_or_else(|| PageView::new(summary::describe(&self.selection, false, ctx)).text())
     }
 
     /// The equivalent command without PATH, if there is one.
     pub(super) fn command_args(&self, ctx: &Context) -> Option<Vec<String>> {
-        let arguments = match (self.section?, &self.selection) {
+        let arguments = match (self.loaded_section?, &self.selection) {
             (Section::History, _) => vec!["history".to_owned(), self.history_subject(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
-                let origin = ctx.state.image().log().origin(self.record?).filter(|origin| !origin.in_snapshot)?;
+                let origin =
+                    ctx.state.image().log().origin(self.origin_record?).filter(|origin| !origin.in_snapshot)?;
                 let offset = origin.offset.to_string();
-                let raw = (self.section == Some(Section::Bytes)).then_some("--raw");
+                let raw = (self.loaded_section == Some(Section::Bytes)).then_some("--raw");
                 ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
             }
             (_, Selection::Node(node)) => vec!["cat".to_owned(), ctx.tree().path(node)],
@@ -106,7 +106,7 @@ impl DetailPane {
     }
 
     pub(super) fn title(&self) -> String {
-        let name = match (self.section.unwrap_or_default(), &self.selection) {
+        let name = match (self.loaded_section.unwrap_or_default(), &self.selection) {
             (Section::Summary | Section::AllFields, Selection::Custom(details)) => &escape(&details.title),
             (Section::Summary, _) => "Details",
             (Section::AllFields, _) => "All fields",
@@ -135,13 +135,13 @@ impl DetailPane {
 
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
     pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
-        if self.section.replace(section) != Some(section) {
+        if self.loaded_section.replace(section) != Some(section) {
             (self.page_view, self.hex_view, self.page_task, self.has_initial_selection) =
                 (PageView::default(), None, None, false);
             self.exact_times_task = None;
             self.load(section, ctx);
         }
-        if let Some(page) = take_result(&mut self.page_task) {
+        if let Some(page) = take_if_finished(&mut self.page_task) {
             self.page_view = PageView::new(page);
             if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.selection, section)
                 && ctx.state.image().log().has_older_history()
@@ -151,7 +151,7 @@ impl DetailPane {
                     ctx.spawn(move |ctx, progress| summary::describe_with_exact_times(&node, all, ctx, progress));
             }
         }
-        if let Some((page, set_at)) = take_result(&mut self.exact_times_task) {
+        if let Some((page, set_at)) = take_if_finished(&mut self.exact_times_task) {
             let list = self.page_view.list;
             (self.page_view, self.last_set_offset) = (PageView::new(page), set_at);
             self.page_view.list = list;
@@ -166,7 +166,7 @@ impl DetailPane {
     }
 
     fn load(&mut self, section: Section, ctx: &Context) {
-        let missing = match (section, self.record) {
+        let missing = match (section, self.origin_record) {
             (Section::Summary | Section::AllFields, _) => {
                 let (selection, all) = (self.selection.clone(), section == Section::AllFields);
                 return self.page_task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
@@ -190,7 +190,7 @@ impl DetailPane {
     fn history_subject(&self, ctx: &Context) -> Option<String> {
         let subject = match &self.selection {
             Selection::Node(node) => ctx.tree().path(node),
-            Selection::Custom(details) => details.path.clone(),
+            Selection::Custom(details) => details.object_path.clone(),
             Selection::Record(record_ref) => {
                 let names = TopicNames::from_image(ctx.state.image());
                 with_record(ctx.state.image().log(), *record_ref, &names, |record| match &record.subject().id {
@@ -206,11 +206,11 @@ impl DetailPane {
     pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match &mut self.hex_view {
             Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record_ref))),
-            Some(bytes) => bytes.handle(command, height).then_some(Response::Handled),
+            Some(bytes) => bytes.try_handle(command, height).then_some(Response::Handled),
             None if matches!(command, Command::Open | Command::Right) => {
                 Some(Response::Go(Target::from_link(self.page_view.link(self.page_view.list.cursor())?)))
             }
-            None => self.page_view.list.handle(command, height).then_some(Response::Handled),
+            None => self.page_view.list.try_handle_movement(command, height).then_some(Response::Handled),
         }
     }
 
@@ -221,12 +221,12 @@ impl DetailPane {
             bytes.click(position);
             return None;
         }
-        (self.page_view.list.select_screen_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
+        (self.page_view.list.try_select_screen_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
     }
 
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
         match &mut self.hex_view {
-            Some(bytes) => drop(bytes.handle(if by < 0 { Command::Up } else { Command::Down }, height)),
+            Some(bytes) => drop(bytes.try_handle(if by < 0 { Command::Up } else { Command::Down }, height)),
             None => self.page_view.list.scroll(by, height),
         }
     }

@@ -20,7 +20,7 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
     let (prompt, message) = match &model.mode {
         Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
-        Mode::Panes | Mode::Help { .. } | Mode::Sort { .. } => (None, model.message.clone()),
+        Mode::Panes | Mode::Help { .. } | Mode::Sort { .. } => (None, model.status_message.clone()),
     };
     if let Some(message) = message.filter(|message| !message.is_empty()) {
         let lines = textwrap::wrap(&message, usize::from(layout.footer.width) - 1);

@@ -7,7 +7,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::base::text::{ShortUtc, counted, display_width, escape};
+use crate::base::text::{UtcNoSuffix, counted, display_width, escape};
 use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
@@ -73,7 +73,7 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
 fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     let log = ctx.state.image().log();
     let meta = log.side_files().meta_properties.as_ref();
-    let mut parts = match log.trust() {
+    let mut parts = match log.trust_mode() {
         TrustMode::VerifiedOnly => Vec::new(),
         TrustMode::AllReadable => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
         TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
@@ -81,7 +81,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     parts.push((file_name(ctx.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         parts.push((
-            format!("{} UTC", ShortUtc(time)),
+            format!("{} UTC", UtcNoSuffix(time)),
             if ctx.log_position.is_end { theme::TEXT } else { theme::ACCENT },
         ));
     }

@@ -26,7 +26,7 @@ const LEGEND: [(Status, &str); 5] = [
 const GLOBAL_COMMANDS: [Command; 7] = [
     Command::OpenPrompt,
     Command::LastHealthy,
-    Command::Mark,
+    Command::ToggleMark,
     Command::Diff,
     Command::ShowCommandLine,
     Command::Back,

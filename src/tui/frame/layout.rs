@@ -47,8 +47,7 @@ pub(crate) struct LayoutRequest {
     pub(crate) is_overview: bool,
     pub(crate) banner_lines: usize,
     pub(crate) detail_placement: DetailPlacement,
-    /// Whether the user opened the details.
-    pub(crate) expands_details: bool,
+    pub(crate) are_details_expanded: bool,
     pub(crate) has_time_bar: bool,
 }
 
@@ -73,8 +72,7 @@ pub(crate) fn content_area(panel: Rect) -> Rect {
 }
 
 impl Layout {
-    /// The areas of the panels, and then of the fillers.
-    pub(crate) fn panel_areas(&self) -> impl Iterator<Item = Rect> {
+    pub(crate) fn panel_slots(&self) -> impl Iterator<Item = Rect> {
         self.panels.iter().chain(&self.filler_panels).copied()
     }
 
@@ -85,7 +83,8 @@ impl Layout {
         }
         let tabs = u16::from(height >= MIN_HEIGHT_FOR_TABS);
         let time = if request.has_time_bar { 1 + tabs } else { 0 };
-        let banner = if request.expands_details { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
+        let banner =
+            if request.are_details_expanded { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
         let body = height - 2 - tabs - time - banner;
         let [header, tabs, banner, body, time, keys] =
             Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
@@ -123,18 +122,18 @@ fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutReque
     let is_beside =
         matches!(request.detail_placement, DetailPlacement::Beside { min_width: from, .. } if body.width >= from);
     let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
-    let spare = if spare < MIN_PANEL_HEIGHT || request.expands_details { 0 } else { spare.min(filler_panels) };
+    let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded { 0 } else { spare.min(filler_panels) };
     let height = body.height - spare;
     let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
     let panels = match request.detail_placement {
-        _ if request.is_overview => height * u16::from(!request.expands_details),
+        _ if request.is_overview => height * u16::from(!request.are_details_expanded),
         DetailPlacement::Beside { width_percent: percent, .. } if is_beside => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
             return (panels, detail, spare);
         }
-        _ if request.expands_details && height < 3 * MIN_PANEL_HEIGHT => 0,
-        _ if request.expands_details => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
+        _ if request.are_details_expanded && height < 3 * MIN_PANEL_HEIGHT => 0,
+        _ if request.are_details_expanded => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
         _ if details == 0 => height,
         _ if wanted + details <= height => wanted,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,

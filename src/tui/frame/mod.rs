@@ -57,7 +57,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
     let screen = browser.screen();
     let views = screen.panels.iter().chain(browser.filler_panels());
-    for (index, (view, area)) in views.zip(layout.panel_areas()).enumerate() {
+    for (index, (view, area)) in views.zip(layout.panel_slots()).enumerate() {
         let focus = match browser.focus {
             _ if index != screen.active_panel => PaneFocus::Unfocused,
             Focus::View => PaneFocus::Focused,

@@ -91,7 +91,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
         writer.write_right(&more, theme::DIM);
     }
     let [object, message] = describe_change(first, browser.ctx.secrets);
-    writer.write(&object, theme::CHANGED);
+    writer.write(&object, theme::CHANGED_BY_STEP);
     writer.write(&format!("  {message}"), theme::TEXT);
     if let Some(record) = log_position.record_type_name
         && record.len() + 2 <= writer.remaining()

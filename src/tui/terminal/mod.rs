@@ -81,7 +81,7 @@ impl TerminalSession {
 /// Panic messages of background threads.
 static BACKGROUND_PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panics`],
+/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panic_text`],
 /// because they cannot write to the screen.
 pub(super) fn install_panic_hook() {
     static ONCE: Once = Once::new();
@@ -99,8 +99,7 @@ pub(super) fn install_panic_hook() {
     });
 }
 
-/// Panic messages of background threads.
-pub(super) fn background_panics() -> String {
+pub(super) fn background_panic_text() -> String {
     BACKGROUND_PANICS.lock().map_or_else(|_| String::new(), |messages| messages.join("; "))
 }
 

@@ -16,12 +16,12 @@ fn command_line_matches_view() {
         let mut model = open_tree(sample, (120, 40));
         keys(&mut model, text);
         keys(&mut model, "$");
-        let message = model.message.unwrap_or_default();
+        let message = model.status_message.unwrap_or_default();
         assert_eq!(message, format!("kraftlens {command}"), "after {text}");
     }
     // What has no flag for letters is filtered by the shell.
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "8/orders<Enter>$");
-    let message = model.message.unwrap();
+    let message = model.status_message.unwrap();
     assert!(message.ends_with(" | grep -iE -e orders"), "{message}");
 }

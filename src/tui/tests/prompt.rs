@@ -159,7 +159,7 @@ fn working_directory_survives_tab_switch() {
     {
         keys(&mut model, text);
         keys(&mut model, ":pwd<Enter>");
-        assert_eq!(model.message.as_deref(), Some(directory), "after {text}");
+        assert_eq!(model.status_message.as_deref(), Some(directory), "after {text}");
     }
 }
 

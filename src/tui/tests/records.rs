@@ -45,7 +45,7 @@ fn records_support_moving_filtering_and_jumping() {
     let (_, cursor, top) = selection(&model);
     assert!(cursor - top >= 3);
     keys(&mut model, "$");
-    let message = model.message.unwrap_or_default();
+    let message = model.status_message.unwrap_or_default();
     assert!(message.starts_with("kraftlens records sample-snapshots/"), "{message}");
 }
 

@@ -33,12 +33,12 @@ fn keys_travel_in_time() {
     ] {
         keys(&mut model, text);
         assert_eq!(offset(&model), expected, "after {text}");
-        let actual = model.message.as_deref();
+        let actual = model.status_message.as_deref();
         assert_eq!(actual.is_some(), message.is_some(), "after {text}: {actual:?}");
         assert!(actual.unwrap_or_default().contains(message.unwrap_or_default()), "after {text}: {actual:?}");
     }
     keys(&mut model, ":@noon<Enter>");
-    let message = model.message.unwrap();
+    let message = model.status_message.unwrap();
     assert!(message.contains("yesterday 14:00"), "{message}");
 }
 
@@ -72,7 +72,7 @@ fn mark_is_compared_with_other_moments() {
         [("$", "186 --to 235"), (":100..186<Enter>$", "100 --to 186"), (":120..<Enter>$", "120 --to 235")]
     {
         keys(&mut model, typed);
-        assert_eq!(model.message, Some(format!("kraftlens diff {DYNAMIC} --from {range}")));
+        assert_eq!(model.status_message, Some(format!("kraftlens diff {DYNAMIC} --from {range}")));
     }
 }
 
@@ -81,7 +81,7 @@ fn command_line_includes_moment() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":@186<Enter>3$");
     let command = format!("kraftlens list topics {DYNAMIC} --at 186");
-    assert_eq!(model.message.as_deref(), Some(&*command));
+    assert_eq!(model.status_message.as_deref(), Some(&*command));
 }
 
 /// A log that a node writes is followed by the screen, and left alone when someone looks elsewhere.
@@ -141,7 +141,7 @@ fn following_restarts_after_truncation() {
     assert_eq!((time.log_position.offset.0, time.offset_range.0.0, time.offset_range.1.0), (98, 0, 98));
     let following = time.following.as_ref().unwrap();
     assert_eq!((following.start_offset.0, following.change_count), (98, 0));
-    let message = model.message.unwrap();
+    let message = model.status_message.unwrap();
     assert!(message.contains("truncated"), "{message}");
 }
 
@@ -152,7 +152,7 @@ fn travel_into_truncated_log_is_refused() {
     truncate(&segment, 9000);
     keys(&mut model, ":@140<Enter>");
     assert_eq!(offset(&model), 235);
-    let message = model.message.as_deref().unwrap();
+    let message = model.status_message.as_deref().unwrap();
     assert!(message.contains("changed"), "{message}");
     // What was read is still there.
     keys(&mut model, ":@200<Enter>");
@@ -210,7 +210,7 @@ fn following_resumes_after_log_returns() {
             browser.time_travel.spawn_poll(&work);
         }
         model.update(crate::tui::app::Action::TaskDone);
-        model.message.take().unwrap_or_default()
+        model.status_message.take().unwrap_or_default()
     };
     let message = poll(&mut model);
     assert!(message.starts_with("waiting for the log"), "{message}");

@@ -129,7 +129,7 @@ fn canceled_filter_restores_selection() {
             ("/zzz<Enter>", ("/image/scram", 10, 0)),
         ],
     );
-    assert!(model.message.as_deref().unwrap().contains("zzz"));
+    assert!(model.status_message.as_deref().unwrap().contains("zzz"));
 }
 
 #[test]
@@ -185,6 +185,6 @@ fn reload_keeps_selection() {
     assert_eq!(selection(&model).0, "/image/topics/byName");
     // What cannot be read leaves all as it is.
     model.update(Action::Loaded(Box::new(Err("gone\n".to_owned()))));
-    assert_eq!(model.message.as_deref(), Some("gone\\n"));
+    assert_eq!(model.status_message.as_deref(), Some("gone\\n"));
     assert_eq!(selection(&model).0, "/image/topics/byName");
 }

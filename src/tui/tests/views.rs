@@ -41,7 +41,7 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         keys(&mut model, "$");
         let (verb, rest) = command.split_once(' ').unwrap_or((command, ""));
         let list = format!("kraftlens list {verb} {DYNAMIC} {rest}");
-        assert_eq!(model.message.as_deref(), Some(list.trim_end()), "after {text}");
+        assert_eq!(model.status_message.as_deref(), Some(list.trim_end()), "after {text}");
     }
 }
 

@@ -29,8 +29,12 @@ use crate::tui::widgets::grid::Column;
 const MAX_BROKERS_IN_DETAILS: usize = 6;
 
 pub(super) fn open() -> Box<dyn View> {
-    let columns =
-        vec![Column::full_text("key"), Column::text("most brokers"), Column::text("others"), Column::text("in force")];
+    let columns = vec![
+        Column::untruncated("key"),
+        Column::text("most brokers"),
+        Column::text("others"),
+        Column::text("in force"),
+    ];
     ListView::open("Broker configs", columns, &[Command::ToggleShowAll], load)
 }
 
@@ -60,7 +64,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
     let counts = format!("{differing} of {} {verb}", counted(keys.len(), "key", "keys"));
     let summary = match unknown.len() {
         _ if keys.is_empty() => "unknown".to_owned(),
-        0 if brokers.keys().any(|id| layer_renderer.configs.reported_configs(*id).is_none()) => {
+        0 if brokers.keys().any(|id| layer_renderer.configs.reported_static_configs(*id).is_none()) => {
             format!("{counts}; from server.properties")
         }
         0 => counts,

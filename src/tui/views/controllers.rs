@@ -15,7 +15,7 @@ use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview: it has fewer columns, and Enter leads to the full one.
 pub(crate) fn open(is_brief: bool) -> Box<dyn View> {
-    let mut columns = vec![Column::full_text("id"), Column::full_text("state"), Column::text("since")];
+    let mut columns = vec![Column::untruncated("id"), Column::untruncated("state"), Column::text("since")];
     let more: &[&str] = if is_brief { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
     ListView::open("Controllers", columns, &[], move |ctx, _, progress| load(is_brief, ctx, progress))
@@ -56,7 +56,7 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
             cells.extend(describe_lag(lifecycle.id, ctx));
         } else {
             cells.extend([
-                lifecycle.release().map_or("-".to_owned(), |release| release.to_string()),
+                lifecycle.inferred_release().map_or("-".to_owned(), |release| release.to_string()),
                 lifecycle.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
@@ -89,12 +89,12 @@ fn lifecycle_page(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -
         page.line(steps.join(" → "), Tone::Heading);
     }
     let object = ctx.tree().object(node);
-    let field = |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.inline());
+    let field = |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.to_line());
     let facts = [
         ("upgrades", lifecycle.describe_blocked_upgrades()),
         ("next", lifecycle.cleanup_advice().map(str::to_owned)),
         ("records", describe_lag(lifecycle.id, ctx)),
-        ("release", lifecycle.release().map(|release| release.to_string())),
+        ("release", lifecycle.inferred_release().map(|release| release.to_string())),
         ("endpoints", field("endpoints")),
     ];
     let mut rows: Vec<render::Row> =

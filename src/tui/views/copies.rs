@@ -1,8 +1,8 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::{Target, View, bar};
-use crate::base::text::{HumanDuration, ShortUtc, Thousands, counted};
+use super::{Target, View, render_bar};
+use crate::base::text::{HumanDuration, Thousands, UtcNoSuffix, counted};
 use crate::render::{self, Page};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
@@ -11,8 +11,8 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 
 pub(super) fn open() -> Box<dyn View> {
-    let mut columns = vec![Column::full_text("directory"), Column::number("node"), Column::number("offset")];
-    columns.extend([Column::full_text("lag"), Column::bar(), Column::text("last record")]);
+    let mut columns = vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
+    columns.extend([Column::untruncated("lag"), Column::bar(), Column::text("last record")]);
     ListView::open("Copies", columns, &[Command::NextNodeCopy], |ctx, _, _| {
         Some(load(ctx).with_command_line("compare"))
     })
@@ -45,7 +45,7 @@ fn load(ctx: &Context) -> Listing {
         };
         let end = copy.last_record.as_ref().ok();
         let (offset, time) =
-            end.map(|(offset, time)| (offset.to_string(), ShortUtc(*time).to_string())).unwrap_or_default();
+            end.map(|(offset, time)| (offset.to_string(), UtcNoSuffix(*time).to_string())).unwrap_or_default();
         let mut details = Page::default();
         let last_record =
             copy.last_record.clone().map_or_else(|reason| reason, |_| format!("{time} UTC (offset {offset})"));
@@ -54,7 +54,7 @@ fn load(ctx: &Context) -> Listing {
             [("directory", Some(path)), ("cluster", copy.cluster_id.clone()), ("last record", Some(last_record))];
         details.rows(facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect());
         let node = copy.node_id.map_or("-".to_owned(), |id| id.to_string());
-        let lag_bar = bar(records.max(0) as usize, max_lag, 8);
+        let lag_bar = render_bar(records.max(0) as usize, max_lag, 8);
         let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
         row.with_cell_style(4, theme::WARNING)
             .with_details(name, details, None)

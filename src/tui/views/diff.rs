@@ -18,8 +18,7 @@ use crate::tui::widgets::page_view::tone_style;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// The most lines that are listed.
-const MAX_LISTED: usize = 10_000;
+const MAX_LISTED_CHANGES: usize = 10_000;
 
 /// Which two states are compared.
 pub(crate) enum DiffSource {
@@ -31,7 +30,7 @@ pub(crate) enum DiffSource {
 }
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
-    let columns = vec![Column::full_text(""), Column::text("")];
+    let columns = vec![Column::untruncated(""), Column::text("")];
     ListView::open("Changes", columns, &[Command::ToggleShowAll], move |ctx, shows_all, progress| {
         Some(Listing { command_line: source.command_line(ctx), ..source.load(ctx, shows_all, progress)? })
     })
@@ -93,7 +92,7 @@ impl DiffSource {
         let (lines, totals) = if shows_all {
             let mut lines = Vec::new();
             let totals = comparison.run(&mut |change| {
-                lines.extend((lines.len() < MAX_LISTED).then(|| comparison.row(change, reveal)));
+                lines.extend((lines.len() < MAX_LISTED_CHANGES).then(|| comparison.row(change, reveal)));
                 progress.advance(0).then_some(()).ok_or(())
             });
             (lines, totals.ok()?)
@@ -101,9 +100,10 @@ impl DiffSource {
             comparison.summary(reveal, &|| progress.advance(0))?
         };
         let is_damaged = damage_defects(&before).chain(damage_defects(&after)).next().is_some();
-        let notes = [(lines.len() >= MAX_LISTED, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
+        let notes =
+            [(lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
         let notes: String = notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
-        let rows = lines.iter().take(MAX_LISTED).map(|line| to_row(line, reveal)).collect();
+        let rows = lines.iter().take(MAX_LISTED_CHANGES).map(|line| to_row(line, reveal)).collect();
         let empty = if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
         Some(Listing::new(rows, empty).with_summary(format!("{}{notes} {description}", Thousands(totals.changes))))
     }

@@ -29,7 +29,7 @@ use std::sync::Arc;
 
 /// None unless the node is or belongs to a broker or topic.
 pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
-    let columns = vec![Column::full_text("name"), Column::text("value"), Column::text("source")];
+    let columns = vec![Column::untruncated("name"), Column::text("value"), Column::text("source")];
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
             ListView::open(&format!("Configs of broker {id}"), columns, &[], move |ctx, _, progress| {
@@ -76,7 +76,7 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
 fn broker_row(broker: i32, key: &str, layer_renderer: &ConfigLayerRenderer<'_>, ctx: &Context) -> ListRow {
     let mut details = Page::default();
     details.rows(layer_renderer.layer_rows(broker, key));
-    let setting = layer_renderer.configs.effective(broker, key);
+    let setting = layer_renderer.configs.effective_setting(broker, key);
     let row = match &setting {
         Some(setting) => setting_row(key, &layer_renderer.display_value(setting), setting, ConfigResourceType::BROKER),
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),

@@ -15,7 +15,7 @@ use crate::tui::widgets::grid::Column;
 use crate::{model, render};
 
 pub(super) fn open() -> Box<dyn View> {
-    let columns = vec![Column::full_text("feature"), Column::text("level"), Column::text("")];
+    let columns = vec![Column::untruncated("feature"), Column::text("level"), Column::text("")];
     ListView::open("Features", columns, &[], |ctx, _, progress| {
         Some(Listing::new(load(ctx, progress)?, "none").with_command_line("list features"))
     })
@@ -32,7 +32,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     let Some((now, _)) = tree.state().image().features().metadata_version() else {
         return Some(rows);
     };
-    let later: Vec<_> = levels::releases().filter(|(_, level)| *level > now).collect();
+    let later: Vec<_> = levels::latest_level_by_release().filter(|(_, level)| *level > now).collect();
     progress.set_total(later.len());
     for (release, level) in later {
         let Some(known) = levels::level(level) else {

@@ -10,7 +10,7 @@ use crate::tui::theme;
 use crate::tui::widgets::grid::Column;
 
 /// The tree of a large cluster has millions of nodes.
-const MAX_LISTED: usize = 20_000;
+const MAX_LISTED_NODES: usize = 20_000;
 
 /// Lists the nodes that `find_roots` returns and, if `recursive`, everything below them.
 pub(crate) fn open(
@@ -18,7 +18,7 @@ pub(crate) fn open(
     recursive: bool,
     find_roots: impl Fn(&Tree<'_>) -> Result<Vec<Node>, String> + Send + Sync + 'static,
 ) -> Box<dyn View> {
-    ListView::open(title, vec![Column::full_text(""), Column::text("")], &[], move |ctx, _, progress| {
+    ListView::open(title, vec![Column::untruncated(""), Column::text("")], &[], move |ctx, _, progress| {
         let tree = ctx.tree();
         let roots = match find_roots(&tree) {
             Ok(roots) => roots,
@@ -35,8 +35,8 @@ fn load(mut pending: Vec<Node>, recursive: bool, ctx: &Context, progress: &TaskP
     let mut rows = Vec::new();
     pending.reverse();
     while let Some(node) = pending.pop() {
-        if rows.len() == MAX_LISTED {
-            let summary = format!("the first {}; give a longer path", Thousands(MAX_LISTED as u64));
+        if rows.len() == MAX_LISTED_NODES {
+            let summary = format!("the first {}; give a longer path", Thousands(MAX_LISTED_NODES as u64));
             return Some(Listing::new(rows, "").with_summary(summary));
         }
         progress.continue_unless_canceled()?;

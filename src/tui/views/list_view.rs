@@ -7,7 +7,7 @@ use crate::render::Page;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::frame::layout::DetailPlacement;
-use crate::tui::task::{Task, TaskProgress, take_result};
+use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -19,10 +19,9 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default)]
 pub(super) struct ListRow {
     pub(super) grid_row: GridRow,
-    /// What the details show.
-    selection: Option<Selection>,
+    detail_subject: Option<Selection>,
     /// Where Enter leads, if not to the details.
-    target: Option<Target>,
+    enter_target: Option<Target>,
 }
 
 impl ListRow {
@@ -41,19 +40,19 @@ impl ListRow {
     }
 
     pub(super) fn with_node(self, node: Node) -> Self {
-        Self { selection: Some(Selection::Node(node)), ..self }
+        Self { detail_subject: Some(Selection::Node(node)), ..self }
     }
 
     /// Adds details under a title; `node` is the object that they are about, if it exists.
     pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
-        let path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
+        let object_path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
         let record = node.and_then(|(node, ctx)| ctx.tree().origin_record(node));
-        let details = Arc::new(CustomDetails { title: title.into(), path, record, page });
-        Self { selection: Some(Selection::Custom(details)), ..self }
+        let details = Arc::new(CustomDetails { title: title.into(), object_path, record, page });
+        Self { detail_subject: Some(Selection::Custom(details)), ..self }
     }
 
     pub(super) fn with_target(self, target: Target) -> Self {
-        Self { target: Some(target), ..self }
+        Self { enter_target: Some(target), ..self }
     }
 
     fn texts(&self) -> impl Iterator<Item = &str> {
@@ -66,7 +65,7 @@ impl ListRow {
 pub(super) struct Listing {
     pub(super) rows: Vec<ListRow>,
     /// Follows the title in place of the number of rows. Raw.
-    pub(super) summary: Option<String>,
+    pub(super) title_summary: Option<String>,
     /// Shown if there are no rows. Raw.
     pub(super) empty_message: String,
     /// The closest equivalent command, without PATH.
@@ -84,7 +83,7 @@ impl Listing {
     }
 
     pub(super) fn with_summary(self, summary: impl Into<String>) -> Self {
-        Self { summary: Some(summary.into()), ..self }
+        Self { title_summary: Some(summary.into()), ..self }
     }
 }
 
@@ -175,7 +174,7 @@ impl View for ListView {
         let filter = (!self.matcher.is_empty())
             .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
         // The listing's own summary may say that the rows are incomplete, so it stays beside a filter.
-        let own = self.listing.summary.clone().or(filter.is_none().then_some(all));
+        let own = self.listing.title_summary.clone().or(filter.is_none().then_some(all));
         let parts: Vec<String> = filter.into_iter().chain(own).filter(|part| !part.is_empty()).collect();
         (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
     }
@@ -196,19 +195,19 @@ impl View for ListView {
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
-        self.row_at_line(self.list.cursor()).filter(|_| !self.is_stale)?.selection.clone()
+        self.row_at_line(self.list.cursor()).filter(|_| !self.is_stale)?.detail_subject.clone()
     }
 
     fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
         match (command, self.row_at_line(self.list.cursor())) {
-            (Command::Open, Some(ListRow { target: Some(target), .. })) => return Response::Go(target.clone()),
-            (Command::Open, Some(ListRow { selection: Some(_), .. })) => return Response::Go(Target::Details),
+            (Command::Open, Some(ListRow { enter_target: Some(target), .. })) => return Response::Go(target.clone()),
+            (Command::Open, Some(ListRow { detail_subject: Some(_), .. })) => return Response::Go(Target::Details),
             (Command::ToggleShowAll | Command::Open, _) if self.commands().contains(&Command::ToggleShowAll) => {
                 self.show_all = !self.show_all;
                 self.invalidate();
             }
             (Command::Left | Command::Right, _) => self.grid.scroll_columns(command == Command::Right),
-            _ => drop(self.list.handle(command, height)),
+            _ => drop(self.list.try_handle_movement(command, height)),
         }
         Response::Handled
     }
@@ -221,15 +220,15 @@ impl View for ListView {
             let (load, all) = (self.load.clone(), self.show_all || !self.matcher.is_empty());
             self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
         }
-        if let Some(listing) = take_result(&mut self.task) {
+        if let Some(listing) = take_if_finished(&mut self.task) {
             let subject = self.selected_first_cell();
             (self.listing, self.is_stale) = (listing, false);
             self.grid.reset_widths();
             self.apply_filter(subject);
         }
         if let Some(path) = self.pending_selection.take_if(|_| !self.is_stale) {
-            let is_wanted = |line: &usize| match self.row_at_line(*line).and_then(|row| row.selection.as_ref()) {
-                Some(Selection::Custom(details)) => details.path == path,
+            let is_wanted = |line: &usize| match self.row_at_line(*line).and_then(|row| row.detail_subject.as_ref()) {
+                Some(Selection::Custom(details)) => details.object_path == path,
                 _ => false,
             };
             self.list.select((0..self.matching_rows.len()).find(is_wanted).unwrap_or(0));

@@ -142,7 +142,7 @@ impl ScreenId {
     }
 
     /// The screen that shows the contents of a directory of the tree, where one does.
-    pub(super) fn for_node(node: &Node) -> Option<Self> {
+    pub(super) fn for_directory_node(node: &Node) -> Option<Self> {
         Some(match node {
             Node::Topics | Node::TopicsBy(_) => Self::Topics,
             Node::Cluster | Node::Objects(Kind::Broker) => Self::Nodes,
@@ -185,7 +185,7 @@ pub(super) enum Selection {
 pub(super) struct CustomDetails {
     pub(super) title: String,
     /// The tree path or query of the object that they are about; may be empty.
-    pub(super) path: String,
+    pub(super) object_path: String,
     /// The record behind it, one of the state on the screen.
     pub(super) record: Option<RecordRef>,
     pub(super) page: Page,
@@ -311,7 +311,7 @@ pub(super) trait View {
 
     /// A click, in columns and lines from the top left.
     fn click(&mut self, (_, line): (usize, usize), double: bool, ctx: &Context) -> Response {
-        if self.list_mut().select_screen_line(line) && double {
+        if self.list_mut().try_select_screen_line(line) && double {
             self.handle(Command::Open, ctx, 1)
         } else {
             Response::Handled
@@ -367,7 +367,7 @@ pub(super) fn round_duration(millis: i64) -> HumanDuration {
 }
 
 /// A bar of up to `width` cells, empty only for 0.
-fn bar(value: usize, max: usize, width: usize) -> String {
+fn render_bar(value: usize, max: usize, width: usize) -> String {
     "■".repeat(value.saturating_mul(width).div_ceil(max.max(1)).min(width))
 }
 

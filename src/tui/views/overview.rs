@@ -1,7 +1,7 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::{ScreenId, Target, View, bar, controllers, problems, round_duration, timeline};
+use super::{ScreenId, Target, View, controllers, problems, render_bar, round_duration, timeline};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{ByteSize, Quoted, Thousands, counted};
@@ -40,7 +40,7 @@ pub(super) fn open() -> Vec<Box<dyn View>> {
 }
 
 pub(super) fn open_brokers() -> Box<dyn View> {
-    let mut columns = vec![Column::full_text("id"), Column::full_text("state"), Column::number("leaders")];
+    let mut columns = vec![Column::untruncated("id"), Column::untruncated("state"), Column::number("leaders")];
     columns.extend([Column::bar(), Column::text("rack")]);
     ListView::open("Brokers", columns, &[], list_brokers)
 }
@@ -50,7 +50,7 @@ pub(super) fn open_topics() -> Box<dyn View> {
 }
 
 fn untitled_columns() -> Vec<Column> {
-    vec![Column::full_text(""), Column::text("")]
+    vec![Column::untruncated(""), Column::text("")]
 }
 
 /// The text above the panels of a screen: the verdict, or why everything looks offline.
@@ -89,7 +89,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     let led_by = |broker: &Broker| leaders.get(&broker.id).copied().unwrap_or(0);
     let max_leaders = brokers.values().map(|broker| led_by(broker)).max().unwrap_or(0);
     let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
-        let share = bar(led / count, max_leaders, BAR_WIDTH);
+        let share = render_bar(led / count, max_leaders, BAR_WIDTH);
         let cells = [name, state, Thousands(led as u64).to_string(), share, rack.to_owned()];
         ListRow::new(status, cells).with_cell_style(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
     };
@@ -130,7 +130,7 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
         BrokerState::Fenced | BrokerState::Unregistered => {
             let (log, offset) = (ctx.state.image().log(), ctx.log_position.offset);
             // The history may reach back before the snapshot that the state is built on.
-            let mut intervals = ctx.events.iter().flat_map(|events| events.intervals.iter().rev());
+            let mut intervals = ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());
             let last_interval = intervals.find_map(|interval| match interval.kind {
                 IntervalKind::Broker { id, state } if id == broker.id && interval.start.offset <= offset => {
                     Some((state, interval))

@@ -14,7 +14,7 @@ const MAX_ROWS_WITH_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
 pub(super) fn open(is_full_list: bool) -> Box<dyn View> {
-    let columns = std::iter::once(Column::full_text("")).chain(is_full_list.then(|| Column::text(""))).collect();
+    let columns = std::iter::once(Column::untruncated("")).chain(is_full_list.then(|| Column::text(""))).collect();
     let commands: &[Command] = if is_full_list { &[Command::ToggleShowAll] } else { &[] };
     ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {
         Some(load(ctx, is_full_list, expands_notes).with_command_line("audit"))

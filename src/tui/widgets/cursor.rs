@@ -18,8 +18,7 @@ impl ListCursor {
         Self { header_lines, ..Self::default() }
     }
 
-    /// Handles a movement. Returns false for other commands.
-    pub(crate) fn handle(&mut self, command: Command, height: usize) -> bool {
+    pub(crate) fn try_handle_movement(&mut self, command: Command, height: usize) -> bool {
         let by = match command {
             Command::NextMatch => Some(1),
             Command::PreviousMatch => Some(-1),
@@ -65,7 +64,7 @@ impl ListCursor {
     }
 
     /// Selects a line by its index on the screen. Returns whether there is one.
-    pub(crate) fn select_screen_line(&mut self, line: usize) -> bool {
+    pub(crate) fn try_select_screen_line(&mut self, line: usize) -> bool {
         let below = line.checked_sub(self.header_lines);
         let line = below.map(|line| self.top + line);
         let inside = line.filter(|line| *line < self.len);
@@ -93,7 +92,7 @@ impl ListCursor {
     }
 
     /// Adjusts for lines added or removed above, so that the view does not jump.
-    pub(crate) fn keep_row_in_place(&mut self, by: isize) {
+    pub(crate) fn shift_cursor_and_top(&mut self, by: isize) {
         self.cursor = self.cursor.saturating_add_signed(by);
         self.top = self.top.saturating_add_signed(by);
     }
@@ -127,11 +126,11 @@ mod tests {
         }
         list.scroll(-3, 4);
         assert_eq!((list.cursor(), list.top()), (6, 3));
-        assert!(list.select_screen_line(1));
+        assert!(list.try_select_screen_line(1));
         assert_eq!(list.cursor(), 4);
         list.resize(2, 4);
         assert_eq!((list.cursor(), list.top()), (1, 0));
-        assert!(!list.select_screen_line(2));
+        assert!(!list.try_select_screen_line(2));
         list.resize(0, 4);
         assert_eq!((list.cursor(), list.top()), (0, 0));
     }

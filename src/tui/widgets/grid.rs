@@ -16,8 +16,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Row, StatefulWidget as _, Table, TableState};
 use std::borrow::Cow;
 
-/// Spaces between columns.
-const GAP: usize = 2;
+const COLUMN_GAP: usize = 2;
 /// Screen columns before the first cell, for the symbol of the status.
 const SYMBOL_WIDTH: usize = 3;
 /// The widest that a column gets while others wait for room.
@@ -43,16 +42,15 @@ pub(crate) struct Column {
     pub(crate) title: String,
     kind: ColumnKind,
     /// The widest cell so far. Columns never shrink while one scrolls.
-    width: usize,
+    max_cell_width: usize,
 }
 
 impl Column {
     pub(crate) fn text(title: &str) -> Self {
-        Self { title: title.to_owned(), kind: ColumnKind::Text, width: display_width(title) }
+        Self { title: title.to_owned(), kind: ColumnKind::Text, max_cell_width: display_width(title) }
     }
 
-    /// A column that is never cut.
-    pub(crate) fn full_text(title: &str) -> Self {
+    pub(crate) fn untruncated(title: &str) -> Self {
         Self { kind: ColumnKind::FullText, ..Self::text(title) }
     }
 
@@ -98,14 +96,14 @@ impl Grid {
     pub(crate) fn widen_to_fit<'r>(&mut self, rows: impl IntoIterator<Item = &'r GridRow>) {
         for row in rows {
             for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
-                column.width = column.width.max(cell.width());
+                column.max_cell_width = column.max_cell_width.max(cell.width());
             }
         }
     }
 
     /// Forgets the widths of the rows seen so far.
     pub(crate) fn reset_widths(&mut self) {
-        self.columns.iter_mut().for_each(|column| column.width = display_width(&column.title));
+        self.columns.iter_mut().for_each(|column| column.max_cell_width = display_width(&column.title));
     }
 
     /// Scrolls horizontally.
@@ -122,15 +120,17 @@ impl Grid {
 
     /// The visible columns with their indexes and widths.
     fn visible_columns(&self, width: usize) -> Vec<(usize, &Column, usize)> {
-        let mut remaining = (width + GAP).saturating_sub(SYMBOL_WIDTH + 1);
+        let mut remaining = (width + COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
         for (index, column) in
             self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.scrolled_out_columns)
         {
             let (room, title) =
-                (remaining.saturating_sub(GAP), display_width(&self.title_with_sort_arrow(index, column)));
-            let wanted =
-                column.width.min(if column.kind == ColumnKind::Text { MAX_TEXT_WIDTH } else { usize::MAX }).max(title);
+                (remaining.saturating_sub(COLUMN_GAP), display_width(&self.title_with_sort_arrow(index, column)));
+            let wanted = column
+                .max_cell_width
+                .min(if column.kind == ColumnKind::Text { MAX_TEXT_WIDTH } else { usize::MAX })
+                .max(title);
             if wanted > room
                 && index > 0
                 && (matches!(column.kind, ColumnKind::Bar | ColumnKind::Number) || room < MIN_TEXT_WIDTH.max(title))
@@ -143,7 +143,7 @@ impl Grid {
             }
         }
         for (_, column, width) in &mut visible {
-            let more = column.width.saturating_sub(*width).min(remaining);
+            let more = column.max_cell_width.saturating_sub(*width).min(remaining);
             (*width, remaining) = (*width + more, remaining - more);
         }
         visible
@@ -153,7 +153,7 @@ impl Grid {
     pub(crate) fn column_at(&self, x: usize, width: usize) -> Option<usize> {
         let mut end = SYMBOL_WIDTH;
         let found = self.visible_columns(width).into_iter().find(|(.., width)| {
-            end += width + GAP;
+            end += width + COLUMN_GAP;
             x < end
         });
         found.map(|(index, ..)| index)
@@ -190,7 +190,7 @@ impl Grid {
         });
         let widths =
             visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
-        let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(GAP as u16);
+        let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(COLUMN_GAP as u16);
         if self.header_height() > 0 {
             let before = Span::raw(if self.scrolled_out_columns > 0 { " ‹ " } else { "   " });
             table = table.header(
@@ -205,7 +205,7 @@ impl Grid {
         if self.header_height() > 0
             && visible
                 .last()
-                .is_some_and(|(index, ..)| self.columns.iter().skip(index + 1).any(|column| column.width > 0))
+                .is_some_and(|(index, ..)| self.columns.iter().skip(index + 1).any(|column| column.max_cell_width > 0))
         {
             canvas.line_writer(0).write_right("›", theme::ACCENT);
         }

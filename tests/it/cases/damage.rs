@@ -14,7 +14,7 @@ fn flipped_bit_loses_one_batch() {
     assert_eq!(fault.expected.as_deref(), Some("1531973259"), "{}", case.context("computed CRC"));
     let lost = fault.lost.as_ref().unwrap();
     assert_eq!(lost.bytes, Some(169), "{}", case.context("size of the batch"));
-    assert_eq!(lost.records, Some(2), "{}", case.context("records"));
+    assert_eq!(lost.record_count, Some(2), "{}", case.context("records"));
     assert_eq!(lost.first_and_last_offset, Some((Offset(6), Offset(7))), "{}", case.context("offsets"));
     assert!(fault.kafka_behavior.as_deref().unwrap().contains("truncates"), "{}", case.context("Kafka"));
     let trusted: Vec<_> = case.batches().iter().map(|b| b.1).collect();
@@ -59,7 +59,12 @@ fn batch_after_zeros_is_salvageable_but_not_applied() {
     assert_eq!(hole.location.position, Some(Position(1332)), "{}", case.context("position"));
     let lost = hole.lost.as_ref().unwrap();
     let missing = Some((Offset(17), Offset(19)));
-    assert_eq!((lost.records, lost.first_and_last_offset), (Some(3), missing), "{}", case.context("missing offsets"));
+    assert_eq!(
+        (lost.record_count, lost.first_and_last_offset),
+        (Some(3), missing),
+        "{}",
+        case.context("missing offsets")
+    );
     let [salvageable] = hole.salvageable_batches[..] else {
         panic!("{}", case.context("one batch is offered"));
     };
@@ -67,7 +72,7 @@ fn batch_after_zeros_is_salvageable_but_not_applied() {
     assert_eq!(salvageable.bytes, 168, "{}", case.context("its size"));
     assert_eq!(salvageable.first_and_last_offset, (Offset(20), Offset(21)), "{}", case.context("its offsets"));
     assert_eq!(salvageable.verified_crc, Some(2_427_051_340), "{}", case.context("its CRC is right"));
-    assert_eq!(salvageable.records, 2, "{}", case.context("its records"));
+    assert_eq!(salvageable.complete_record_count, 2, "{}", case.context("its records"));
     case.assert_provenance(16, 1, "2026-01-01T00:00:01.250Z");
     case.assert_topics(&["audit", "orders", "payments", "refunds"]);
     case.assert_info_shows_error(&["byte 5428"]);
@@ -90,11 +95,12 @@ fn truncated_batch_reports_lost_bytes_and_records() {
         assert_eq!(lost.bytes, Some(left), "{}", case.context("trailing bytes"));
         let all = format!("{left} of {} bytes", left + missing);
         assert!(cut.summary.contains(&all), "{}", case.context("missing bytes"));
-        assert_eq!(lost.records, records, "{}", case.context("records by the count field"));
+        assert_eq!(lost.record_count, records, "{}", case.context("records by the count field"));
         assert_eq!(lost.first_and_last_offset, offsets, "{}", case.context("offsets lost"));
         let found = cut.found.as_deref().unwrap();
         assert!(contains_all(found, &["offset 12", "epoch 1"]), "{}", case.context("base offset and epoch"));
-        let salvageable: Vec<_> = cut.salvageable_batches.iter().map(|o| (o.records, o.verified_crc)).collect();
+        let salvageable: Vec<_> =
+            cut.salvageable_batches.iter().map(|o| (o.complete_record_count, o.verified_crc)).collect();
         let wanted: Vec<_> = (intact > 0).then_some((intact, None)).into_iter().collect();
         assert_eq!(salvageable, wanted, "{}", case.context("whole records, untrusted"));
         assert!(cut.summary.contains("running node"), "{}", case.context("expected of a live copy"));

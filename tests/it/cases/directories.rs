@@ -256,7 +256,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     let b = Case::open_log("segments/log-starts-above-zero/b");
     b.assert_problems(Severity::Error, &[(Code::NoBaseSnapshot, 100)]);
     let hole = b.problems(Severity::Error)[0].lost.as_ref().unwrap();
-    assert_eq!(hole.records, Some(50), "{}", b.context("how many are missing"));
+    assert_eq!(hole.record_count, Some(50), "{}", b.context("how many are missing"));
     assert_eq!(hole.first_and_last_offset, Some((Offset(50), Offset(99))), "{}", b.context("which are missing"));
     let kafka = b.problems(Severity::Error)[0].kafka_behavior.as_deref().unwrap();
     assert!(contains_all(kafka, &["ignores", "refuses to start"]), "{}", b.context("what Kafka does"));

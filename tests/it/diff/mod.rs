@@ -191,7 +191,7 @@ fn mirror_change_alone_is_found() {
     records.push(mirror.set("MirrorName", Some("m")).set("DesiredState", 3i8));
     let all = differences(&before, &crate::support::builder::state(&records), &Selection::default());
     let [difference] = all.as_slice() else { panic!("{all:?}") };
-    let fields: Vec<_> = difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().inline())).collect();
+    let fields: Vec<_> = difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().to_line())).collect();
     assert_eq!(difference.selector_text(), "topic:t");
     assert_eq!(fields, [("mirrorName", "m".to_owned()), ("mirrorDesiredState", "MIRRORING".to_owned())]);
 }

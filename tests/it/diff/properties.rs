@@ -156,7 +156,7 @@ fn summary_has_every_high_risk() {
         for comparison in [Comparison::new(&before, &after, &selection), Comparison::new(&after, &before, &selection)] {
             let (rows, totals) = comparison.summary(false, &|| true).unwrap();
             let Ok(_) = comparison.run(&mut |change| {
-                if change.risk_level() == Some(RiskLevel::High) {
+                if change.worst_risk_level() == Some(RiskLevel::High) {
                     let (id, risk) = (&change.difference.id, change.risks[0].code);
                     let mut named =
                         rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.sample_changes);

@@ -273,7 +273,7 @@ fn snapshots_with_same_id_must_match() {
         let answer = assess_paths(&[one.write(), other.write()]);
         let found = compare_snapshots(&answer.cluster);
         assert_eq!(find(&answer, "snapshots-disagree").is_some(), !found.is_empty());
-        found.into_iter().map(|found| (found.differing_count, found.object_paths)).collect::<Vec<_>>()
+        found.into_iter().map(|found| (found.differing_object_count, found.first_object_paths)).collect::<Vec<_>>()
     };
     assert_eq!(differing(node(1, 20, 1), node(2, 21, 1)), [(1, vec!["/image/features/metadataVersion".to_owned()])]);
     assert_eq!(differing(node(1, 20, 1), node(2, 20, 1)), []);

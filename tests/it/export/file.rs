@@ -30,7 +30,7 @@ fn existing_file_is_replaced_only_on_request() {
     assert!(OutputFile::create(&path, OutputOptions::default()).is_err());
     assert_eq!(fs::read(&path).unwrap(), b"old");
 
-    let replace = OutputOptions { replace: true, ..OutputOptions::default() };
+    let replace = OutputOptions { overwrite: true, ..OutputOptions::default() };
     assert!(OutputFile::create(dir.path(), replace).is_err());
     OutputFile::create(&path, replace).unwrap().commit().unwrap();
     assert_eq!(fs::read(&path).unwrap(), b"");
@@ -41,6 +41,6 @@ fn file_with_secrets_is_private() {
     use std::os::unix::fs::PermissionsExt as _;
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("out");
-    OutputFile::create(&path, OutputOptions { has_secrets: true, replace: false }).unwrap().commit().unwrap();
+    OutputFile::create(&path, OutputOptions { has_secrets: true, overwrite: false }).unwrap().commit().unwrap();
     assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
 }

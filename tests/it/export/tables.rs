@@ -337,12 +337,12 @@ fn interrupted_replacement_is_not_marked_complete() {
     let paths = ["topics", "acls", "clusters"].map(|table| out.path().join(table));
     let files = paths.iter().map(|path| {
         fs::write(path, "old").unwrap();
-        OutputFile::create(path, OutputOptions { replace: true, has_secrets: false }).unwrap()
+        OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false }).unwrap()
     });
     let files = files.collect();
     // The second rename fails.
     fs::remove_file(&paths[1]).and_then(|()| fs::create_dir(&paths[1])).unwrap();
-    assert!(OutputFile::commit_all(files).is_err());
+    assert!(OutputFile::commit_with_marker_last(files).is_err());
     assert_eq!((fs::read(&paths[0]).unwrap().len(), paths[2].exists()), (0, false));
 }
 

@@ -165,7 +165,7 @@ fn rolling_restart_folds_into_one_event() {
     let history = read(script().write().path());
     let rolling = history.events.last().unwrap();
     assert_eq!(rolling.duration.unwrap().ms, 460_000);
-    assert_eq!(rolling.effects.offline_names, ["t-1"]);
+    assert_eq!(rolling.effects.first_offline_names, ["t-1"]);
     assert_eq!(rolling.effects.offline_duration.unwrap().ms, 60_000);
     assert_eq!(Vec::from_iter(rolling.children.iter().map(|child| child.children.len())), [4, 0, 4]);
 
@@ -367,7 +367,7 @@ pub(crate) fn copy_of_retained_log(keep: impl Fn(&str) -> bool) -> TempDir {
 
 #[test]
 fn deleted_files_are_used_where_they_connect() {
-    let begins = |copy: &TempDir| read(copy.path()).range.unwrap().0.offset.0;
+    let begins = |copy: &TempDir| read(copy.path()).replayed_range.unwrap().0.offset.0;
     let all = copy_of_retained_log(|_| true);
     assert_eq!(begins(&all), 0);
     assert_eq!(begins(&copy_of_retained_log(|name| !name.contains("2478.log"))), 3531);

@@ -20,7 +20,7 @@ fn case(name: &str) -> LogActivity {
 fn idle_cluster_growth_per_day() {
     let growth = case("segments/idle-log-of-no-ops");
     assert_eq!((growth.record_count(), growth.batch_count), (603, 603));
-    let idle = growth.no_ops();
+    let idle = growth.no_op_tally();
     assert_eq!((idle.records, idle.bytes), (600, 600 * 72));
     assert_eq!(growth.bytes(), 43_487);
     // What a day of it takes: 172,800 NoOp records of 72 bytes.

@@ -74,7 +74,7 @@ fn appends_of_any_length_give_same_state() {
             append(&path, chunk);
             let update = poll_and_apply(&mut followed).unwrap();
             grown += u32::from(update.is_some());
-            assert!(!matches!(update, Some(LiveUpdate::Diverged(_))), "{update:?}");
+            assert!(!matches!(update, Some(LiveUpdate::Reopened(_))), "{update:?}");
             // A batch that is not whole yet is no damage.
             assert_eq!(followed.state().defects().stored(), []);
         }
@@ -154,7 +154,7 @@ fn truncated_log_is_reopened() {
     let (last, retained) = all.split_last().unwrap();
     let offset = base(last);
     let end = total - last.len();
-    let divergence = LiveUpdate::Diverged(Divergence {
+    let divergence = LiveUpdate::Reopened(Divergence {
         old_log_end_offset: Offset(offset.0 + 1),
         diverges_at: offset,
         start_after_gap: None,
@@ -181,7 +181,7 @@ fn truncated_log_is_reopened() {
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
     append(&dir.path().join(segment_name(Offset(158))), b"");
     let diverged = |previous_end, offset, start_after_gap| {
-        Some(LiveUpdate::Diverged(Divergence {
+        Some(LiveUpdate::Reopened(Divergence {
             old_log_end_offset: previous_end,
             diverges_at: offset,
             start_after_gap,
@@ -212,7 +212,7 @@ fn new_cluster_is_followed_from_first_record() {
     for batch in batches(&bytes) {
         append(&path, batch);
         match poll_and_apply(&mut followed).unwrap() {
-            Some(LiveUpdate::Diverged(diverged)) => assert!(!diverged.has_lost_records(), "{diverged:?}"),
+            Some(LiveUpdate::Reopened(diverged)) => assert!(!diverged.has_truncation_or_gap(), "{diverged:?}"),
             update => assert!(update.is_some()),
         }
         assert_equals_fresh_read(&followed, dir.path());

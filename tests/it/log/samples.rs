@@ -40,7 +40,7 @@ fn batches_and_record_offsets_match_kafka() {
         }
         let expected: Vec<_> = file.text().lines().map(line).collect();
         assert_eq!(found, expected, "{}", file.name());
-        assert!(log.check_records().is_empty(), "{}", file.name());
+        assert!(log.check_record_frames().is_empty(), "{}", file.name());
         batches += log.batch_count();
     }
     assert!(batches > 1000, "{batches} batches in all samples");

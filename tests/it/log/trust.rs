@@ -121,7 +121,7 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
     assert_eq!(topics(&read(temp.path(), TrustMode::AllReadable)), ["a", "b", "c"]);
     let state = read(temp.path(), TrustMode::AsKafka);
     assert_eq!(topics(&state), ["a"]);
-    let truncation = state.image().log().truncation().unwrap();
+    let truncation = state.image().log().startup_truncation().unwrap();
     assert_eq!((truncation.location.offset, truncation.deleted_segments), (Some(Offset(1)), 1));
 }
 

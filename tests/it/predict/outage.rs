@@ -102,7 +102,7 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
     assert_eq!(impacts(&both), [(0, Impact::NoLeader)]);
     let candidates =
         both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
-    assert_eq!((candidates.electable, candidates.unclean), (vec![], vec![3]));
+    assert_eq!((candidates.electable, candidates.out_of_sync_live), (vec![], vec![3]));
     assert_eq!(candidates.electable_once_active, [1, 2]);
     // Under it before, and no worse without the other.
     let one = small(&[isr(&[1])]);
@@ -214,7 +214,7 @@ fn unclean_elections_lose_records() {
         let simulate = simulate(&state, &["2"]);
         let outcome =
             simulate.predict_election(simulate.affected_partitions[0].topic, simulate.affected_partitions[0].partition);
-        (simulate.affected_partitions[0].impact, simulate.affected_partitions[0].leader, outcome.isr)
+        (simulate.affected_partitions[0].impact, simulate.affected_partitions[0].leader_after, outcome.isr)
     };
     let (loss, waits) = ((Impact::Loss, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
     assert_eq!(hit(&[]), waits);

@@ -173,7 +173,7 @@ fn none() -> RecoverOptions {
 }
 
 fn with_release(release: &str) -> RecoverOptions {
-    RecoverOptions { release: Some(release.into()), ..none() }
+    RecoverOptions { fallback_release: Some(release.into()), ..none() }
 }
 
 /// The options for `recreated-and-majority-lost` that bring the deleted `orders` back.

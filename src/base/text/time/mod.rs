@@ -112,9 +112,9 @@ impl fmt::Display for Rfc3339 {
 
 /// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time of day alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ShortUtc(pub Timestamp);
+pub(crate) struct UtcNoSuffix(pub Timestamp);
 
-impl fmt::Display for ShortUtc {
+impl fmt::Display for UtcNoSuffix {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = Rfc3339(self.0).to_string();
         match text.split_once('T') {

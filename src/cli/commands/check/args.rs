@@ -9,7 +9,7 @@ use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::server_properties::{Voters, parse_voters};
 use crate::cli::commands::help::explain;
 use crate::cli::commands::preflight::parse_release;
-use crate::cli::exit_status::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage_error};
 use crate::diagnosis::rule_runner::{AuditOptions, Baseline};
 use crate::diagnosis::{CauseFilter, to_baseline};
 use crate::export::{OutputFile, OutputOptions};
@@ -183,11 +183,11 @@ impl AuditArgs {
         let Some(path) = &self.write_baseline else { return Ok(()) };
         // Never overwrite anything but a baseline: it could be the log.
         if Storage::Disk.size(path).is_some() && (!Storage::Disk.is_file(path) || read_baseline(path).is_err()) {
-            return Err(usage(format!("{} exists and is not a baseline: choose another name", path.display())));
+            return Err(usage_error(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
         let text = to_baseline(report.all_selected_causes()).to_json()?;
-        let mut file = OutputFile::create(path, OutputOptions { replace: true, has_secrets: false })?;
-        writeln!(file, "{text}").map_err(|error| file.error(error))?;
+        let mut file = OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;
+        writeln!(file, "{text}").map_err(|error| file.error_with_path(error))?;
         Ok(file.commit()?)
     }
 }

@@ -166,7 +166,7 @@ impl<'a> NodeEntry<'a> {
         Self {
             subject: CopyIdentity { node_id: node.id(), ..CopyIdentity::new(node.state(), node.path()) },
             roles: roles(node, cluster.best_node().state().image()),
-            log_end: startup.log_end.1,
+            log_end: startup.recovered_log_end.1,
             at_start: &startup.events,
             backup: BackupStatus::from_state(node.state()),
             config: node.config.as_ref().map(|file| file.path.to_string_lossy().into_owned()),
@@ -178,7 +178,7 @@ impl<'a> NodeEntry<'a> {
 
 pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
     let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
-    let unreadable = report.unreadable.iter().map(ToString::to_string).collect();
+    let unreadable = report.read_errors.iter().map(ToString::to_string).collect();
     json::print(&Document { clusters, collisions: &report.collisions, unreadable }, out)
 }
 

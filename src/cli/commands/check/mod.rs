@@ -10,7 +10,7 @@ pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
 use crate::base::error::Error;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Scope, diagnose};
@@ -47,7 +47,7 @@ struct CheckReport<'a> {
     request: &'a CheckRequest<'a>,
     clusters: Vec<Assessment>,
     collisions: Vec<IdCollision>,
-    unreadable: Vec<Error>,
+    read_errors: Vec<Error>,
 }
 
 impl<'a> CheckRequest<'a> {
@@ -62,9 +62,9 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { clusters, collisions, unreadable, .. } =
+        let AssessedClusters { clusters, collisions, read_errors, .. } =
             assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, global)?;
-        Ok(CheckReport { request: self, clusters, collisions, unreadable })
+        Ok(CheckReport { request: self, clusters, collisions, read_errors })
     }
 
     fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -76,7 +76,7 @@ impl<'a> CheckRequest<'a> {
 pub(crate) struct AssessedClusters {
     pub(crate) clusters: Vec<Assessment>,
     pub(crate) collisions: Vec<IdCollision>,
-    pub(crate) unreadable: Vec<Error>,
+    pub(crate) read_errors: Vec<Error>,
     /// The files of `--server-properties`.
     pub(crate) server_properties: Vec<ServerProperties>,
 }
@@ -89,12 +89,12 @@ pub(crate) fn assess_paths(
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
     let configs = crate::cli::args::server_properties::read_all_server_properties(server_properties)?;
-    let Evidence { clusters, collisions, mut unreadable, ignored } =
+    let Evidence { clusters, collisions, mut read_errors, ignored_input_errors } =
         collect_evidence(paths, &configs, options, global)?;
-    if clusters.is_empty() && unreadable.len() == 1 {
-        return Err(unreadable.remove(0).into());
+    if clusters.is_empty() && read_errors.len() == 1 {
+        return Err(read_errors.remove(0).into());
     }
-    ignored.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
     let is_given = |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
@@ -106,11 +106,11 @@ pub(crate) fn assess_paths(
     // What could not be read may contradict an all-clear, so that is no reason to start anything.
     for assessment in clusters
         .iter_mut()
-        .filter(|assessment| !unreadable.is_empty() && assessment.diagnosis.worst_severity().is_none())
+        .filter(|assessment| !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none())
     {
         assessment.plan = Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
-    Ok(AssessedClusters { clusters, collisions, unreadable, server_properties: configs })
+    Ok(AssessedClusters { clusters, collisions: collisions, read_errors, server_properties: configs })
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
@@ -162,8 +162,8 @@ impl CheckReport<'_> {
     }
 
     fn print(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        self.unreadable.iter().take(MAX_LISTED_UNREADABLE).for_each(|error| print_error(error, console.err));
-        if let more @ 1.. = self.unreadable.len().saturating_sub(MAX_LISTED_UNREADABLE) {
+        self.read_errors.iter().take(MAX_LISTED_UNREADABLE).for_each(|error| print_error(error, console.err));
+        if let more @ 1.. = self.read_errors.len().saturating_sub(MAX_LISTED_UNREADABLE) {
             writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
         }
         let mut outcome = self.outcome();
@@ -197,7 +197,7 @@ impl CheckReport<'_> {
             hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
         Outcome {
             is_negative_verdict: negative,
-            is_unanswered: !self.unreadable.is_empty() || hides_damage && !negative,
+            is_unanswered: !self.read_errors.is_empty() || hides_damage && !negative,
             ..Outcome::default()
         }
     }
@@ -210,16 +210,16 @@ pub(crate) fn read_diagnosed_state(
     configs: &[ServerProperties],
     global: &GlobalArgs,
 ) -> Result<(State, u64), Failure> {
-    let Evidence { clusters, unreadable, .. } =
+    let Evidence { clusters, read_errors, .. } =
         collect_evidence(&[path.to_owned()], configs, &DiagnoseOptions::default(), global)?;
-    if let Some(error) = unreadable.into_iter().next() {
+    if let Some(error) = read_errors.into_iter().next() {
         return Err(error.into());
     }
     let progress = TerminalProgress::new("checking", &global.interrupted);
     let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
     let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
-    let state = clusters.first().ok_or_else(|| usage("there is no metadata here"))?.best_node().state();
+    let state = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?.best_node().state();
     global.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
     Ok((state.with_problems(&problems), causes.map(|cause| cause.omitted).sum()))
@@ -244,10 +244,10 @@ pub(crate) fn verify(args: &VerifyArgs, global: &GlobalArgs, console: &mut Conso
 pub(crate) fn compare(args: &CompareArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let request = CheckRequest::new(CheckCommand::Compare, &args.check_args);
     let report = global.leak_on_exit(request.assess(global)?);
-    if report.unreadable.is_empty()
+    if report.read_errors.is_empty()
         && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2
     {
-        return Err(usage("there is only one copy here; compare needs at least two"));
+        return Err(usage_error("there is only one copy here; compare needs at least two"));
     }
     report.print(global, console)
 }

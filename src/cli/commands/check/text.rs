@@ -44,7 +44,7 @@ fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArg
 }
 
 fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
-    let errors = report.unreadable.iter().take(super::MAX_LISTED_UNREADABLE);
+    let errors = report.read_errors.iter().take(super::MAX_LISTED_UNREADABLE);
     errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
 }
 
@@ -90,7 +90,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
         Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly
     );
     match report.request.command {
-        _ if !report.unreadable.is_empty() => "No problem found in the files that could be read.".to_owned(),
+        _ if !report.read_errors.is_empty() => "No problem found in the files that could be read.".to_owned(),
         CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
         CheckCommand::Verify if !is_empty && assessment.diagnosis.all_clear_caveat().is_none() => {
             "No problem found in these files.".to_owned()

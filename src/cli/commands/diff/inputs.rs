@@ -5,7 +5,7 @@ use crate::base::error::ErrorKind;
 use crate::base::text::Utc;
 use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{are_different_clusters, damage_defects};
 use crate::image::State;
 use crate::log::Moment;
@@ -69,7 +69,10 @@ impl<'a> DiffInputs<'a> {
     pub(super) fn load(args: &'a DiffArgs, is_exact: bool, global: &GlobalArgs) -> Result<Self, Failure> {
         let (first, second) = match args.paths.as_slice() {
             [one] if args.from.is_none() => {
-                return Err(usage(format!("nothing to compare {} with: add a second PATH or --from", one.display())));
+                return Err(usage_error(format!(
+                    "nothing to compare {} with: add a second PATH or --from",
+                    one.display()
+                )));
             }
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
@@ -118,7 +121,7 @@ impl<'a> DiffInputs<'a> {
     }
 
     /// A warning if the states are from different clusters, or in reverse order.
-    pub(super) fn all_clear_caveat(&self) -> Option<String> {
+    pub(super) fn comparison_caveat(&self) -> Option<String> {
         if self.compares_by_name {
             let ids = match [&self.before, &self.after].map(|input| input.state.image().log().side_files().cluster_id())
             {

@@ -158,7 +158,7 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     if let Some(caveat) =
-        inputs.all_clear_caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name))
+        inputs.comparison_caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name))
     {
         global.queue_note(caveat);
     }
@@ -196,7 +196,7 @@ fn print(
     match args.format {
         _ if global.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
-            let mut table = text::ChangeTable::new(inputs, args, reveal, console.width());
+            let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
             let totals = if args.verbose > 0 {
                 for_each_change(&mut |change| table.print_row(&comparison.row(change, reveal), console))?
             } else {

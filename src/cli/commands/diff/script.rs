@@ -55,7 +55,7 @@ pub(super) fn write_script(
     let only_creates = inputs.before.is_damaged();
     let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
         if !only_creates || difference.action == Action::Removed {
-            restore.add(&difference);
+            restore.add_difference(&difference);
         }
         Ok::<_, io::Error>(())
     })?;

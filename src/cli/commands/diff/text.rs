@@ -2,7 +2,7 @@
 
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
-    DAY_MS, PadRight, ShortUtc, Thousands, Utc, counted, display_width, escape, escape_keeping_commands,
+    DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape, escape_keeping_commands,
 };
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
@@ -93,7 +93,7 @@ impl<'a> ChangeTable<'a> {
     /// What to know before reading the rows.
     fn introduction(&self) -> Page {
         let mut page = Page::default();
-        if let Some(caveat) = self.inputs.all_clear_caveat() {
+        if let Some(caveat) = self.inputs.comparison_caveat() {
             page.line(caveat, Tone::Warning);
         }
         if self.inputs.compares_by_name {
@@ -161,10 +161,10 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     if from.0.min(to.0) < 0 {
         span
     } else if from.0 / 1000 == to.0 / 1000 {
-        format!("{span}, at {}", ShortUtc(to))
+        format!("{span}, at {}", UtcNoSuffix(to))
     } else if from.0 / DAY_MS == to.0 / DAY_MS {
-        format!("{span}, {} to {:#}", ShortUtc(from), ShortUtc(to))
+        format!("{span}, {} to {:#}", UtcNoSuffix(from), UtcNoSuffix(to))
     } else {
-        format!("{span}, {} to {}", ShortUtc(from), ShortUtc(to))
+        format!("{span}, {} to {}", UtcNoSuffix(from), UtcNoSuffix(to))
     }
 }

@@ -95,7 +95,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
     let program = crate::cli::command();
     let Some(name) = before.first() else {
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
-        return complete::matching_names(visible.map(clap::Command::get_name), last, 0);
+        return complete::name_candidates(visible.map(clap::Command::get_name), last, 0);
     };
     let operand_indexes = find_operands(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
@@ -108,7 +108,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
                 Err(_) => Candidates::default(),
             }
         }
-        None if name == "explain" => complete::matching_names(all_codes().map(Code::as_str), last, 0),
+        None if name == "explain" => complete::name_candidates(all_codes().map(Code::as_str), last, 0),
         _ => complete::argument_candidates(&program, before, last, 0),
     }
 }

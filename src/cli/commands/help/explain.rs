@@ -2,7 +2,7 @@
 
 use crate::base::problem::{Code, Command};
 use crate::base::text::{Thousands, distance_if_similar, shell_quote};
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::explain::{Explanation, KnownMessage, find_known_messages};
 use crate::diagnosis::rule_runner::{all_codes, rule};
@@ -140,7 +140,7 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
             document.rules.iter().chain(&document.file_problems).map(Explanation::page).next().unwrap_or_default();
         (document, page)
     } else {
-        let messages = find_messages(&subject)?;
+        let messages = require_known_messages(&subject)?;
         let page = causes_page(&messages, subject == STDIN);
         let document = ExplainDocument::new(|code| messages.iter().any(|message| message.codes.contains(code)));
         (ExplainDocument { messages: Some(messages), ..document }, page)
@@ -153,15 +153,15 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
 }
 
 /// The known messages in a text or on standard input. Fails if there is none.
-fn find_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
+fn require_known_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
     let found = if subject == STDIN {
         find_known_messages(std::io::stdin().lock())
     } else {
         find_known_messages(subject.as_bytes())
     };
-    let found = found.map_err(|error| usage(format!("standard input cannot be read: {error}")))?;
+    let found = found.map_err(|error| usage_error(format!("standard input cannot be read: {error}")))?;
     if found.is_empty() {
-        return Err(usage(match subject {
+        return Err(usage_error(match subject {
             STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
             _ if Storage::Disk.is_file(Path::new(subject)) => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
             _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
@@ -178,7 +178,7 @@ pub(crate) fn check_code_exists(code: &str) -> Result<(), Failure> {
     }
     let nearest = all.iter().filter_map(|known| Some((distance_if_similar(code, known)?, known))).min();
     let nearest = nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
-    Err(usage(format!("no problem has the code {code}. {nearest}`kraftlens explain` lists all")))
+    Err(usage_error(format!("no problem has the code {code}. {nearest}`kraftlens explain` lists all")))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ pub(crate) mod completions;
 pub(crate) mod explain;
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::model::SELECTOR_HELP;
 use clap::{Args, Command};
@@ -27,7 +27,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 /// Commands that the first screen only mentions.
-const UNGROUPED_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
+const FOOTER_COMMANDS: [&str; 3] = ["ls", "find", "tree"];
 
 const INTRODUCTION: &str = "\
 Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down.
@@ -84,7 +84,7 @@ pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
         Some("objects") => SELECTOR_HELP.to_owned() + "\n",
         Some("exit-status") => EXIT_STATUS_HELP.to_owned(),
         Some(name) => command_help(&crate::cli::command(), name, true)
-            .ok_or_else(|| usage(format!("there is no help on {name}; `kraftlens help` lists the commands")))?,
+            .ok_or_else(|| usage_error(format!("there is no help on {name}; `kraftlens help` lists the commands")))?,
     };
     console.out.write_all(page.as_bytes())?;
     Ok(Outcome::default())
@@ -127,7 +127,7 @@ fn options_help() -> String {
 pub fn pages() -> Vec<(String, String)> {
     let all = crate::cli::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
-    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&UNGROUPED_COMMANDS) {
+    for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&FOOTER_COMMANDS) {
         pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
     }
     pages.push(("kraftlens help options".to_owned(), options_help()));
@@ -147,7 +147,7 @@ mod tests {
         let mut visible: Vec<&str> =
             all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
         let mut grouped: Vec<&str> =
-            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(UNGROUPED_COMMANDS).collect();
+            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(FOOTER_COMMANDS).collect();
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(visible, grouped);

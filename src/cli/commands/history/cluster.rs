@@ -2,7 +2,7 @@
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
 use super::{DayHeadings, HistoryArgs};
-use crate::base::text::{ShortUtc, shell_quote};
+use crate::base::text::{UtcNoSuffix, shell_quote};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
@@ -45,7 +45,7 @@ pub(super) fn run(
             writer.end(&DocumentFooter { intervals: intervals().collect() }, console.out)?;
         }
     }
-    if history.range.is_none() {
+    if history.replayed_range.is_none() {
         let hint = "a snapshot has no history; open the whole metadata directory to read the log";
         writeln!(console.err, "kraftlens: {hint}")?;
     } else if history.events.is_empty() && !args.intervals {
@@ -91,7 +91,7 @@ pub(super) fn follow(
         match following.next_update()? {
             None => break,
             Some(LiveUpdate::Appended { .. }) => recorder.extend_log(following.live_state.log()),
-            Some(LiveUpdate::Diverged(diverged)) => {
+            Some(LiveUpdate::Reopened(diverged)) => {
                 writeln!(console.err, "kraftlens: {}", describe_divergence(&diverged))?;
                 options.bounds.from = Some(Moment::Offset(diverged.diverges_at));
                 recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
@@ -103,8 +103,8 @@ pub(super) fn follow(
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let (mut page, mut days) = (Page::default(), DayHeadings::default());
-    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.range, args.bounds.from) {
-        let when = ShortUtc(first.time);
+    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.replayed_range, args.bounds.from) {
+        let when = UtcNoSuffix(first.time);
         let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header.base_offset < log.first_applied_offset();
         let note = if log.batches().any(is_older) {
             format!(

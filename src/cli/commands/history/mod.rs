@@ -5,11 +5,11 @@ mod object;
 pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
-use crate::base::text::ShortUtc;
+use crate::base::text::UtcNoSuffix;
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{CommandResult, Failure, usage};
+use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::history::HistoryOptions;
 use crate::model::Selector;
@@ -70,7 +70,7 @@ impl HistoryArgs {
 
 pub(crate) fn run(args: &HistoryArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.follow && args.format == RowFormat::Json {
-        return Err(usage("--follow needs a streaming format: use -o jsonl"));
+        return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
     let options = args.options(global)?;
     global.print_notes(console.err);
@@ -90,7 +90,7 @@ struct DayHeadings {
 
 impl DayHeadings {
     fn add_line(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
-        let clock = ShortUtc(time).to_string();
+        let clock = UtcNoSuffix(time).to_string();
         let (day, clock) = match clock.split_once(' ').filter(|_| time.0 >= 0) {
             Some((day, clock)) => (format!("{day} (UTC)"), clock),
             None => ("At an unknown time".to_owned(), ""),

@@ -3,7 +3,7 @@
 use super::rows::{ChangeRow, DocumentFooter, begin_rows};
 use super::{DayHeadings, HistoryArgs};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Escaped, ShortUtc, Thousands, counted};
+use crate::base::text::{Escaped, Thousands, UtcNoSuffix, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
@@ -62,7 +62,7 @@ pub(super) fn run(
         writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
         return run(args, &intended, options, global, console);
     }
-    let is_empty = printer.selected_count == 0;
+    let is_empty = printer.selected_event_count == 0;
     printer.end(&mut out)?;
     out.flush()?;
     drop(out);
@@ -102,9 +102,9 @@ pub(super) fn follow(
     loop {
         // After a truncation the whole log is read again, and printed from there on.
         let mut from = Offset(i64::MIN);
-        if let Some(LiveUpdate::Diverged(diverged)) = &update {
+        if let Some(LiveUpdate::Reopened(diverged)) = &update {
             from = diverged.diverges_at;
-            if diverged.has_lost_records() {
+            if diverged.has_truncation_or_gap() {
                 let event = ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged));
                 printer.print_if_selected(&event, console.out)?;
             }
@@ -150,8 +150,7 @@ struct EventPrinter<'a> {
     folds_partitions: bool,
     partition_run: Option<PartitionRun>,
     has_deleted_topic: bool,
-    /// How many events of the object were selected.
-    selected_count: u64,
+    selected_event_count: u64,
 }
 
 /// Consecutive events of partitions that share a line.
@@ -163,7 +162,7 @@ struct PartitionRun {
     end: Timestamp,
     event_count: u64,
     partitions: HashSet<Id>,
-    offline_count: u64,
+    went_offline_count: u64,
 }
 
 impl PartitionRun {
@@ -182,12 +181,12 @@ impl PartitionRun {
             line += &format!(" {} times", Thousands(self.event_count));
         }
         if self.end.0 / 1000 != self.start.0 / 1000 {
-            line += &format!(", until {}", ShortUtc(self.end));
+            line += &format!(", until {}", UtcNoSuffix(self.end));
         }
-        if self.offline_count > 0 {
-            line += &format!("; {} went offline", Thousands(self.offline_count));
+        if self.went_offline_count > 0 {
+            line += &format!("; {} went offline", Thousands(self.went_offline_count));
         }
-        vec![(self.start, line, (self.offline_count > 0).then_some(Tone::Error))]
+        vec![(self.start, line, (self.went_offline_count > 0).then_some(Tone::Error))]
     }
 }
 
@@ -198,12 +197,12 @@ impl<'a> EventPrinter<'a> {
             options,
             row_writer: None,
             paint: console.paint,
-            width: console.width(),
+            width: console.terminal_width(),
             days: DayHeadings::default(),
             folds_partitions: object.can_match(Kind::Topic),
             partition_run: None,
             has_deleted_topic: false,
-            selected_count: 0,
+            selected_event_count: 0,
         }
     }
 
@@ -234,7 +233,7 @@ impl<'a> EventPrinter<'a> {
     }
 
     fn write(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
-        self.selected_count += u64::from(event.kind.is_object_event());
+        self.selected_event_count += u64::from(event.kind.is_object_event());
         self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic);
         let (reveal, mut page) = (self.options.reveals_secrets, Page::default());
         if let Some(row_writer) = &mut self.row_writer {
@@ -270,14 +269,14 @@ impl<'a> EventPrinter<'a> {
             end: time,
             event_count: 0,
             partitions: HashSet::new(),
-            offline_count: 0,
+            went_offline_count: 0,
         });
         (run.end, run.event_count) = (time, run.event_count + 1);
         if run.first_lines.len() < PartitionRun::MAX_UNFOLDED_EVENTS {
             run.first_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
-        run.offline_count +=
+        run.went_offline_count +=
             u64::from(event.field_changes.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
         Ok(())
     }

@@ -3,7 +3,7 @@
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
-use crate::export::tables::RowField;
+use crate::export::tables::ColumnSpec;
 use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
 use crate::log::Log;
 use crate::model::{FieldType as T, ObjectKey, Value};
@@ -86,7 +86,7 @@ pub(crate) struct EventRow<'a> {
 
 impl<'a> EventRow<'a> {
     /// The same fields with their types, for `export`.
-    pub(crate) const FIELDS: &'a [RowField<Self>] = &[
+    pub(crate) const FIELDS: &'a [ColumnSpec<Self>] = &[
         ("time", T::Time, |row, to| to.put(row.time)),
         ("offset", T::Number, |row, to| to.put(row.offset)),
         ("endOffset", T::Number, |row, to| to.put(row.end_offset)),
@@ -130,7 +130,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 offset: event.start.offset,
                 time: event.start.time,
                 end_offset: event.end.offset,
-                object: event.key(),
+                object: event.object_key(),
                 summary: event.summary(),
                 severity: event.severity(),
                 duration_ms: event.duration.map(|lasted| lasted.ms),
@@ -184,7 +184,7 @@ pub(crate) struct IntervalRow {
 
 impl IntervalRow {
     /// The same fields with their types, for `export`.
-    pub(crate) const FIELDS: &'static [RowField<Self>] = &[
+    pub(crate) const FIELDS: &'static [ColumnSpec<Self>] = &[
         ("interval", T::Text, |row, to| to.put(row.interval)),
         ("node", T::Number, |row, to| to.put(row.node)),
         ("partitions", T::Number, |row, to| to.put(row.partitions)),
@@ -205,12 +205,12 @@ impl IntervalRow {
 
     pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
         let (node, partitions) = match interval.kind {
-            IntervalKind::Leader { id, .. } => (id.map(|id| id.0), None),
+            IntervalKind::QuorumLeader { id, .. } => (id.map(|id| id.0), None),
             IntervalKind::Broker { id, .. } => (Some(id), None),
             IntervalKind::Offline { partitions, .. } | IntervalKind::OutOfSync { peak: partitions } => {
                 (None, Some(partitions))
             }
-            IntervalKind::NoLeader | IntervalKind::Unknown => (None, None),
+            IntervalKind::NoQuorumLeader | IntervalKind::Unknown => (None, None),
         };
         Self {
             interval: interval.kind_name(),
@@ -258,7 +258,7 @@ impl<'a> ChangeRow<'a> {
             event: event.kind.name(),
             offset: event.offset,
             time: event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot),
-            object: event.key(),
+            object: event.object_key(),
             summary: crate::render::event_summary(event, reveal),
             fields: changed_fields(&event.field_changes, reveal),
             record: event.record_type,

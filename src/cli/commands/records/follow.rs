@@ -31,8 +31,8 @@ pub(super) fn follow(
                 session.live_state.apply_new_records(NoObserver);
                 (batches, before, last, defect_count)
             }
-            LiveUpdate::Diverged(divergence) => {
-                if divergence.has_lost_records() {
+            LiveUpdate::Reopened(divergence) => {
+                if divergence.has_truncation_or_gap() {
                     printer.emit(|formatter, out| formatter.write_divergence(&divergence, out))?;
                 }
                 session.live_state.apply_new_records(NoObserver);

@@ -6,7 +6,7 @@ use crate::base::ids::Offset;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::{MomentSpec, parse_moment};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
@@ -84,11 +84,11 @@ enum RecordsFormat {
 
 pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.from == Some(MomentSpec::End) && !args.follow {
-        return Err(usage("--from end needs --follow"));
+        return Err(usage_error("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
     let parse =
-        |text: &String| parse_type(text, global.schemas()).map_err(|why| usage(format!("--type {text}: {why}")));
+        |text: &String| parse_type(text, global.schemas()).map_err(|why| usage_error(format!("--type {text}: {why}")));
     let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
     let follow = || FollowSession::open(&args.path, global, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
@@ -112,7 +112,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     let (paint, terminal, reveal) = (console.paint, console.is_terminal, global.reveal);
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
-        _ if args.raw => return Err(usage("--raw works only with -o text")),
+        _ if args.raw => return Err(usage_error("--raw works only with -o text")),
         RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal)),
         RecordsFormat::Csv => {
             writeln!(console.out, "{}", csv::HEADER)?;

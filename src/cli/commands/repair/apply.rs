@@ -1,12 +1,12 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::spinner;
+use crate::cli::output::progress::start_spinner;
 use crate::recover::RecoveryPlan;
 use crate::recover::apply::NodeRepair;
-use crate::render::pages::recovery::{apply_page, apply_result_page};
+use crate::render::pages::recovery::{apply_preview_page, apply_result_page};
 use clap::Args;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
@@ -46,16 +46,16 @@ pub(crate) struct ApplyArgs {
 pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let bytes = crate::source::Storage::Disk.head_and_size(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
-    let progress = spinner("checking");
+    let progress = start_spinner("checking");
     let repair = NodeRepair::open(&plan, args.node, &args.dirs)?;
     drop(progress);
     let steps = if args.undo { repair.undo_steps() } else { repair.remaining_steps() };
     if !steps.is_empty() {
-        console.show(&apply_page(&plan, args.node, &repair, args.undo))?;
+        console.show(&apply_preview_page(&plan, args.node, &repair, args.undo))?;
         console.out.flush()?;
         if !args.yes {
             if global.quiet || !std::io::stdin().is_terminal() {
-                return Err(usage("nothing was changed: without a terminal to ask on, add --yes"));
+                return Err(usage_error("nothing was changed: without a terminal to ask on, add --yes"));
             }
             write!(console.err, "\nType yes to continue: ")?;
             if std::io::stdin().lines().next().transpose()?.is_none_or(|answer| answer.trim() != "yes") {
@@ -63,7 +63,7 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
                 return Ok(Outcome::unanswered_if(true));
             }
         }
-        let progress = spinner("moving files");
+        let progress = start_spinner("moving files");
         steps.iter().try_for_each(|step| repair.execute(step))?;
         drop(progress);
         writeln!(console.out)?;

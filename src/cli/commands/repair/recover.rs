@@ -5,9 +5,9 @@ use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::commands::share::check_outside_inputs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::spinner;
+use crate::cli::output::progress::start_spinner;
 use crate::evidence::collect;
 use crate::export::{OutputFile, OutputOptions};
 use crate::recover::{Note, RecoverOptions, RepairedCluster, SimplerRepair, SourceCopy, recover};
@@ -106,7 +106,7 @@ struct Document<'a> {
 
 pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if global.untrusted || global.as_kafka || global.assume_compatible || global.schema.is_some() {
-        return Err(usage(
+        return Err(usage_error(
             "recover only writes intact records that it knows: leave out the options that change how files are read",
         ));
     }
@@ -114,31 +114,31 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
         undelete: args.undelete.clone(),
         keep_topic_ids: args.keep.clone(),
         drop_configs: args.drop_config.clone(),
-        release: args.release.clone(),
+        fallback_release: args.release.clone(),
         lost_nodes: args.lost.clone(),
         keep_retention: args.keep_retention,
         source: args.source.clone(),
     };
     let configs = read_all_server_properties(&args.server_properties)?;
-    let progress = spinner("planning");
+    let progress = start_spinner("planning");
     let evidence = global.leak_on_exit(collect(&args.paths, &configs, &global.log_options()));
     let mut backups = collect(&args.backup, &[], &global.log_options());
-    backups.unreadable.append(&mut backups.ignored);
-    evidence.ignored.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    backups.read_errors.append(&mut backups.ignored_input_errors);
+    evidence.ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
         let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
         let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
         let inputs = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
         let files = inputs.filter(|path| Storage::Disk.is_file(path));
         check_outside_inputs(out, dirs.chain(files.map(PathBuf::as_path)))?;
-        Ok(OutputFile::create(out, OutputOptions { replace: args.force, has_secrets: true })?)
+        Ok(OutputFile::create(out, OutputOptions { overwrite: args.force, has_secrets: true })?)
     };
     let file = args.out.as_ref().map(create).transpose()?;
     let recovery = recover(&evidence, &backups, &options)?;
     let alternative = recovery.simpler_repair(&evidence);
     drop(progress);
     if let Some(mut file) = file {
-        file.write_all(&recovery.plan.to_bytes()).map_err(|error| file.error(error))?;
+        file.write_all(&recovery.plan.to_bytes()).map_err(|error| file.error_with_path(error))?;
         file.commit()?;
     }
     match args.format {

@@ -4,7 +4,7 @@ use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::export::bundle::{BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle};
@@ -55,7 +55,7 @@ pub(crate) struct BundleArgs {
 pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let is_stream = args.out == Path::new(STDIN);
     if is_stream && (console.is_terminal || global.quiet) {
-        return Err(usage("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
+        return Err(usage_error("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
     }
     let configs = read_all_server_properties(&args.server_properties)?;
     let contents = BundleContents::find(&args.paths, &configs, &global.log_options())?;
@@ -64,7 +64,7 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
         let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
         super::check_outside_inputs(&args.out, contents.inputs().chain(archives))?;
     }
-    let output = OutputOptions { replace: args.force, has_secrets: global.reveal };
+    let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
     let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
 
     let time = Timestamp(chrono::Utc::now().timestamp_millis());
@@ -72,14 +72,14 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
         reveal: global.reveal,
         top_dir_name: top_dir_name(args, &contents),
         created_at: time,
-        log: global.log_options(),
+        log_options: global.log_options(),
     };
     let progress = TerminalProgress::new("packing", &global.interrupted);
     let written = match file {
         None => write_bundle(&contents, &options, console.out, &progress),
         Some(mut file) => match write_bundle(&contents, &options, &mut file, &progress) {
             Ok(packed) => file.commit().map(|()| packed).map_err(BundleError::Read),
-            Err(BundleError::Write(error)) => Err(file.error(error).into()),
+            Err(BundleError::Write(error)) => Err(file.error_with_path(error).into()),
             Err(error) => Err(error),
         },
     };
@@ -119,7 +119,7 @@ fn summary_lines(args: &BundleArgs, contents: &BundleContents, packed: &BundleSu
         }
         _ => counted(contents.node_ids.len().max(1), "copy of the metadata", "copies of the metadata"),
     };
-    let partitions = counted(Thousands(packed.partitions as u64), "partition directory", "partition directories");
+    let partitions = counted(Thousands(packed.partition_count as u64), "partition directory", "partition directories");
     let size = Storage::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
     let target = size.map_or_else(String::new, |size| format!(" into {} ({:#})", args.out.display(), ByteSize(size)));
     let secrets = if reveal {

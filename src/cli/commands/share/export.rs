@@ -7,7 +7,7 @@ use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::{AssessedClusters, assess_paths};
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
 use crate::cli::output::console::{Console, Paint};
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::{Cause, DiagnoseOptions};
@@ -75,16 +75,18 @@ enum ExportFormat {
 
 pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.out == Path::new("-") {
-        return Err(usage("export writes many files, so --out must be a directory; `kraftlens list` prints one table"));
+        return Err(usage_error(
+            "export writes many files, so --out must be a directory; `kraftlens list` prints one table",
+        ));
     }
     let options = DiagnoseOptions::default();
     let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     check_outside_kafka_files(&args.out, &assessed)?;
     if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
-        return Err(usage("these are several clusters, but --cluster-id and --server-properties apply to one"));
+        return Err(usage_error("these are several clusters, but --cluster-id and --server-properties apply to one"));
     }
-    assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
-    let mut outcome = Outcome::unanswered_if(!assessed.unreadable.is_empty());
+    assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
+    let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
         global.warnings.warn_if_incomplete(state);
@@ -135,14 +137,15 @@ fn export_cluster(
             return Err(Error::new(ErrorKind::Usage(reason.to_owned()), Location::file(dir.join(file_name))));
         }
         std::fs::create_dir_all(&dir).map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
-        OutputFile::create(&dir.join(file_name), OutputOptions { replace: args.force, has_secrets: global.reveal })
+        OutputFile::create(&dir.join(file_name), OutputOptions { overwrite: args.force, has_secrets: global.reveal })
     };
     // This fails at once if the export exists.
     let marker = create("clusters")?;
     let (mut files, mut rows) = (Vec::new(), 0);
     let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
         let progress = TerminalProgress::for_table_rows(name, &global.interrupted);
-        write_table(&table, args.format, global.reveal, &mut file, &progress).map_err(|error| file.error(error))?;
+        write_table(&table, args.format, global.reveal, &mut file, &progress)
+            .map_err(|error| file.error_with_path(error))?;
         rows += table.row_count as u64;
         files.push(file);
         Ok::<_, Error>(())
@@ -163,11 +166,11 @@ fn export_cluster(
     write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
     let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
     write("intervals", create("intervals")?, ExportTable::from_rows(intervals.collect(), IntervalRow::FIELDS))?;
-    let unread: Vec<String> = all.unreadable.iter().map(ToString::to_string).collect();
+    let unread: Vec<String> = all.read_errors.iter().map(ToString::to_string).collect();
     write("clusters", marker, ExportTable::from_assessment(assessment, &unread))?;
 
     let (tables, rows) = (files.len(), counted(Thousands(rows), "row", "rows"));
-    OutputFile::commit_all(files)?;
+    OutputFile::commit_with_marker_last(files)?;
     Ok(format!("cluster {id} up to offset {offset}: {rows} in {tables} tables. {}", assessment.headline()))
 }
 

@@ -5,7 +5,7 @@ pub(crate) mod export;
 pub(crate) mod report;
 
 use super::check::AssessedClusters;
-use crate::cli::exit_status::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage_error};
 use crate::source::Storage;
 use std::path::Path;
 
@@ -29,5 +29,5 @@ pub(super) fn check_outside_inputs<'a>(out: &Path, mut inputs: impl Iterator<Ite
     let existing = absolute.ancestors().find(|path| Storage::Disk.size(path).is_some()).unwrap_or(&absolute);
     let existing = Storage::Disk.canonical(existing);
     let Some(input) = inputs.find(|input| existing.starts_with(Storage::Disk.canonical(input))) else { return Ok(()) };
-    Err(usage(format!("--out would change {}, which is an input: choose another place", input.display())))
+    Err(usage_error(format!("--out would change {}, which is an input: choose another place", input.display())))
 }

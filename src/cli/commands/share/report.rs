@@ -60,29 +60,29 @@ pub(crate) struct ReportArgs {
 pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let options = DiagnoseOptions::default();
     let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
-    assessed.unreadable.iter().for_each(|error| print_error(error, console.err));
+    assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered_if(true)) };
-    let mut outcome = Outcome::unanswered_if(!assessed.unreadable.is_empty());
+    let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
-        let bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
-        let options = HistoryOptions { bounds, ..HistoryOptions::default() };
+        let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
+        let options = HistoryOptions { bounds: history_bounds, ..HistoryOptions::default() };
         let server_properties =
             cluster.server_properties(&assessed.server_properties).iter().map(masked_config).collect();
         clusters.push(ClusterReport {
             assessment,
             server_properties,
-            bounds,
-            histories: replay_histories(cluster, &options, global)?,
+            history_bounds,
+            histories_by_branch: replay_histories(cluster, &options, global)?,
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
     let report = Report {
         clusters,
         id_collision_notes: describe_collisions(&assessed.clusters, &assessed.collisions),
-        paths: &args.paths,
-        read_errors: assessed.unreadable.iter().map(ToString::to_string).collect(),
+        input_paths: &args.paths,
+        read_errors: assessed.read_errors.iter().map(ToString::to_string).collect(),
         shows_checksums: args.checksums,
     };
     if args.out == Path::new("-") {
@@ -90,8 +90,8 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
         return Ok(outcome);
     }
     check_outside_kafka_files(&args.out, &assessed)?;
-    let mut file = OutputFile::create(&args.out, OutputOptions { replace: args.force, has_secrets: false })?;
-    file.write_all(report.to_html().as_bytes()).map_err(|error| file.error(error))?;
+    let mut file = OutputFile::create(&args.out, OutputOptions { overwrite: args.force, has_secrets: false })?;
+    file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
     file.commit()?;
     let verdict = match assessed.clusters.len() {
         1 => first.headline(),

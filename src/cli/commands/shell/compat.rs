@@ -6,7 +6,7 @@
 use super::complete::{self, Candidates, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::escape;
-use crate::cli::exit_status::{Failure, usage};
+use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, NameFormat, write_listing};
 use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};
@@ -148,7 +148,7 @@ impl Interpreter for KafkaShell<'_> {
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
         // Kafka: without a prompt, its own argument parser sees the option first.
         if let Some(option) = tokens.iter().find(|token| !self.is_interactive && is_option(token)) {
-            return Err(usage(format!("Kafka's shell does not accept {option}")));
+            return Err(usage_error(format!("Kafka's shell does not accept {option}")));
         }
         let used = tokens.iter().rposition(|token| !token.is_empty()).map_or(0, |last| last + 1);
         let Some((typed, arguments)) = tokens[..used].split_first() else {
@@ -192,7 +192,7 @@ impl Interpreter for KafkaShell<'_> {
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last_token(&tokens::split_like_kafka_shell(line), line);
         match complete::classify_next_token(&before) {
-            CompletionTarget::Command => complete::matching_names(COMMANDS.iter().map(|c| c.name), &last, from),
+            CompletionTarget::Command => complete::name_candidates(COMMANDS.iter().map(|c| c.name), &last, from),
             CompletionTarget::TreePath => {
                 let (dir, name) = last.split_at(last.rfind('/').map_or(0, |slash| slash + 1));
                 let node = match self.tree.find(&self.cwd, dir).into_iter().exactly_one() {

@@ -65,7 +65,7 @@ pub(super) fn file_candidates(line: &str) -> Candidates {
 }
 
 /// Completes a command name.
-pub(crate) fn matching_names<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
+pub(crate) fn name_candidates<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
     let names = names.filter(|name| name.starts_with(prefix));
     Candidates { replace_from: from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
 }
@@ -85,13 +85,13 @@ pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], la
         let values = pending_flag.or(positional).into_iter().flat_map(clap::Arg::get_possible_values);
         values.map(|value| value.get_name().to_owned()).collect()
     };
-    matching_names(names.iter().map(String::as_str), last, from)
+    name_candidates(names.iter().map(String::as_str), last, from)
 }
 
 /// Completes a tree path.
 pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
     let (dir, name) = split_partial_path(path);
-    let mut nodes = cwd.tree.find(&cwd.absolute(dir));
+    let mut nodes = cwd.tree.find(&cwd.absolute_path(dir));
     let node = match (nodes.pop(), nodes.pop()) {
         (Some(node), None) if node.is_directory() => node,
         _ => return Candidates::default(),

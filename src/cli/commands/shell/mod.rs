@@ -8,7 +8,7 @@ pub(crate) mod tokens;
 
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage_error};
 use crate::cli::output::console::{Console, Paint};
 use crate::image::State;
 use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};
@@ -56,12 +56,12 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
     let (path, first) = match (&args.snapshot, &args.path) {
         (Some(file), first) => (file.as_path(), first.as_ref()),
         (None, Some(path)) => (Path::new(path), None),
-        (None, None) => return Err(usage("PATH is missing")),
+        (None, None) => return Err(usage_error("PATH is missing")),
     };
     let tokens = first.map(|token| token.as_os_str()).into_iter().chain(args.tokens.iter().map(OsString::as_os_str));
     let tokens: Vec<String> = tokens.map(|token| token.to_string_lossy().into_owned()).collect();
     if tokens.is_empty() && path == Path::new(STDIN) {
-        return Err(usage("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
+        return Err(usage_error("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
     }
     if !args.compat {
         let state = global.read_state(path)?;
@@ -69,7 +69,7 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
     }
     let log = global.open_log(path)?;
     if log.dir().is_some() {
-        return Err(usage(format!(
+        return Err(usage_error(format!(
             "--compat reads one file, as Kafka's shell does; {} is a directory",
             path.display()
         )));

@@ -6,7 +6,7 @@ use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::entries::WorkingDir;
-use crate::cli::exit_status::{Failure, print_clap_error, usage};
+use crate::cli::exit_status::{Failure, print_clap_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::{self, Cli};
 use crate::image::State;
@@ -121,7 +121,7 @@ impl<'a> NativeShell<'a> {
             }
         };
         if line.global.schema.is_some() {
-            return Err(usage("--schema can only be given when the shell starts"));
+            return Err(usage_error("--schema can only be given when the shell starts"));
         }
         let mut global = self.global.merge(&line.global);
         let at = line.command.as_ref().and_then(Command::at);
@@ -162,7 +162,7 @@ impl Interpreter for NativeShell<'_> {
             // The history of the cluster, not of the prompt.
             return self.run_command(tokens, console);
         } else if let Some(extra) = arguments.get(usize::from(!syntax.is_empty())) {
-            return Err(usage(format!("{name} takes no {extra}")));
+            return Err(usage_error(format!("{name} takes no {extra}")));
         }
         match name {
             "cd" => return self.cd(arguments, console),
@@ -172,7 +172,7 @@ impl Interpreter for NativeShell<'_> {
                     writeln!(console.out, "{number:5}  {}", Escaped(line))?;
                 }
             }
-            "man" if arguments.is_empty() => return Err(usage("man takes the name of a command")),
+            "man" if arguments.is_empty() => return Err(usage_error("man takes the name of a command")),
             "help" | "man" => return self.help(arguments.first().map(String::as_str), console),
             _ => return Ok(LineStatus::Exit),
         }
@@ -182,7 +182,7 @@ impl Interpreter for NativeShell<'_> {
     fn complete(&self, line: &str) -> Candidates {
         let (before, from, last) = complete::split_last_token(&tokens::split_keeping_quotes(line), line);
         match complete::classify_next_token(&before) {
-            CompletionTarget::Command => complete::matching_names(self.command_names().into_iter(), &last, from),
+            CompletionTarget::Command => complete::name_candidates(self.command_names().into_iter(), &last, from),
             CompletionTarget::TreePath => {
                 complete::tree_path_candidates(WorkingDir { tree: self.tree(), path: &self.cwd }, &last, from)
             }

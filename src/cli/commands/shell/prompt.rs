@@ -79,7 +79,7 @@ fn run_interactive(
         };
         if editor.add_history_entry(&line).unwrap_or(false)
             && let Some(file) = &history_file
-            && file.parent().is_some_and(create_private_dir)
+            && file.parent().is_some_and(ensure_private_dir)
         {
             let _ = editor.append_history(file);
         }
@@ -105,7 +105,7 @@ fn history_file() -> Option<PathBuf> {
 }
 
 /// Returns whether the directory exists now.
-fn create_private_dir(dir: &Path) -> bool {
+fn ensure_private_dir(dir: &Path) -> bool {
     let mut builder = std::fs::DirBuilder::new();
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.recursive(true).create(dir).is_ok()

@@ -110,7 +110,7 @@ impl<'a> WorkingDir<'a> {
     }
 
     /// Resolves a typed path against the working directory.
-    pub(crate) fn absolute<'p>(&self, typed: &'p str) -> Cow<'p, str> {
+    pub(crate) fn absolute_path<'p>(&self, typed: &'p str) -> Cow<'p, str> {
         if typed.starts_with('/') {
             typed.into()
         } else {
@@ -128,7 +128,7 @@ impl<'a> WorkingDir<'a> {
     ) -> (Vec<Node>, bool) {
         let (mut found, mut is_missing) = (Vec::new(), false);
         for argument in arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default)) {
-            let path = self.absolute(argument);
+            let path = self.absolute_path(argument);
             let mut nodes = self.tree.find(&path);
             // A bare name is a topic, or else a partition.
             for selector in [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten() {

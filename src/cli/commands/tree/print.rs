@@ -3,7 +3,7 @@
 use super::entries::{self, EntryArgs, NodeJson, WorkingDir};
 use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Paint, Tone};
 use crate::diff::{damage_defects, write_state_lines};
 use crate::image::Topic;
@@ -63,13 +63,13 @@ enum TreeFormat {
 pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
     let tree = cwd.tree;
     if args.format != TreeFormat::StateLines && !args.selection.parse()?.selects_everything() {
-        return Err(usage("--only and --ignore need -o lines; other formats take an ENTRY"));
+        return Err(usage_error("--only and --ignore need -o lines; other formats take an ENTRY"));
     }
     match (args.format, args.entries.nodes.is_empty()) {
-        (TreeFormat::StateLines, false) => return Err(usage("-o lines takes no ENTRY; use --only")),
+        (TreeFormat::StateLines, false) => return Err(usage_error("-o lines takes no ENTRY; use --only")),
         (TreeFormat::StateLines, true) => return write_lines_format(args, tree, console),
         (TreeFormat::KafkaJsonl, false) => {
-            return Err(usage("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
+            return Err(usage_error("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
         }
         _ => {}
     }
@@ -94,7 +94,7 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
 fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
     let (selection, image) = (args.selection.parse()?, tree.state().image());
     let is_damaged = damage_defects(tree.state()).next().is_some();
-    if is_damaged && image.log().trust() != TrustMode::AllReadable {
+    if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
         return Ok(Outcome::unanswered_if(true));
     }

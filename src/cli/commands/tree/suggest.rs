@@ -26,7 +26,7 @@ pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
         let topic = shell_quote(topic.split('/').next().unwrap_or(topic));
         let _ = writeln!(err, "hint: `kraftlens history {input} {topic}` shows whether it existed earlier");
     }
-    let _ = match nearest_path(tree, path) {
+    let _ = match most_similar_path(tree, path) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
         Some(near) => writeln!(err, "hint: did you mean {near}"),
         None => writeln!(err, "hint: `kraftlens ls {input} /` lists the top of the tree"),
@@ -51,8 +51,7 @@ fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
     patterns.into_iter().map(|pattern| (pattern.clone(), tree.find(&pattern))).find(|(_, nodes)| !nodes.is_empty())
 }
 
-/// The existing path that is most similar.
-fn nearest_path(tree: &Tree<'_>, path: &str) -> Option<String> {
+fn most_similar_path(tree: &Tree<'_>, path: &str) -> Option<String> {
     let below_image = format!("/image/{}", path.trim_start_matches('/'));
     if let Some(node) = tree.find(&below_image).first() {
         return Some(tree.path(node));

@@ -36,18 +36,18 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         let starting = is_starting(context, broker);
         is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
-        down.push((broker, placement, describe_state(context, broker, starting)));
+        down.push((broker, placement, describe_downtime(context, broker, starting)));
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
-    let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition));
+    let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition_name));
     let waits = waits.unwrap_or_default();
     for (broker, placement, (verb, state)) in &down {
         violations.set_summary_and_hide_detail(format!("broker {} {verb}{state}{waits}", broker.id));
         let detail = format!("{state}; {}", describe_impact(placement));
         violations.add(Id::Broker(broker.id), broker.fencing_record, detail);
     }
-    let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_waiting);
+    let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_until_start);
     let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
     let all = context.down_broker_impact;
     violations.add_consequence(ConsequenceKind::Offline, all.offline, offline.map(|name| name.to_string()));
@@ -67,7 +67,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
         let is_outage =
-            down.iter().any(|(broker, own, _)| own.offline_waiting > 0 && is_shutdown_an_outage(context, broker));
+            down.iter().any(|(broker, own, _)| own.offline_until_start > 0 && is_shutdown_an_outage(context, broker));
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
@@ -76,14 +76,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     add_fixes(context, &ids, offline, violations);
     if let Some(first) = stalled.first() {
         let kind = ConsequenceKind::Custom("moves that wait");
-        violations.add_consequence(kind, stalled.len() as u64, Some(first.partition.clone()));
+        violations.add_consequence(kind, stalled.len() as u64, Some(first.partition_name.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
         violations.add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
     }
 }
 
 /// Returns a leading verb, if needed, and a phrase saying since when the broker has been unavailable.
-fn describe_state(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
+fn describe_downtime(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
     let fenced_by = broker.fencing_record;
     // A newly registered broker is fenced until it has caught up.
     let has_registered = context.image().records().broker_record(fenced_by).is_some()
@@ -188,12 +188,12 @@ fn is_restarting(
 }
 
 fn describe_impact(placement: &BrokerPlacement<'_>) -> String {
-    let offline = placement.first_offline_waiting.map(|name| match placement.offline_waiting {
+    let offline = placement.first_offline_until_start.map(|name| match placement.offline_until_start {
         1 => format!("{name} is offline"),
         many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
     });
-    let out_of_sync = (placement.out_of_sync > 0)
-        .then(|| format!("{} out of sync", counted(placement.out_of_sync, "replica", "replicas")));
+    let out_of_sync = (placement.online_out_of_sync > 0)
+        .then(|| format!("{} out of sync", counted(placement.online_out_of_sync, "replica", "replicas")));
     let parts: Vec<String> = [offline, out_of_sync].into_iter().flatten().collect();
     if parts.is_empty() { "no partition needs it".to_owned() } else { parts.join("; ") }
 }

@@ -21,7 +21,7 @@ struct AddressOwners(BTreeMap<(String, u16), Owner>);
 
 impl AddressOwners {
     /// Claims a node's addresses. Returns the first one that is already taken, with its owner.
-    fn claim(&mut self, node: Owner, addresses: Vec<(String, u16)>) -> Option<(String, Owner)> {
+    fn claim_and_find_conflict(&mut self, node: Owner, addresses: Vec<(String, u16)>) -> Option<(String, Owner)> {
         let mut shared = None;
         for (host, port) in addresses.into_iter().filter(|(host, port)| !host.is_empty() && *port != 0) {
             let owner = *self.0.entry((host.to_lowercase(), port)).or_insert(node);
@@ -44,7 +44,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut sharing = BTreeSet::new();
     for broker in brokers {
         let addresses = image.records().listener_addresses(broker.registration);
-        if let Some((address, (other, since))) = owners.claim((broker.id, broker.registration), addresses) {
+        if let Some((address, (other, since))) =
+            owners.claim_and_find_conflict((broker.id, broker.registration), addresses)
+        {
             let since = context.format_since(since);
             let detail = format!("at {address}, where broker {other} is registered {since}");
             violations.add(Id::Broker(broker.id), broker.registration, detail);
@@ -57,7 +59,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut shared = None;
         for voter in &set.voters {
             let addresses = voter.endpoints.iter().map(|e| (e.host.to_string(), e.port)).collect();
-            if let Some((address, (other, _))) = owners.claim((voter.id.0, set.record), addresses) {
+            if let Some((address, (other, _))) = owners.claim_and_find_conflict((voter.id.0, set.record), addresses) {
                 let detail = format!("at {address}, as voter {other}");
                 violations.add(Id::Voter(voter.id.0), set.record, detail);
                 shared = Some(address);
@@ -78,7 +80,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for controller in image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id))) {
         let (id, registration) = (controller.id, controller.registration);
         let addresses = image.records().listener_addresses(registration);
-        if let Some((address, (other, since))) = owners.claim((id, registration), addresses) {
+        if let Some((address, (other, since))) = owners.claim_and_find_conflict((id, registration), addresses) {
             let since = context.format_since(since);
             let detail = format!("at {address}, where controller {other} is registered {since}");
             violations.add(Id::Controller(id), registration, detail);

@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             format!("move the replicas of {} elsewhere with kafka-reassign-partitions.sh", join_and(&with_replicas));
         violations.add_fix_when(IF_NODE_GONE, action);
     }
-    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker);
+    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.

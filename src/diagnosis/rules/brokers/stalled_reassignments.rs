@@ -4,8 +4,7 @@ use crate::diagnosis::rules::framework::*;
 
 /// A reassignment that adds a replica on a fenced broker.
 pub(super) struct StalledReassignment {
-    /// The partition: `orders-0`.
-    pub(super) partition: String,
+    pub(super) partition_name: String,
     /// Whether one of the old replicas is in sync.
     // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean election.
     pub(super) can_cancel: bool,
@@ -16,9 +15,9 @@ impl StalledReassignment {
     /// What to do if the broker does not come back.
     pub(super) fn fix(&self) -> Fix {
         let action = if self.can_cancel {
-            format!("cancel the move of {} with kafka-reassign-partitions.sh", self.partition)
+            format!("cancel the move of {} with kafka-reassign-partitions.sh", self.partition_name)
         } else {
-            let (name, in_sync) = (&self.partition, join_and(&self.in_sync));
+            let (name, in_sync) = (&self.partition_name, join_and(&self.in_sync));
             format!("move {name} to a new target that keeps broker {in_sync}: no old replica is in sync to go back to")
         };
         Fix::new(action).when("if it stays down")
@@ -36,7 +35,7 @@ pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledRe
             let (in_sync, adding) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.adding));
             if view.adding.iter().any(|id| !in_sync.contains(id) && context.brokers.state(id) == BrokerState::Fenced) {
                 stalled.push(StalledReassignment {
-                    partition: format!("{}-{}", topic.name(), partition.id()),
+                    partition_name: format!("{}-{}", topic.name(), partition.id()),
                     can_cancel: view.isr.iter().any(|id| !adding.contains(id)),
                     in_sync: view.isr.iter().collect(),
                 });

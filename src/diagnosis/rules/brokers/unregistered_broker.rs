@@ -46,10 +46,10 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
             violations.add(Id::Broker(id), None, describe(placement));
             led += placement.leaderships;
-            if placement.offline_waiting > 0 {
+            if placement.offline_until_start > 0 {
                 ids.push(id);
-                offline += placement.offline_waiting;
-                first = first.or(placement.first_offline_waiting);
+                offline += placement.offline_until_start;
+                first = first.or(placement.first_offline_until_start);
             }
         }
     }
@@ -72,7 +72,7 @@ fn describe(placement: &BrokerPlacement<'_>) -> String {
         (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),
         (placement.in_sync, "in sync"),
         (placement.leaderships, "leading"),
-        (placement.in_elr, "eligible to lead"),
+        (placement.in_elr_or_last_known, "eligible to lead"),
         (placement.reassigning, "being moved"),
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);

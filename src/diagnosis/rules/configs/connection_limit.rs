@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             }
         }
     }
-    violations.add_fix_per_object("if the nodes still run", delete_config);
+    violations.add_fix_per_object("if the nodes still run", delete_config_fix);
     // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
     let offline = "no tool can connect: the config has to be removed from the metadata files. Do not format";
     violations.add_fix_when("after a restart", offline);

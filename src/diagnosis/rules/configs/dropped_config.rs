@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{Scope, config, survives_replay};
+use crate::kafka::configs::{Scope, exact_definition, survives_replay};
 
 pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::State(check), {
     title: "Configs that Kafka 4.2 and later drop",
@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let kind = ConfigResourceType(resource.kind);
         for (key, record) in configs.iter().filter(|(key, _)| !survives_replay(kind, key)) {
             violations.add_lazy(|| {
-                let known = Scope::from_resource_type(kind).and_then(|scope| config(scope, key));
+                let known = Scope::from_resource_type(kind).and_then(|scope| exact_definition(scope, key));
                 let detail = match known {
                     Some(known) => format!("gone after {}", known.last_release),
                     None => "Kafka has no such key for this resource".to_owned(),
@@ -26,6 +26,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             });
         }
     }
-    violations.add_fix_per_object("Kafka 3.9 or earlier", delete_config);
+    violations.add_fix_per_object("Kafka 3.9 or earlier", delete_config_fix);
     violations.add_fix_when("Kafka 4.0 or 4.1", "upgrade to 4.2 or later");
 }

@@ -22,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in image.configs().iter().filter(|(r, _)| r.kind == ConfigResourceType::BROKER.0) {
         let Some(&record) = configs.get(MIN_ISR_KEY) else { continue };
         let value = image.config_value(record).unwrap_or_default();
-        let value = context.redact(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();
+        let value = context.hide_secret(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();
         if resource.name.is_empty() {
             default = Some(value);
             continue;
@@ -40,5 +40,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.admin_command(set)));
     }
     let is_per_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
-    violations.add_fix_per_object(None, |id| delete_config(id).filter(|_| is_per_broker(id)));
+    violations.add_fix_per_object(None, |id| delete_config_fix(id).filter(|_| is_per_broker(id)));
 }

@@ -24,7 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 continue;
             };
             violations.add_lazy(|| {
-                let shown = match context.redact(ConfigResourceType::BROKER, key, &value, record) {
+                let shown = match context.hide_secret(ConfigResourceType::BROKER, key, &value, record) {
                     "" => "an empty value",
                     value => value,
                 };
@@ -34,6 +34,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix_per_object(None, |id| {
-        delete_config(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
+        delete_config_fix(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
     });
 }

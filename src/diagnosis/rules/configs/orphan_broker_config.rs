@@ -31,5 +31,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::Config(resource.clone(), key.clone()), *record, detail);
         }
     }
-    violations.add_fix_per_object("if the id is not used again", delete_config);
+    violations.add_fix_per_object("if the id is not used again", delete_config_fix);
 }

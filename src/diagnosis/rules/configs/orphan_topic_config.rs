@@ -27,5 +27,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix("create a topic of that name and delete it again");
-    violations.add_fix_per_object("if you keep the new topic", delete_config);
+    violations.add_fix_per_object("if you keep the new topic", delete_config_fix);
 }

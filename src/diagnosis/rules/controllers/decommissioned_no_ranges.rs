@@ -19,5 +19,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix("let only patched controllers lead while you upgrade, or start the controller once");
-    violations.add_fix_per_object("once it has registered again", |id| retire_controller(context, id));
+    violations.add_fix_per_object("once it has registered again", |id| retire_controller_fix(context, id));
 }

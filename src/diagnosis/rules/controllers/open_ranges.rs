@@ -22,5 +22,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     violations.add_fix_when("if it runs", "restart it: it registers what it supports");
     let when = if can_unregister_controllers(context) { IF_NODE_GONE } else { "if it has left (patched Kafka)" };
-    violations.add_fix_per_object(when, |id| retire_controller(context, id));
+    violations.add_fix_per_object(when, |id| retire_controller_fix(context, id));
 }

@@ -17,5 +17,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
     }
     violations.add_fix("take the id out of controller.quorum.voters on every node");
-    violations.add_fix_per_object(None, |id| retire_controller(context, id));
+    violations.add_fix_per_object(None, |id| retire_controller_fix(context, id));
 }

@@ -22,5 +22,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let when = "if that was not intended";
     violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");
-    violations.add_fix_per_object(when, |id| retire_controller(context, id));
+    violations.add_fix_per_object(when, |id| retire_controller_fix(context, id));
 }

@@ -47,11 +47,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 /// Adds the steps for a stale registration, which depend only on metadata.version.
 fn add_fixes(context: &Context<'_>, stale_ids: &[i32], violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
-        return violations.add_fix_per_object(IF_NODE_GONE, |id| retire_controller(context, id));
+        return violations.add_fix_per_object(IF_NODE_GONE, |id| retire_controller_fix(context, id));
     }
     let each = if stale_ids.len() == 1 { "id" } else { "each of the ids" };
     let start =
         format!("start a controller with {each} {} on the new release once: it registers again", join_and(stale_ids));
     violations.add_fix_when("stock Kafka", start);
-    violations.add_fix_per_object("patched Kafka", |id| retire_controller(context, id));
+    violations.add_fix_per_object("patched Kafka", |id| retire_controller_fix(context, id));
 }

@@ -39,8 +39,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     violations.add_fix("upgrade the node before you start it");
     let unregister_controller =
-        |id: &Id| retire_controller(context, id).filter(|_| can_unregister_controllers(context));
-    violations.add_fix_per_object(IF_NODE_GONE, |id| unregister_broker(id).or_else(|| unregister_controller(id)));
+        |id: &Id| retire_controller_fix(context, id).filter(|_| can_unregister_controllers(context));
+    violations.add_fix_per_object(IF_NODE_GONE, |id| unregister_broker_fix(id).or_else(|| unregister_controller(id)));
 }
 
 /// Describes the mismatch if the node does not support `level`.

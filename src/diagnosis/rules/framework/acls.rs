@@ -98,7 +98,7 @@ impl Acl<'_> {
     }
 
     /// Whether it applies to every user on every host, and to the cluster or to every resource of its type.
-    pub(crate) fn is_fully_wildcard(&self) -> bool {
+    pub(crate) fn covers_everyone_everywhere(&self) -> bool {
         let is_everywhere = self.is_wildcard_resource() || self.resource_type == AclResourceType::CLUSTER;
         is_everywhere && self.principal.bytes() == WILDCARD_PRINCIPAL && self.host.bytes() == WILDCARD
     }
@@ -123,7 +123,7 @@ impl Acl<'_> {
 pub struct Acls<'a>(Vec<Acl<'a>>);
 
 /// An ACL that has little or no effect, and the one that overrides or covers it.
-type RedundantAcl<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
+type RedundantAclPair<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
 
 impl<'a> Acls<'a> {
     pub(crate) fn from_image(image: &'a Image) -> Self {
@@ -185,13 +185,13 @@ impl<'a> Acls<'a> {
     }
 
     /// Returns the ACLs that duplicate an older one, each paired with the original.
-    pub(crate) fn duplicates(&self) -> impl Iterator<Item = RedundantAcl<'a, '_>> {
+    pub(crate) fn duplicates(&self) -> impl Iterator<Item = RedundantAclPair<'a, '_>> {
         let groups = self.0.chunk_by(Acl::is_equivalent);
         groups.flat_map(|same| same[1..].iter().map(|acl| (acl, &same[0])))
     }
 
     /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
-    pub(crate) fn shadowed(&self) -> Vec<RedundantAcl<'a, '_>> {
+    pub(crate) fn shadowed(&self) -> Vec<RedundantAclPair<'a, '_>> {
         let index = AclIndex::new(&self.0);
         let mut found = Vec::new();
         // The prefixes of the current name, shortest first.

@@ -2,7 +2,7 @@
 
 use super::acls::Acls;
 use super::broker_index::BrokerIndex;
-use super::decommissions::{Decommission, DecommissionHistory};
+use super::decommissions::{DecommissionHistory, DecommissionPeriod};
 use super::placement::{BrokerPlacement, BrokerPlacements, PartitionImpact};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
@@ -133,7 +133,13 @@ impl<'a> Context<'a> {
     }
 
     /// The value of a dynamic config, or a placeholder if it may be a secret.
-    pub(crate) fn redact<'v>(&self, kind: ConfigResourceType, key: &str, value: &'v str, record: RecordRef) -> &'v str {
+    pub(crate) fn hide_secret<'v>(
+        &self,
+        kind: ConfigResourceType,
+        key: &str,
+        value: &'v str,
+        record: RecordRef,
+    ) -> &'v str {
         if self.has_bad_crc(Some(record)) || is_secret_config(kind, key, value) { REDACTED } else { value }
     }
 
@@ -143,7 +149,7 @@ impl<'a> Context<'a> {
     }
 
     /// Describes when a decommission began: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader of epoch 2".
-    pub(crate) fn describe_decommission(&self, decommission: &Decommission) -> String {
+    pub(crate) fn describe_decommission(&self, decommission: &DecommissionPeriod) -> String {
         let text = format!("decommissioned {}", self.format_at(decommission.first_record));
         let Some(origin) = self.log().origin(decommission.first_record).filter(|origin| !origin.in_snapshot) else {
             return text;
@@ -177,7 +183,7 @@ impl<'a> Context<'a> {
     /// Our own command that shows the history of an object in this log.
     pub(crate) fn history_command(&self, object: &Id) -> Command {
         let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
-        let selector = object.selector_text(object.topic_name(self.image()));
+        let selector = object.selector_text(object.reachable_topic_name(self.image()));
         Command::without_cluster(["kraftlens", "history", &path, &selector])
     }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// A period during which a controller was decommissioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Decommission {
+pub(crate) struct DecommissionPeriod {
     /// The first registration with the decommission entry.
     pub first_record: RecordRef,
     /// The metadata.version finalized at that time, if any.
@@ -18,14 +18,13 @@ pub(crate) struct Decommission {
     pub ended_by: Option<RecordRef>,
 }
 
-/// How many of the most recent periods are kept per controller.
-const MAX_KEPT_PER_CONTROLLER: usize = 16;
+const MAX_PERIODS_PER_CONTROLLER: usize = 16;
 
 /// The decommission periods of each controller, in log order.
 #[derive(Clone, Debug, Default)]
 pub struct DecommissionHistory {
     metadata_version: Option<i16>,
-    by_controller: BTreeMap<i32, VecDeque<Decommission>>,
+    by_controller: BTreeMap<i32, VecDeque<DecommissionPeriod>>,
 }
 
 impl DecommissionHistory {
@@ -50,10 +49,10 @@ impl DecommissionHistory {
             (Some(open), false) => open.ended_by = Some(record),
             (None, true) => {
                 let periods = self.by_controller.entry(id).or_default();
-                if periods.len() == MAX_KEPT_PER_CONTROLLER {
+                if periods.len() == MAX_PERIODS_PER_CONTROLLER {
                     periods.pop_front();
                 }
-                periods.push_back(Decommission {
+                periods.push_back(DecommissionPeriod {
                     first_record: record,
                     metadata_version: self.metadata_version,
                     last_record: record,
@@ -65,13 +64,13 @@ impl DecommissionHistory {
     }
 
     /// Yields each period with its controller, by ascending id and then in log order.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (i32, &DecommissionPeriod)> {
         let periods = self.by_controller.iter();
         periods.flat_map(|(id, periods)| periods.iter().map(|period| (*id, period)))
     }
 
     /// The periods that have not ended.
-    pub(crate) fn current(&self) -> impl Iterator<Item = (i32, &Decommission)> {
+    pub(crate) fn current(&self) -> impl Iterator<Item = (i32, &DecommissionPeriod)> {
         self.iter().filter(|(_, period)| period.ended_by.is_none())
     }
 }

@@ -14,14 +14,14 @@ pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
 pub(crate) const RESTORE_DISK_FIX: &str = "restore the disk and restart the broker: no other replica is known to be complete. \
                                        If the disk is lost, so are the records that only it had";
 
-pub(crate) fn unregister_broker(object: &Id) -> Option<(String, AdminCommand)> {
+pub(crate) fn unregister_broker_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Broker(id) = object else { return None };
     Some((format!("unregister broker {id}"), AdminCommand::UnregisterBroker(NodeId(*id))))
 }
 
 /// Unregisters a controller, or decommissions it where metadata.version does not allow that yet. A voter gets no
 /// command: it has to leave the quorum first.
-pub(crate) fn retire_controller(context: &Context<'_>, object: &Id) -> Option<(String, AdminCommand)> {
+pub(crate) fn retire_controller_fix(context: &Context<'_>, object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Controller(id) = object else { return None };
     let id = Some(NodeId(*id)).filter(|id| !context.image().quorum().voter_ids().contains(id))?;
     Some(if can_unregister_controllers(context) {
@@ -48,7 +48,7 @@ pub(crate) fn add_remove_voter_fixes(context: &Context<'_>, violations: &mut Vio
     });
 }
 
-pub(crate) fn delete_config(object: &Id) -> Option<(String, AdminCommand)> {
+pub(crate) fn delete_config_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Config(resource, key) = object else { return None };
     let entity_type = match ConfigResourceType(resource.kind) {
         ConfigResourceType::TOPIC => "topics",

@@ -18,8 +18,8 @@ pub(crate) use broker_map::BrokerMap;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
-    IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers, delete_config,
-    retire_controller, unregister_broker,
+    IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers, delete_config_fix,
+    retire_controller_fix, unregister_broker_fix,
 };
 pub(crate) use partition_context::{MissingReplicaCause, PartitionContext};
 pub(crate) use placement::{BrokerPlacement, BrokerPlacements, PartitionImpact, PartitionName};

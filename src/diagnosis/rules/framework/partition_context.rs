@@ -74,14 +74,16 @@ impl<'a> PartitionContext<'a> {
     }
 
     fn offline_cause(&self) -> MissingReplicaCause {
-        let LeaderCandidates { electable, electable_once_active, unclean, last_known_leader } =
+        let LeaderCandidates { electable, electable_once_active, out_of_sync_live, last_known_leader } =
             self.leader_candidates();
-        let is_stuck =
-            electable.is_empty() && !self.will_elect_unclean(&unclean) && self.unclean_candidate_in_elr().is_none();
+        let is_stuck = electable.is_empty()
+            && !self.will_elect_unclean(&out_of_sync_live)
+            && self.unclean_candidate_in_elr().is_none();
         let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
         let waits = if electable_once_active.is_empty() {
             // Kafka elects the last known leader when it returns.
-            last_known_leader.is_some_and(is_away) || unclean.is_empty() && self.view.replicas.iter().any(is_away)
+            last_known_leader.is_some_and(is_away)
+                || out_of_sync_live.is_empty() && self.view.replicas.iter().any(is_away)
         } else {
             electable_once_active.into_iter().any(is_away)
         };
@@ -93,12 +95,12 @@ impl<'a> PartitionContext<'a> {
         // A broker in controlled shutdown is not a problem yet.
         let is_away = |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
         let mut cause = MissingReplicaCause::BrokerDown;
-        for id in self.out_of_sync().filter(|id| !is_away(*id)) {
+        for id in self.out_of_sync_replicas().filter(|id| !is_away(*id)) {
             if brokers.shares_address(id) {
                 cause = MissingReplicaCause::SharedAddress;
             } else if !self.context.was_just_unfenced_after(id, self.topic.record()) {
                 return MissingReplicaCause::Unexplained;
-            } else if !self.out_of_sync().any(is_away) {
+            } else if !self.out_of_sync_replicas().any(is_away) {
                 cause = MissingReplicaCause::CatchingUp;
             }
         }
@@ -117,19 +119,19 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// The replicas that are not in sync, without those that a reassignment adds.
-    pub(crate) fn out_of_sync(&self) -> impl Iterator<Item = i32> {
+    pub(crate) fn out_of_sync_replicas(&self) -> impl Iterator<Item = i32> {
         let (in_sync, adding) = (ReplicaSet::new(self.view.isr), ReplicaSet::new(self.view.adding));
         self.view.replicas.iter().filter(move |id| !in_sync.contains(*id) && !adding.contains(*id))
     }
 
     /// Whether the leader rejects producers with acks=all.
     pub(crate) fn rejects_acks_all(&self) -> bool {
-        !self.state.is_offline() && self.isr_count() < self.required_isr()
+        !self.state.is_offline() && self.isr_count() < self.required_isr_count()
     }
 
     /// How many in-sync replicas the leader requires.
     // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
-    pub(crate) fn required_isr(&self) -> i32 {
+    pub(crate) fn required_isr_count(&self) -> i32 {
         let clamps =
             self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLER_REGISTRATION;
         let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
@@ -175,7 +177,7 @@ impl<'a> PartitionContext<'a> {
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
     pub(crate) fn unclean_candidate_in_elr(&self) -> Option<i32> {
-        let first = self.leader_candidates().unclean.first().copied();
+        let first = self.leader_candidates().out_of_sync_live.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }
 

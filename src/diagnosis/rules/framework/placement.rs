@@ -24,17 +24,17 @@ pub struct BrokerPlacement<'a> {
     /// Partitions that it leads.
     pub leaderships: u64,
     /// Partitions that have it in the ELR or last known ELR.
-    pub in_elr: u64,
+    pub in_elr_or_last_known: u64,
     /// Partitions whose reassignment adds or removes it.
     pub reassigning: u64,
     /// The first partition that references it.
     pub first_partition: Option<PartitionName<'a>>,
     /// Offline partitions that are waiting for it.
-    pub offline_waiting: u64,
+    pub offline_until_start: u64,
     /// The first of them.
-    pub first_offline_waiting: Option<PartitionName<'a>>,
+    pub first_offline_until_start: Option<PartitionName<'a>>,
     /// Online partitions on which it is out of sync.
-    pub out_of_sync: u64,
+    pub online_out_of_sync: u64,
     /// Partitions that had an unclean election while it was down. It truncates them when it starts.
     pub pending_truncations: u64,
     /// The first of them.
@@ -47,19 +47,19 @@ impl<'a> BrokerPlacement<'a> {
         self.replicas += next.replicas;
         self.in_sync += next.in_sync;
         self.leaderships += next.leaderships;
-        self.in_elr += next.in_elr;
+        self.in_elr_or_last_known += next.in_elr_or_last_known;
         self.reassigning += next.reassigning;
-        self.offline_waiting += next.offline_waiting;
-        self.out_of_sync += next.out_of_sync;
+        self.offline_until_start += next.offline_until_start;
+        self.online_out_of_sync += next.online_out_of_sync;
         self.pending_truncations += next.pending_truncations;
         self.first_partition = self.first_partition.or(next.first_partition);
-        self.first_offline_waiting = self.first_offline_waiting.or(next.first_offline_waiting);
+        self.first_offline_until_start = self.first_offline_until_start.or(next.first_offline_until_start);
         self.first_pending_truncation = self.first_pending_truncation.or(next.first_pending_truncation);
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
     pub(crate) fn is_in_isr_or_elr(&self) -> bool {
-        self.in_sync > 0 || self.leaderships > 0 || self.in_elr > 0
+        self.in_sync > 0 || self.leaderships > 0 || self.in_elr_or_last_known > 0
     }
 }
 

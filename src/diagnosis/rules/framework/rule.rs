@@ -96,5 +96,5 @@ pub struct CollectedChanges {
     /// The first ones with their records, oldest first.
     pub changes: Vec<(RecordRef, Change)>,
     /// How many more there were.
-    pub omitted: u64,
+    pub omitted_count: u64,
 }

@@ -107,7 +107,7 @@ impl<'a> Violations<'a> {
         let (image, mut id) = (self.image, None);
         let is_counted = self.add_by_name_and_path(|| {
             let (object, record, detail) = describe();
-            let topic = object.topic_name(image);
+            let topic = object.reachable_topic_name(image);
             let label = match object {
                 Id::Partition(..) => object.name(topic),
                 _ => object.describe(topic),
@@ -157,7 +157,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Counts partitions that were already added under a kind of consequence.
-    pub(crate) fn add_to_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
+    pub(crate) fn increment_consequence(&mut self, kind: ConsequenceKind, partitions: u64) {
         match self.consequences.iter_mut().find(|consequence| consequence.kind == kind) {
             Some(consequence) => consequence.partition_count += partitions,
             None => self.add_consequence(kind, partitions, None),
@@ -173,7 +173,7 @@ impl<'a> Violations<'a> {
         let room = Self::MAX_NAMED_OBJECTS - self.first_ids.len();
         self.first_ids.extend(next.first_ids.into_iter().take(room));
         for consequence in next.consequences {
-            self.add_to_consequence(consequence.kind, consequence.partition_count);
+            self.increment_consequence(consequence.kind, consequence.partition_count);
         }
     }
 
@@ -293,7 +293,7 @@ impl<'a> Violations<'a> {
         // Brokers and controllers are only named if they are not mixed.
         let kind =
             self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));
-        let names: Vec<String> = self.first_ids.iter().map(|id| id.name(id.topic_name(self.image))).collect();
+        let names: Vec<String> = self.first_ids.iter().map(|id| id.name(id.reachable_topic_name(self.image))).collect();
         let total = self.image.topics().partition_count() as u64;
         let subject = match kind.filter(|_| names.len() as u64 == self.affected.count) {
             Some(Kind::Partition) => join_and(&names),

@@ -28,5 +28,5 @@ fn check(_: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'
         let Some((before, after)) = irregular_id_step(change) else { continue };
         violations.add(Id::ProducerIds, *record, format!("the next id jumped from {before} to {after}"));
     }
-    violations.add_unlisted(kept.omitted);
+    violations.add_unlisted(kept.omitted_count);
 }

@@ -42,5 +42,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                    zookeeper.metadata.migration.enable and zookeeper.connect";
     violations.add_fix(Fix::new(restart).starting_brokers(left));
     violations.add_fix_when(IF_NODE_GONE, "move its replicas elsewhere with kafka-reassign-partitions.sh");
-    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker);
+    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
 }

@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !is_in_steady_state(partition) && evaluate_fault_checks(partition).iter().any(|(is_broken, _)| *is_broken)
+        !is_trivially_valid(partition) && evaluate_fault_checks(partition).iter().any(|(is_broken, _)| *is_broken)
     },
     describe: |partition| {
         let faults =
@@ -26,7 +26,7 @@ const CHECK: Check = Check::Partitions {
 
 /// Whether all replicas are valid and in sync, the first one leads, and nothing else is going on.
 #[inline(always)]
-fn is_in_steady_state(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
+fn is_trivially_valid(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
     (partition.has_preferred_leader() && !partition.is_offline())
         && !(partition.is_reassigning() || partition.has_elr_or_last_known())
         && view.isr.len() == view.replicas.len()

@@ -36,7 +36,7 @@ impl ElectionPrediction {
             Self::CleanElection
         } else if partition.unclean_candidate_in_elr().is_some() {
             Self::ManualElectionFromElr
-        } else if partition.will_elect_unclean(&leader_candidates.unclean) {
+        } else if partition.will_elect_unclean(&leader_candidates.out_of_sync_live) {
             Self::UncleanElection
         } else {
             Self::NoCompleteReplica
@@ -54,7 +54,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let prediction = ElectionPrediction::predict(&partition);
-        violations.add_to_consequence(ConsequenceKind::Custom(prediction.name()), 1);
+        violations.increment_consequence(ConsequenceKind::Custom(prediction.name()), 1);
         if first.iter().all(|(known, _)| *known != prediction) {
             first.push((prediction, partition));
         }
@@ -68,7 +68,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// The fix for the first partition with this prediction.
 fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { electable: ready, last_known_leader: last_known, unclean, .. } =
+    let LeaderCandidates { electable: ready, last_known_leader: last_known, out_of_sync_live, .. } =
         partition.leader_candidates();
     let name = partition.name();
     let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
@@ -77,7 +77,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
         ElectionPrediction::CleanElection => ready.first().copied(),
         ElectionPrediction::ManualElectionFromElr => partition.unclean_candidate_in_elr(),
         ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
-            last_known.filter(|id| unclean.contains(id)).or_else(|| unclean.first().copied())
+            last_known.filter(|id| out_of_sync_live.contains(id)).or_else(|| out_of_sync_live.first().copied())
         }
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
@@ -99,8 +99,12 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_prediction(partition: &PartitionContext<'_>) -> String {
-    let LeaderCandidates { electable: ready, electable_once_active: awaited, last_known_leader: last_known, unclean } =
-        partition.leader_candidates();
+    let LeaderCandidates {
+        electable: ready,
+        electable_once_active: awaited,
+        last_known_leader: last_known,
+        out_of_sync_live,
+    } = partition.leader_candidates();
     let describe_ids = |ids: &[i32]| partition.context.brokers.describe_ids(ids.iter().copied());
     let membership =
         |id: i32| if partition.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
@@ -113,15 +117,15 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     if let Some(first) = partition.unclean_candidate_in_elr() {
         return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
-    if partition.will_elect_unclean(&unclean) {
-        let (first, lost) = (unclean[0], unless_none(format!(": records that only {complete} has are lost")));
+    if partition.will_elect_unclean(&out_of_sync_live) {
+        let (first, lost) = (out_of_sync_live[0], unless_none(format!(": records that only {complete} has are lost")));
         return format!(
             "an active controller elects {first} although it lacks records, because unclean.leader.election.enable is \
              on{lost}"
         );
     }
-    let alive = match (unclean.is_empty(), partition.state.replica_count()) {
-        (false, _) => format!("up, but out of sync: {}", describe_ids(&unclean)),
+    let alive = match (out_of_sync_live.is_empty(), partition.state.replica_count()) {
+        (false, _) => format!("up, but out of sync: {}", describe_ids(&out_of_sync_live)),
         (true, 1) => "there is no other replica".to_owned(),
         (true, _) => "no other replica is up".to_owned(),
     };

@@ -36,5 +36,5 @@ pub(super) fn report_partition_events(
             violations.add_lazy(|| (id, Some(*record), format!("{detail} {}", context.format_at(*record))));
         }
     }
-    violations.add_unlisted(kept.omitted);
+    violations.add_unlisted(kept.omitted_count);
 }

@@ -16,7 +16,7 @@ const CHECK: Check = Check::Partitions {
         (partition.state.leader_record(), format!("led by {leader} since the election"))
     },
     categories: &[(ConsequenceKind::ReplicaDown, |partition| {
-        partition.out_of_sync().any(|id| partition.context.brokers.is_down(id))
+        partition.out_of_sync_replicas().any(|id| partition.context.brokers.is_down(id))
     })],
     add_fixes: Some(add_fixes),
 };

@@ -23,17 +23,19 @@ const CHECK: Check = Check::Partitions {
             )
     },
     describe: |partition| {
-        let required = partition.required_isr();
+        let required = partition.required_isr_count();
         let capped = if required < partition.min_isr.0 { format!("{required} needed: ") } else { String::new() };
         let mut detail = format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
-        let lagging: Vec<i32> = partition.out_of_sync().collect();
+        let lagging: Vec<i32> = partition.out_of_sync_replicas().collect();
         if !lagging.is_empty() {
             detail += &format!("; out of sync: {}", join_and(&lagging));
         }
         (partition.state.isr_record(), detail)
     },
     categories: &[
-        (ConsequenceKind::TooFewReplicas, |partition| partition.state.isr_count() >= partition.state.replica_count()),
+        (ConsequenceKind::ReplicasBelowMinIsr, |partition| {
+            partition.state.isr_count() >= partition.state.replica_count()
+        }),
         (ConsequenceKind::Custom("Kafka's default of 1"), |partition| partition.min_isr.1 == ConfigSource::Default),
     ],
     add_fixes: Some(add_fixes),
@@ -42,5 +44,5 @@ const CHECK: Check = Check::Partitions {
 fn add_fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
     let action = "set min.insync.replicas no higher than the number of replicas, or add replicas with \
                   kafka-reassign-partitions.sh";
-    violations.add_fix_for_consequence(ConsequenceKind::TooFewReplicas, action);
+    violations.add_fix_for_consequence(ConsequenceKind::ReplicasBelowMinIsr, action);
 }

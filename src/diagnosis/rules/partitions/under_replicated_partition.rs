@@ -16,7 +16,7 @@ const CHECK: Check = Check::Partitions {
         !partition.state.is_offline() && partition.missing_replica_cause() == MissingReplicaCause::Unexplained
     },
     describe: |partition| {
-        let missing = partition.context.brokers.describe_ids(partition.out_of_sync());
+        let missing = partition.context.brokers.describe_ids(partition.out_of_sync_replicas());
         (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
     },
     categories: &[],

@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Ch
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
     for gap in &context.activity().controller_gaps {
-        let Some(batch) = log.batch_at_offset(gap.after) else {
+        let Some(batch) = log.trusted_batch_at(gap.after) else {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);

@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Che
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         let denies_all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
-        if denies_all && acl.is_fully_wildcard() {
+        if denies_all && acl.covers_everyone_everywhere() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

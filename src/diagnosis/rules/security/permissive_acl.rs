@@ -19,7 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 | AclOperation::DESCRIBE_TOKENS
                 | AclOperation::IDEMPOTENT_WRITE
         );
-        if acl.permission == AclPermissionType::ALLOW && !harmless && acl.is_fully_wildcard() {
+        if acl.permission == AclPermissionType::ALLOW && !harmless && acl.covers_everyone_everywhere() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

@@ -31,13 +31,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
     let all = [
-        check_node_id(context, file).or_else(|| check_meta_properties(context, file)),
+        check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)),
         check_controller_role(context, file)
             .or_else(|| check_missing_role(context, file))
             .filter(|_| knows(&["process.roles"])),
         check_metadata_dir(context, file).filter(|_| knows_dirs),
         check_log_dir_count(context, file).filter(|_| knows_dirs),
-        check_static_voters(context, file).or_else(|| check_required_keys(file)),
+        check_missing_static_voters(context, file).or_else(|| check_required_keys(file)),
         check_voter_listener(context, file).filter(|_| knows_listeners),
         check_address_owners(context, file),
         check_voter_hosts_in_file(context, file)
@@ -103,7 +103,7 @@ fn check_controller_role(context: &Context<'_>, file: &ServerProperties) -> Opti
 }
 
 /// A static quorum gets its voters only from the config files.
-fn check_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_missing_static_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let image = context.image();
     let last = image.quorum().leader_history().last().filter(|last| !last.voters.is_empty())?;
     if image.quorum().voters().is_some()
@@ -326,7 +326,7 @@ fn check_address_owners(context: &Context<'_>, file: &ServerProperties) -> Optio
 }
 
 /// meta.properties is missing from the very directory that the file names, so this is not a partial copy.
-fn check_meta_properties(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_no_meta_properties(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| get_list(file, key))?;
     let (log_dir, log) = (Path::new(dirs.first()?), context.log());
     let is_here = std::path::absolute(log.dir()?).ok()?.parent() == Some(log_dir);

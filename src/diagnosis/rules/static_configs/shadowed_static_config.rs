@@ -17,17 +17,18 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         context.image().configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
     let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();
     let reports: Vec<_> =
-        context.registered_brokers().filter_map(|b| Some((b.id, configs.reported_configs(b.id)?))).collect();
+        context.registered_brokers().filter_map(|b| Some((b.id, configs.reported_static_configs(b.id)?))).collect();
     let mut per_broker = HashSet::new();
     for key in keys {
         let common = LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
         for (broker, own) in reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?))) {
-            let (Some(text), Some(effective)) = (&own.value, configs.effective(broker, key)) else { continue };
+            let (Some(text), Some(effective)) = (&own.value, configs.effective_setting(broker, key)) else { continue };
             let (value, effective_value) = (configs.display_value(own), configs.display_value(&effective));
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
             let is_default = definition(ConfigResourceType::BROKER, key).is_some_and(|known| known.is_default(text));
             let is_outlier = || common.as_ref().is_some_and(|common| common.value != value && common.brokers.len() > 1);
-            let is_same = if configs.is_secret(own) { effective.value == own.value } else { value == effective_value };
+            let is_same =
+                if configs.should_redact(own) { effective.value == own.value } else { value == effective_value };
             if is_same || [own, &effective].iter().any(|setting| setting.is_masked()) || is_default && !is_outlier() {
                 continue;
             }

@@ -1,4 +1,4 @@
-use super::static_config_drift::differing_keys;
+use super::static_config_drift::differing_static_configs;
 use crate::diagnosis::rules::framework::*;
 use crate::model::effective_configs::ConfigValue;
 
@@ -13,7 +13,8 @@ pub(crate) const RULE: Rule = rule!("static-config-by-release", Severity::Info, 
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Where brokers of one release differ, static-config-drift reports the key.
-    for (key, releases) in differing_keys(context).into_iter().filter(|(_, all)| all.values().all(|one| one.len() == 1))
+    for (key, releases) in
+        differing_static_configs(context).into_iter().filter(|(_, all)| all.values().all(|one| one.len() == 1))
     {
         // A key that only some releases know is no difference.
         let groups = releases.iter().map(|(level, groups)| (*level, &groups[0]));

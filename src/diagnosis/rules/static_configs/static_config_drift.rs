@@ -21,10 +21,10 @@ type ValuesByRelease = BTreeMap<i16, Vec<ValueGroup>>;
 
 /// The reported keys whose static values are in force and differ between brokers. Leaves out keys that are per node by
 /// nature, and those of client config push, which have their own rules.
-pub(super) fn differing_keys(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
+pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
     let configs = &context.static_configs;
     let reports: Vec<_> =
-        context.registered_brokers().filter_map(|broker| configs.reported_configs(broker.id)).collect();
+        context.registered_brokers().filter_map(|broker| configs.reported_static_configs(broker.id)).collect();
     let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();
     // Most keys are the same everywhere, which is much cheaper to see than a comparison.
     let value = |report: usize, key: &str| reports[report].get(key).map(|setting| &setting.value);
@@ -60,7 +60,7 @@ fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Values
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (key, releases) in differing_keys(context) {
+    for (key, releases) in differing_static_configs(context) {
         for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
             for (broker, value) in others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value))) {
                 let detail = format!("{value}; {} {}", format_others_have(common.brokers.len()), common.value);

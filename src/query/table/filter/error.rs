@@ -28,7 +28,7 @@ impl FilterError {
     }
 
     /// Returns the filter, escaped for a terminal, and a line of carets aligned under the error.
-    pub fn underline(&self) -> (String, String) {
+    pub fn text_and_carets(&self) -> (String, String) {
         let part = |range: Range<usize>| escape(self.filter_text.get(range).unwrap_or_default());
         let before = display_width(&part(0..self.span.start));
         let caret_count = display_width(&part(self.span.clone())).max(1);

@@ -41,7 +41,7 @@ pub(super) fn canonical_enum_value(field: &Field, text: String, span: &Range<usi
 }
 
 /// Whether a word means null. The displayed forms `none` and `-` also do, except for text.
-pub(super) fn is_null(word: &str, kind: FieldType) -> bool {
+pub(super) fn is_null_literal(word: &str, kind: FieldType) -> bool {
     let is_text = kind == FieldType::Text;
     word.eq_ignore_ascii_case("null") || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")
 }

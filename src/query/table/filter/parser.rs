@@ -2,7 +2,7 @@
 
 use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
-use super::literal::{canonical_enum_value, describe_type, filter_type, is_null, parse_literal};
+use super::literal::{canonical_enum_value, describe_type, filter_type, is_null_literal, parse_literal};
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
 use crate::base::text::GlobPattern;
 use crate::model::{Field, FieldType, Kind, Value};
@@ -180,7 +180,7 @@ impl Parser {
         let name = field.name;
         let hint =
             if field.value_type.is_numeric() { format!("{name} > 0") } else { format!("for example {name} != null") };
-        Err(wrong_type(field, &left.span, ": a comparison is missing").with_hint(hint))
+        Err(wrong_type_error(field, &left.span, ": a comparison is missing").with_hint(hint))
     }
 
     fn parse_term(&mut self) -> Result<Term> {
@@ -219,10 +219,10 @@ impl Parser {
     }
 
     fn expect_field(&self, term: &Term) -> Result<&'static Field> {
-        if let TermKind::Field(field) = term.kind { Ok(field) } else { Err(self.not_a_field(term)) }
+        if let TermKind::Field(field) = term.kind { Ok(field) } else { Err(self.not_a_field_error(term)) }
     }
 
-    fn not_a_field(&self, term: &Term) -> FilterError {
+    fn not_a_field_error(&self, term: &Term) -> FilterError {
         let TermKind::Word(word) = &term.kind else { return expected_here_error(&term.span, "a field") };
         let all = || format!("they have {}", self.kind.fields().map(|field| field.name).format(", "));
         FilterError::new(&term.span, format!("{} have no field {word}", self.kind.plural()))
@@ -242,14 +242,14 @@ impl Parser {
                 "" => format!("{} have no list fields", self.kind.plural()),
                 names => format!("the list fields are {names}"),
             };
-            wrong_type(field, &term.span, ", not a list").with_hint(hint)
+            wrong_type_error(field, &term.span, ", not a list").with_hint(hint)
         })
     }
 
     fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
         let (field, operator) = (self.expect_field(left)?, self.next());
         if !matches!(field.value_type.element_type().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Uuid) {
-            return Err(wrong_type(field, &operator.span, ", but patterns match only text"));
+            return Err(wrong_type_error(field, &operator.span, ", but patterns match only text"));
         }
         let Token { kind, span } = self.next();
         let (TokenKind::Word(pattern) | TokenKind::Quoted(pattern)) = kind else {
@@ -287,7 +287,8 @@ impl Parser {
         let right = self.parse_right_term(left.value_type())?;
         // A word on the left that is no literal of the right side's type is probably a misspelled field.
         let fits = |value_type: &FieldType| !matches!(&left.kind, TermKind::Word(word) if parse_literal(word, *value_type).is_none());
-        let value_type = left.value_type().or(right.value_type().filter(fits)).ok_or_else(|| self.not_a_field(left))?;
+        let value_type =
+            left.value_type().or(right.value_type().filter(fits)).ok_or_else(|| self.not_a_field_error(left))?;
         let (b, a) = (self.type_check_term(&right, value_type)?, self.type_check_term(left, value_type)?);
         check_order(value_type)?;
         let a = a.normalized_for(&b, &left.span)?;
@@ -301,10 +302,10 @@ impl Parser {
         let mismatch = format!(", but the other side is {}", describe_type(wanted));
         match &term.kind {
             TermKind::Field(field) if fits => Ok(Operand::Field(field)),
-            TermKind::Field(field) => Err(wrong_type(field, &term.span, &mismatch)),
+            TermKind::Field(field) => Err(wrong_type_error(field, &term.span, &mismatch)),
             TermKind::Length(field) if fits => Ok(Operand::Length(field)),
             TermKind::Length(_) => Err(FilterError::new(&term.span, format!("len() gives a number{mismatch}"))),
-            TermKind::Word(word) if is_null(word, wanted) => Ok(Operand::Literal(Value::Null)),
+            TermKind::Word(word) if is_null_literal(word, wanted) => Ok(Operand::Literal(Value::Null)),
             TermKind::Word(word) | TermKind::Quoted(word) => {
                 self.literal(word, &term.span, wanted).map(Operand::Literal)
             }
@@ -331,7 +332,7 @@ impl Parser {
         while !self.peek_is_symbol(")") {
             let Token { kind, span } = self.next();
             values.push(match kind {
-                TokenKind::Word(word) if is_null(&word, wanted) => Value::Null,
+                TokenKind::Word(word) if is_null_literal(&word, wanted) => Value::Null,
                 TokenKind::Word(word) | TokenKind::Quoted(word) => self.literal(&word, &span, wanted)?,
                 TokenKind::End => return Err(FilterError::new(&open, "unclosed list")),
                 TokenKind::Symbol(symbol) => {
@@ -352,13 +353,13 @@ impl Parser {
             let (field, element) = self.expect_list(&list)?;
             return Ok(Predicate::Contains(field, self.type_check_term(left, element)?));
         }
-        let value_type = left.value_type().ok_or_else(|| self.not_a_field(left))?;
+        let value_type = left.value_type().ok_or_else(|| self.not_a_field_error(left))?;
         if value_type.element_type().is_some() {
             return Err(FilterError::new(&left.span, format!("this is {}", describe_type(value_type)))
                 .with_hint("`contains` searches a list; `=` compares two lists"));
         }
         let (span, operand) = (self.peek().span.clone(), self.type_check_term(left, value_type)?);
-        let values = self.parse_values(value_type)?.into_iter().map(|value| operand.normalize(value, &span));
+        let values = self.parse_values(value_type)?.into_iter().map(|value| operand.normalize_literal(value, &span));
         let values = values.collect::<Result<_>>()?;
         Ok(Predicate::OneOf(operand, values))
     }
@@ -366,7 +367,7 @@ impl Parser {
     fn parse_contains(&mut self, left: &Term) -> Result<Predicate> {
         let field = self.expect_field(left)?;
         let element = field.value_type.element_type().or(left.value_type().filter(|own| *own == FieldType::Text));
-        let element = element.ok_or_else(|| wrong_type(field, &left.span, ", neither list nor text"))?;
+        let element = element.ok_or_else(|| wrong_type_error(field, &left.span, ", neither list nor text"))?;
         let right = self.parse_right_term(Some(element))?;
         Ok(Predicate::Contains(field, self.type_check_term(&right, element)?))
     }
@@ -385,7 +386,7 @@ impl Parser {
 impl Operand {
     /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, and the value of an enumeration gets
     /// its usual case.
-    fn normalize(&self, value: Value, span: &Range<usize>) -> Result<Value> {
+    fn normalize_literal(&self, value: Value, span: &Range<usize>) -> Result<Value> {
         match (self, value) {
             (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" id") => Ok(Value::Null),
             (Self::Field(field), Value::Text(text)) => canonical_enum_value(field, text, span).map(Value::Text),
@@ -395,7 +396,7 @@ impl Operand {
 
     /// This operand, normalized for comparison with `other`.
     fn normalized_for(self, other: &Self, span: &Range<usize>) -> Result<Self> {
-        if let Self::Literal(value) = self { other.normalize(value, span).map(Self::Literal) } else { Ok(self) }
+        if let Self::Literal(value) = self { other.normalize_literal(value, span).map(Self::Literal) } else { Ok(self) }
     }
 }
 
@@ -416,6 +417,6 @@ fn expected_here_error(span: &Range<usize>, what: &str) -> FilterError {
 }
 
 /// `leader is a number`, followed by `complaint`.
-fn wrong_type(field: &Field, span: &Range<usize>, complaint: &str) -> FilterError {
+fn wrong_type_error(field: &Field, span: &Range<usize>, complaint: &str) -> FilterError {
     FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(filter_type(field))))
 }

@@ -19,7 +19,7 @@ fn selected(state: &State, kind: Kind, field: &str, filter: &str) -> Vec<String>
     let table = Table::new(state, kind, false);
     let field = kind.field(field).unwrap();
     let rows = select(&table, table.rows(), &[Filter::parse(filter, kind).unwrap()], &|_| true).unwrap();
-    rows.iter().map(|row| table.comparable_value(field, table.cursor().seek(*row).unwrap()).inline()).collect()
+    rows.iter().map(|row| table.comparable_value(field, table.cursor().seek(*row).unwrap()).to_line()).collect()
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn errors_have_message_and_span() {
     }
     let error = Filter::parse("offline and ledaer = 3", Kind::Partition).unwrap_err();
     assert_eq!(error.hint.as_deref(), Some("did you mean leader"));
-    let (text, carets) = error.underline();
+    let (text, carets) = error.text_and_carets();
     assert_eq!(text, "offline and ledaer = 3");
     assert_eq!(carets, "            ^^^^^^");
 }
@@ -185,7 +185,7 @@ fn unknown_enum_value_is_rejected() {
 #[test]
 fn carets_align_by_display_width() {
     let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();
-    let (text, carets) = error.underline();
+    let (text, carets) = error.text_and_carets();
     assert_eq!(text, "topic = '日本\\x1b' and x = 1");
     assert_eq!(carets, "                       ^");
 }
@@ -271,7 +271,7 @@ fn random_texts_never_panic() {
             Ok(_) => read += 1,
             Err(error) => {
                 assert!(text.get(error.span.clone()).is_some(), "{text:?} {error:?}");
-                let _ = error.underline();
+                let _ = error.text_and_carets();
             }
         }
     }

@@ -26,7 +26,7 @@ pub(super) fn write_record(context: &RecordContext<'_, '_>, reveal: bool, paint:
 
 fn write_line(field: &ByteField<'_>, paint: Paint, out: &mut String) {
     let mut text = format!("    {:>8} {:>5}  ", field.position, field.length);
-    let chunks = match field.bytes {
+    let chunks = match field.unredacted_bytes {
         None => vec![REDACTED.to_owned()],
         Some(_) if field.has_children => vec![String::new()],
         Some(bytes) => bytes.chunks(BYTES_PER_LINE).map(|chunk| Hex(chunk).to_string()).collect(),
@@ -35,8 +35,8 @@ fn write_line(field: &ByteField<'_>, paint: Paint, out: &mut String) {
     let width = 2 * BYTES_PER_LINE;
     // Writing into a String cannot fail.
     let _ = write!(text, "{:<width$}  {}", chunks.next().unwrap_or_default(), Escaped(&field.path));
-    if !field.text.is_empty() {
-        text.add(" = ").add(&field.text);
+    if !field.value_text.is_empty() {
+        text.add(" = ").add(&field.value_text);
     }
     out.add(text.trim_end()).add("\n");
     for chunk in chunks {

@@ -146,17 +146,17 @@ impl RecordJson<'_, '_, '_> {
         let trusted = batch.has_valid_crc();
         let hidden = !self.reveal
             && match content {
-                RecordContent::Data(_) => redaction::redacts_entire_value(trusted, key, value),
+                RecordContent::Metadata(_) => redaction::redacts_entire_value(trusted, key, value),
                 RecordContent::SuppliedSchema(external) => {
                     external.dynamic().is_none_or(|decoded| redaction::redacts_supplied_schema_value(trusted, decoded))
                 }
                 RecordContent::Control(_) => false,
             };
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
-        out.add(",\"offset\":").number(batch.log_offset(record).0).add(",\"offsetInFile\":").number(record.offset.0);
+        out.add(",\"offset\":").number(batch.origin_offset(record).0).add(",\"offsetInFile\":").number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
         out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
-        match content.record() {
+        match content.metadata_record() {
             _ if hidden => {}
             // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
             Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
@@ -177,7 +177,7 @@ impl RecordJson<'_, '_, '_> {
             out.add(",\"state\":\"").add(transaction.outcome.name()).add("\"}");
         }
         self.write_key_and_headers(out, is_control);
-        if let RecordContent::Data(Ok(ParsedRecord { frame, .. })) = content
+        if let RecordContent::Metadata(Ok(ParsedRecord { frame, .. })) = content
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
@@ -191,7 +191,7 @@ impl RecordJson<'_, '_, '_> {
             out.truncate(before);
         }
         match content {
-            RecordContent::Data(content) => self.write_data(out, content, hidden),
+            RecordContent::Metadata(content) => self.write_metadata(out, content, hidden),
             RecordContent::SuppliedSchema(record) => self.write_with_given_schema(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
@@ -212,15 +212,15 @@ impl RecordJson<'_, '_, '_> {
     fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
-        out.add(",\"epoch\":").number(batch.log_epoch().0).add(",\"time\":");
-        add_time(out, batch.log_time(record));
+        out.add(",\"epoch\":").number(batch.origin_epoch().0).add(",\"time\":");
+        add_time(out, batch.origin_time(record));
         out.add(",\"timestamp\":").number(record.timestamp.0);
         add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
         add_bool(out, ",\"control\":", is_control);
         add_bool(out, ",\"trusted\":", batch.is_trusted());
         add_bool(out, ",\"applied\":", batch.may_be_applied());
         let (name, code, number) = match content {
-            RecordContent::Data(_) | RecordContent::SuppliedSchema(_) => {
+            RecordContent::Metadata(_) | RecordContent::SuppliedSchema(_) => {
                 let schema = key.and_then(|key| batch.log.schemas().metadata(key));
                 (schema.map(|schema| schema.upper_snake_name()), ",\"apiKey\":", key)
             }
@@ -276,7 +276,7 @@ impl RecordJson<'_, '_, '_> {
         out.push(']');
     }
 
-    fn write_data(&self, out: &mut String, content: &Result<ParsedRecord<'_>, ParseError<'_>>, hidden: bool) {
+    fn write_metadata(&self, out: &mut String, content: &Result<ParsedRecord<'_>, ParseError<'_>>, hidden: bool) {
         let fault = match content {
             Ok(_) => None,
             Err(ParseError::TrailingBytes(_, _, left)) => {
@@ -318,8 +318,8 @@ impl RecordJson<'_, '_, '_> {
             DecodedRecord::AssumedCompatible(..) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
             }
-            DecodedRecord::Incompatible(_, fault) => Some(format!("not applied: {fault}")),
-            DecodedRecord::TrailingBytes(_) => {
+            DecodedRecord::SuppliedIncompatible(_, fault) => Some(format!("not applied: {fault}")),
+            DecodedRecord::SuppliedTrailingBytes(_) => {
                 let left = decoded.leftover;
                 add_bytes(out.add(",\"leftover\":"), left, self.redacts_unparsed_bytes());
                 Some(format!("{} bytes left over", left.len()))

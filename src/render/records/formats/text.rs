@@ -50,7 +50,7 @@ impl TextFormatter {
     }
 
     /// Writes the deferred batch line if none of its records were shown or folded.
-    fn flush_line_unless_folded(&mut self, out: &mut String) {
+    fn flush_unfolded_batch_line(&mut self, out: &mut String) {
         if let Some((line, false)) = self.deferred_batch_line.take() {
             self.flush_noops(out);
             out.add(&line).add("\n");
@@ -127,7 +127,7 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
-        self.flush_line_unless_folded(out);
+        self.flush_unfolded_batch_line(out);
         let line = self.batch_line(batch);
         if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
             self.deferred_batch_line = Some((line, false));
@@ -159,7 +159,7 @@ impl RecordFormatter for TextFormatter {
     fn is_folded(&self, context: &RecordContext<'_, '_>) -> bool {
         let is_noop = matches!(
             context.content,
-            RecordContent::Data(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. }))
+            RecordContent::Metadata(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. }))
         );
         is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && has_only_value(context)
     }
@@ -207,7 +207,7 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn finish(&mut self, out: &mut String) {
-        self.flush_line_unless_folded(out);
+        self.flush_unfolded_batch_line(out);
         self.flush_noops(out);
     }
 }

@@ -48,7 +48,7 @@ pub(crate) struct WalkSummary {
 
 /// The bytes after the last batch of a file.
 fn bytes_after_last_batch<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
-    let bytes = log.source().bytes(file.buffer);
+    let bytes = log.buffers().bytes(file.buffer);
     let to_index = |position: u64| usize::try_from(position).unwrap_or(usize::MAX);
     let tail = to_index(file.tail_start.0)..to_index(file.size);
     bytes.get(tail).unwrap_or_default()
@@ -122,12 +122,12 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
                 defect.location.file.as_ref() == Some(&file.path) && defect.location.position <= Some(batch.position())
             };
             while let Some(defect) = defects.next_if(is_before_batch) {
-                self.print_defect(defect)?;
+                self.print_defect_if_unfiltered(defect)?;
             }
             self.walk_batch(&batch)?;
         }
         for defect in defects {
-            self.print_defect(defect)?;
+            self.print_defect_if_unfiltered(defect)?;
         }
         Ok(self.summary)
     }
@@ -138,18 +138,17 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         let mut defects = defects.into_iter().peekable();
         for batch in log.file_batches(file) {
             while let Some(defect) = defects.next_if(|defect| defect.location.position <= Some(batch.position())) {
-                self.print_defect(defect)?;
+                self.print_defect_if_unfiltered(defect)?;
             }
             self.walk_batch(&batch)?;
         }
         for defect in defects {
-            self.print_defect(defect)?;
+            self.print_defect_if_unfiltered(defect)?;
         }
         self.printer.emit(|formatter, out| formatter.end_file(file, bytes_after_last_batch(log, file), out))
     }
 
-    /// Prints a byte-level defect, unless records are being filtered.
-    fn print_defect(&mut self, defect: &Defect) -> io::Result<()> {
+    fn print_defect_if_unfiltered(&mut self, defect: &Defect) -> io::Result<()> {
         if self.filter.matches_everything() {
             self.printer.emit(|formatter, out| formatter.write_defect(defect, out))?;
         }
@@ -230,7 +229,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     fn track_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
         if record.api_key() == Some(TopicRecord::API_KEY)
             && (batch.is_trusted() || batch.may_be_applied())
-            && let Some(record) = RecordContent::decode(batch, record).record()
+            && let Some(record) = RecordContent::decode(batch, record).metadata_record()
         {
             self.topic_names.insert(record);
         }

@@ -10,7 +10,7 @@ use crate::source::RecordRef;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::frame::layout::DetailPlacement;
-use crate::tui::task::{Task, take_result};
+use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -21,8 +21,7 @@ use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, r
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
-/// The most rows that are held.
-const MAX_ROWS: usize = 4096;
+const MAX_BUFFERED_ROWS: usize = 4096;
 /// Screens of rows that are read ahead.
 const READ_AHEAD_SCREENS: usize = 3;
 
@@ -71,9 +70,9 @@ impl RecordsView {
         self.list = ListCursor::with_header(1);
         self.grid = Grid::new(vec![
             Column::number("offset"),
-            Column::full_text("time"),
+            Column::untruncated("time"),
             Column::text("type"),
-            Column::full_text("about"),
+            Column::untruncated("about"),
             Column::text("value"),
             Column::number("epoch"),
         ]);
@@ -81,7 +80,7 @@ impl RecordsView {
     }
 
     /// Reads more rows where there may soon be too few. Returns whether there was anything to do.
-    fn read_more(&mut self, ctx: &Context, height: usize) -> bool {
+    fn try_read_more(&mut self, ctx: &Context, height: usize) -> bool {
         let wanted = height.max(1) * READ_AHEAD_SCREENS;
         let cursor = self.list.cursor();
         let behind = self.rows.len().saturating_sub(cursor);
@@ -101,19 +100,19 @@ impl RecordsView {
         if chunk.forward {
             self.resume_below = chunk.resume_at;
             self.rows.extend(chunk.rows);
-            let excess = self.rows.len().saturating_sub(MAX_ROWS).min(self.list.top());
+            let excess = self.rows.len().saturating_sub(MAX_BUFFERED_ROWS).min(self.list.top());
             if excess > 0 {
                 self.rows.drain(..excess);
                 self.resume_above = self.rows.front().map(|row| row.position);
-                self.list.keep_row_in_place(-(excess as isize));
+                self.list.shift_cursor_and_top(-(excess as isize));
             }
         } else {
             self.resume_above = chunk.resume_at;
             chunk.rows.into_iter().rev().for_each(|row| self.rows.push_front(row));
             self.list.resize(self.rows.len(), 0);
-            self.list.keep_row_in_place(new as isize);
-            if self.rows.len() > MAX_ROWS {
-                self.rows.truncate(MAX_ROWS);
+            self.list.shift_cursor_and_top(new as isize);
+            if self.rows.len() > MAX_BUFFERED_ROWS {
+                self.rows.truncate(MAX_BUFFERED_ROWS);
                 self.resume_below = self.rows.back().map(|row| row.position.next());
             }
         }
@@ -125,7 +124,7 @@ impl RecordsView {
     }
 
     /// Where the selected row is, also while there is none.
-    fn position(&self) -> Option<RecordPosition> {
+    fn selected_position(&self) -> Option<RecordPosition> {
         let row = self.selected_row().map(|row| row.position);
         row.or(self.resume_below).or(self.resume_above)
     }
@@ -145,7 +144,7 @@ impl RecordsView {
             let offset = record.map(|record| record.offset);
             let in_log = log.batch(row.position.batch_index).is_some_and(|b| !b.in_snapshot());
             let style = match offset.filter(|_| in_log && !ctx.log_position.is_end) {
-                Some(offset) if offset == ctx.log_position.offset => theme::CHANGED,
+                Some(offset) if offset == ctx.log_position.offset => theme::CHANGED_BY_STEP,
                 // It is not written yet.
                 Some(offset) if offset > ctx.log_position.offset => theme::DIM,
                 _ => theme::TEXT,
@@ -214,7 +213,7 @@ impl View for RecordsView {
             Command::Left | Command::Right => self.grid.scroll_columns(command == Command::Right),
             Command::ToggleShowAll => {
                 self.filter.shows_noops = !self.filter.shows_noops;
-                if let Some(position) = self.position() {
+                if let Some(position) = self.selected_position() {
                     self.go_to(position);
                 }
             }
@@ -222,7 +221,7 @@ impl View for RecordsView {
             Command::Last if self.resume_below.is_some() => {
                 self.go_to(RecordPosition::batch_start(log(ctx).batch_count()));
             }
-            _ => drop(self.list.handle(command, height)),
+            _ => drop(self.list.try_handle_movement(command, height)),
         }
         Response::Handled
     }
@@ -236,7 +235,7 @@ impl View for RecordsView {
                 Some(())
             });
         }
-        take_result(&mut self.topic_names_task);
+        take_if_finished(&mut self.topic_names_task);
         let batches = log(ctx).batch_count();
         let at_end = self.resume_below.is_none() && self.list.cursor() + 1 >= self.rows.len();
         if batches > self.last_seen_batch_count && self.resume_below.is_none() {
@@ -245,10 +244,10 @@ impl View for RecordsView {
         }
         let has_grown = std::mem::replace(&mut self.last_seen_batch_count, batches) < batches;
         loop {
-            if let Some(chunk) = take_result(&mut self.task) {
+            if let Some(chunk) = take_if_finished(&mut self.task) {
                 self.add_chunk(chunk);
             }
-            if self.task.is_some() || !self.read_more(ctx, height) {
+            if self.task.is_some() || !self.try_read_more(ctx, height) {
                 break;
             }
         }
@@ -297,7 +296,7 @@ impl View for RecordsView {
 
     fn begin_filter(&mut self) {
         let selected = self.selected_row().map(|row| row.position);
-        self.pre_filter_position = selected.or(self.pre_filter_position).or_else(|| self.position());
+        self.pre_filter_position = selected.or(self.pre_filter_position).or_else(|| self.selected_position());
     }
 
     fn set_filter(&mut self, text: &str) {
@@ -305,7 +304,7 @@ impl View for RecordsView {
             return;
         }
         self.filter.matcher = Matcher::new(text);
-        if let Some(position) = self.pre_filter_position.or_else(|| self.position()) {
+        if let Some(position) = self.pre_filter_position.or_else(|| self.selected_position()) {
             self.go_to(position);
         }
     }
@@ -346,7 +345,7 @@ impl View for RecordsView {
         let record_ref = wanted.and_then(|offset| record_at_or_after(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.
-        let position = position.or_else(|| self.position().filter(|_| !has_moved));
+        let position = position.or_else(|| self.selected_position().filter(|_| !has_moved));
         self.go_to(position.unwrap_or(RecordPosition::batch_start(log.batch_count())));
     }
 

@@ -1,6 +1,6 @@
 //! Reads the log forward or backward until a screen is filled.
 
-use crate::base::text::{ShortUtc, escape};
+use crate::base::text::{UtcNoSuffix, escape};
 use crate::image::{Progress as _, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
@@ -16,7 +16,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// What is found within this time is shown while the search continues.
-const TIME_SLICE: Duration = Duration::from_millis(100);
+const MAX_CHUNK_READ_TIME: Duration = Duration::from_millis(100);
 
 self_cell::self_cell!(
     /// The names of all topics that a log mentions, including deleted ones.
@@ -124,7 +124,7 @@ pub(super) fn read_chunk(
     let mut resume_at = Some(from);
     while let Some(position) = resume_at {
         let remaining = limit - rows.len();
-        if remaining == 0 || began.elapsed() > TIME_SLICE {
+        if remaining == 0 || began.elapsed() > MAX_CHUNK_READ_TIME {
             break;
         }
         let index = if forward || position.record_index > 0 {
@@ -186,7 +186,7 @@ impl RecordFilter {
         if self.matcher.is_empty() {
             return true;
         }
-        let cells = with_record(log, record.reference, names, |record| cells(record, self.secrets));
+        let cells = with_record(log, record.reference, names, |record| format_cells(record, self.secrets));
         cells.is_some_and(|cells| self.matcher.accepts_row(cells))
     }
 }
@@ -197,7 +197,7 @@ pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
 }
 
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
-pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
+pub(super) fn format_cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
     let in_snapshot = record.batch.in_snapshot();
     let offset = match (in_snapshot, record.log_offset().0) {
         (false, offset) => offset.to_string(),
@@ -206,7 +206,7 @@ pub(super) fn cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String
         (true, _) => "-".to_owned(),
     };
     let time = match record.log_time().0 {
-        0.. => ShortUtc(record.log_time()).to_string(),
+        0.. => UtcNoSuffix(record.log_time()).to_string(),
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);
@@ -234,14 +234,14 @@ pub(super) fn status_and_cells(ctx: &Context, names: Option<&AllTopicNames>, row
     let current = TopicNames::from_image(ctx.state.image());
     let listed = row.record_ref.and_then(|record_ref| {
         with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |record| {
-            let is_read = !matches!(record.content, RecordContent::Data(Err(_)) | RecordContent::Control(Err(_)));
+            let is_read = !matches!(record.content, RecordContent::Metadata(Err(_)) | RecordContent::Control(Err(_)));
             let status = match (record.batch.is_trusted() && is_read, record.batch.may_be_applied()) {
                 (false, _) => Status::Error,
                 // Kafka would truncate it.
                 (true, false) => Status::Warning,
                 (true, true) => Status::Plain,
             };
-            (status, cells(record, ctx.secrets))
+            (status, format_cells(record, ctx.secrets))
         })
     });
     listed.unwrap_or_else(|| {

@@ -10,11 +10,11 @@ use crate::tui::widgets::text_filter::{Matcher, Syntax};
 #[derive(Debug, Default)]
 pub(super) struct FilterInput {
     pub(super) matcher: Matcher,
-    input_kind: FilterKind,
+    parsed: ParsedFilter,
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
-enum FilterKind {
+enum ParsedFilter {
     #[default]
     Empty,
     /// Rows that have this text.
@@ -33,39 +33,39 @@ impl FilterInput {
         }
         let was_off = !self.is_active();
         self.matcher = Matcher::new(text);
-        self.input_kind = classify(text.trim(), kind);
+        self.parsed = classify(text.trim(), kind);
         !was_off || self.is_active()
     }
 
     /// Whether it leaves out rows.
     pub(super) fn is_active(&self) -> bool {
-        matches!(self.input_kind, FilterKind::Text(_) | FilterKind::Condition(_))
+        matches!(self.parsed, ParsedFilter::Text(_) | ParsedFilter::Condition(_))
     }
 
     /// Whether it is a text that is looked for in names.
     pub(super) fn is_text(&self) -> bool {
-        matches!(self.input_kind, FilterKind::Text(_))
+        matches!(self.parsed, ParsedFilter::Text(_))
     }
 
     /// The escaped parse error.
     pub(super) fn error(&self) -> Option<&str> {
-        match &self.input_kind {
-            FilterKind::Invalid(message) => Some(message),
+        match &self.parsed {
+            ParsedFilter::Invalid(message) => Some(message),
             _ => None,
         }
     }
 
     /// `with ord`, `where leader = 3`; escaped.
     pub(super) fn describe(&self) -> String {
-        match &self.input_kind {
-            FilterKind::Text(text) => format!("with {}", escape(text)),
+        match &self.parsed {
+            ParsedFilter::Text(text) => format!("with {}", escape(text)),
             _ => format!("where {}", escape(self.matcher.text().trim())),
         }
     }
 
     pub(super) fn to_filter(&self, kind: Kind) -> Option<Filter> {
-        match &self.input_kind {
-            FilterKind::Text(text) => {
+        match &self.parsed {
+            ParsedFilter::Text(text) => {
                 let matcher = Matcher::new(text);
                 let filter = match &matcher.syntax {
                     Syntax::Empty => return None,
@@ -77,8 +77,8 @@ impl FilterInput {
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }
-            FilterKind::Condition(condition) => Filter::parse(condition, kind).ok(),
-            FilterKind::Empty | FilterKind::Invalid(_) => None,
+            ParsedFilter::Condition(condition) => Filter::parse(condition, kind).ok(),
+            ParsedFilter::Empty | ParsedFilter::Invalid(_) => None,
         }
     }
 
@@ -89,9 +89,9 @@ impl FilterInput {
             Kind::Partition => "topic",
             _ => "",
         };
-        let matcher = match &self.input_kind {
-            FilterKind::Condition(condition) => return Some(condition.clone()),
-            FilterKind::Text(text) if !column.is_empty() => Matcher::new(text),
+        let matcher = match &self.parsed {
+            ParsedFilter::Condition(condition) => return Some(condition.clone()),
+            ParsedFilter::Text(text) if !column.is_empty() => Matcher::new(text),
             _ => return None,
         };
         let text = matcher.pattern();
@@ -125,18 +125,18 @@ pub(super) fn hint(kind: Kind) -> &'static str {
     }
 }
 
-fn classify(text: &str, kind: Kind) -> FilterKind {
+fn classify(text: &str, kind: Kind) -> ParsedFilter {
     if text.is_empty() {
-        return FilterKind::Empty;
+        return ParsedFilter::Empty;
     }
     // Quotes make a text of what would be a condition.
     if let Some(rest) = text.strip_prefix(['"', '\'']) {
         let inner = rest.strip_suffix(['"', '\'']).unwrap_or(rest);
-        return FilterKind::Text(inner.to_owned());
+        return ParsedFilter::Text(inner.to_owned());
     }
     let text = &replace_column_title(text, kind);
     let Err(error) = Filter::parse(text, kind) else {
-        return FilterKind::Condition(text.clone());
+        return ParsedFilter::Condition(text.clone());
     };
     let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
     let first = text.split(|c| !is_name_char(c)).next().unwrap_or_default();
@@ -148,9 +148,9 @@ fn classify(text: &str, kind: Kind) -> FilterKind {
         if let Some(hint) = error.hint {
             message = format!("{message}: {hint}");
         }
-        return FilterKind::Invalid(escape(&message).into_owned());
+        return ParsedFilter::Invalid(escape(&message).into_owned());
     }
-    FilterKind::Text(text.to_owned())
+    ParsedFilter::Text(text.to_owned())
 }
 
 fn starts_with_comparison(text: &str) -> bool {
@@ -184,9 +184,9 @@ mod tests {
 
     #[test]
     fn input_is_classified_as_text_or_condition() {
-        use FilterKind::{Condition, Empty, Text};
+        use ParsedFilter::{Condition, Empty, Text};
         let text = |text: &str| Text(text.to_owned());
-        for (typed, input_kind) in [
+        for (typed, parsed) in [
             ("", Empty),
             ("orders", text("orders")),
             ("orders-3", text("orders-3")),
@@ -199,12 +199,12 @@ mod tests {
             ("nothing", text("nothing")),
             ("日本", text("日本")),
         ] {
-            assert_eq!(classify(typed, Kind::Partition), input_kind, "{typed}");
+            assert_eq!(classify(typed, Kind::Partition), parsed, "{typed}");
         }
         assert_eq!(classify("RF = 1", Kind::Topic), Condition("replicationFactor = 1".to_owned()));
         for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"] {
             let classify = classify(typed, Kind::Partition);
-            assert!(matches!(classify, FilterKind::Invalid(_)), "{typed}: {classify:?}");
+            assert!(matches!(classify, ParsedFilter::Invalid(_)), "{typed}: {classify:?}");
         }
     }
 }

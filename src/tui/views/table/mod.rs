@@ -14,7 +14,7 @@ use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::task::{Task, take_result};
+use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -47,16 +47,14 @@ pub(crate) struct TableView {
     kind: Kind,
     scope: Option<DrillDownScope>,
     filter_input: FilterInput,
-    /// The field of each column.
-    fields: Vec<&'static Field>,
+    column_fields: Vec<&'static Field>,
     /// Whether those are all fields, or the usual ones.
     shows_all_fields: bool,
     /// The field that rows are sorted by, and whether the greatest come first.
     sort_order: Option<(&'static Field, bool)>,
     grid: Grid,
     width: usize,
-    /// How many rows there were last, without the filter.
-    unfiltered_count: usize,
+    last_unfiltered_count: usize,
     result: Option<QueryResult>,
     needs_query: bool,
     task: Option<Task<QueryResult>>,
@@ -93,12 +91,12 @@ impl TableView {
             kind,
             scope,
             filter_input: FilterInput::default(),
-            fields: Vec::new(),
+            column_fields: Vec::new(),
             shows_all_fields: false,
             sort_order: None,
             grid: Grid::default(),
             width: 0,
-            unfiltered_count: 0,
+            last_unfiltered_count: 0,
             result: None,
             needs_query: true,
             task: None,
@@ -120,15 +118,15 @@ impl TableView {
             let is_redundant = is_one_topic && field.name == "topic";
             field.is_default_column && field.value_type != FieldType::Uuid && !field.is_volatile && !is_redundant
         };
-        self.fields = self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
+        self.column_fields = self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
             _ if field.value_type.is_numeric() => Column::number(&column_title(field)),
             name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
-                Column::full_text(&column_title(field))
+                Column::untruncated(&column_title(field))
             }
             _ => Column::text(&column_title(field)),
         };
-        self.grid = Grid::new(self.fields.iter().enumerate().map(column).collect());
+        self.grid = Grid::new(self.column_fields.iter().enumerate().map(column).collect());
     }
 
     /// What the selected row contains.
@@ -182,8 +180,8 @@ impl TableView {
                     }
                     _ => ctx.annotation_status(&tree.annotation(&node)),
                 };
-                let style = if ctx.changed_nodes.contains(&node) { theme::CHANGED } else { theme::TEXT };
-                Some(GridRow { status, style, cells: self.fields.iter().map(cell).collect() })
+                let style = if ctx.changed_nodes.contains(&node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
+                Some(GridRow { status, style, cells: self.column_fields.iter().map(cell).collect() })
             };
             rows.into_iter().filter_map(line).collect()
         });
@@ -198,7 +196,7 @@ fn styled_broker_ids(ids: &[Value], image: &Image) -> Line<'static> {
         broker.is_some_and(|broker| !broker.fenced)
     };
     let spans = ids.iter().flat_map(|id| {
-        [Span::raw(","), Span::styled(id.inline(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN })]
+        [Span::raw(","), Span::styled(id.to_line(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN })]
     });
     spans.skip(1).collect()
 }
@@ -248,7 +246,7 @@ impl View for TableView {
     }
 
     fn content_height(&self) -> usize {
-        self.unfiltered_count + usize::from(self.unfiltered_count > 0)
+        self.last_unfiltered_count + usize::from(self.last_unfiltered_count > 0)
     }
 
     fn selected(&self, ctx: &Context) -> Option<Selection> {
@@ -263,7 +261,7 @@ impl View for TableView {
                 self.shows_all_fields = !self.shows_all_fields;
                 self.set_columns();
             }
-            _ => drop(self.list.handle(command, height)),
+            _ => drop(self.list.try_handle_movement(command, height)),
         }
         Response::Handled
     }
@@ -273,14 +271,15 @@ impl View for TableView {
         if std::mem::take(&mut self.needs_query) {
             self.start_query(ctx);
         }
-        if let Some(result) = take_result(&mut self.task) {
+        if let Some(result) = take_if_finished(&mut self.task) {
             self.set_result(result, ctx);
         }
         self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
-        self.unfiltered_count = self.result.as_ref().map_or(self.unfiltered_count, |result| result.unfiltered_count);
+        self.last_unfiltered_count =
+            self.result.as_ref().map_or(self.last_unfiltered_count, |result| result.unfiltered_count);
         self.grid.sort_order = self
             .sort_order
-            .and_then(|(by, descending)| Some((self.fields.iter().position(|field| *field == by)?, descending)));
+            .and_then(|(by, descending)| Some((self.column_fields.iter().position(|field| *field == by)?, descending)));
         self.list.resize(self.len(), height);
         self.build_visible_rows(ctx, self.list.page_height(height));
     }
@@ -308,7 +307,7 @@ impl View for TableView {
 
     /// Stays at the top unless the user has moved the cursor.
     fn sort(&mut self, column: usize) {
-        let Some(&field) = self.fields.get(column) else { return };
+        let Some(&field) = self.column_fields.get(column) else { return };
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
         let current = self.sort_order.filter(|(by, _)| *by == field);
@@ -328,7 +327,7 @@ impl View for TableView {
             }
             return Response::Handled;
         }
-        if self.list.select_screen_line(line) && double { self.open_selected(ctx) } else { Response::Handled }
+        if self.list.try_select_screen_line(line) && double { self.open_selected(ctx) } else { Response::Handled }
     }
 
     fn progress(&self) -> Option<usize> {

@@ -11,7 +11,7 @@
 //! ```
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{DAY_MS, ShortUtc};
+use crate::base::text::{DAY_MS, UtcNoSuffix};
 use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
@@ -35,7 +35,7 @@ pub(super) struct TimeWindow {
     /// At least 1.
     pub(super) length_ms: i64,
     /// At least 1.
-    columns: usize,
+    column_count: usize,
 }
 
 impl TimeWindow {
@@ -45,22 +45,21 @@ impl TimeWindow {
         let length_ms = (full_length >> zoom).max(1);
         let latest = first.time.0.saturating_add(full_length - length_ms);
         let start = center.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
-        Self { start_ms: start, length_ms, columns: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
+        Self { start_ms: start, length_ms, column_count: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
     }
 
     pub(super) fn contains(self, time: i64) -> bool {
         (0..=self.length_ms).contains(&time.saturating_sub(self.start_ms))
     }
 
-    /// The column of a time, or the nearest one.
-    pub(super) fn column(self, time: i64) -> usize {
+    pub(super) fn column_at(self, time: i64) -> usize {
         let passed = i128::from(time.saturating_sub(self.start_ms).max(0));
-        (passed * self.columns as i128 / i128::from(self.length_ms)).min(self.columns as i128 - 1) as usize
+        (passed * self.column_count as i128 / i128::from(self.length_ms)).min(self.column_count as i128 - 1) as usize
     }
 
     /// The last millisecond of a column, which may be outside the window.
     pub(super) fn column_end_time(self, column: isize) -> i64 {
-        let (next, columns) = (column as i128 + 1, self.columns as i128);
+        let (next, columns) = (column as i128 + 1, self.column_count as i128);
         let passed =
             (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns) - i128::from(next != columns);
         self.start_ms.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
@@ -70,7 +69,7 @@ impl TimeWindow {
     fn column_range(self, start: LogPoint, end: LogPoint) -> Option<RangeInclusive<usize>> {
         let (start, end) = (start.time.0, end.time.0.max(start.time.0));
         let is_visible = end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
-        is_visible.then(|| self.column(start)..=self.column(end))
+        is_visible.then(|| self.column_at(start)..=self.column_at(end))
     }
 }
 
@@ -115,7 +114,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
         .iter()
         .filter_map(|interval| Some((interval, window.column_range(interval.start, interval.end)?)))
         .collect();
-    let mut unknown = vec![LaneCell::Absent; window.columns];
+    let mut unknown = vec![LaneCell::Absent; window.column_count];
     for (_, columns) in visible.iter().filter(|(interval, _)| interval.kind == IntervalKind::Unknown) {
         raise_cells(&mut unknown, columns, LaneCell::Unknown);
     }
@@ -141,7 +140,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
             Lane::Leader => draw_leaders(&visible, &unknown, line, canvas),
             Lane::Brokers(index) => draw_cells(&brokers[index].0, &brokers[index].1, line, canvas),
             Lane::OutOfSync => {
-                let mut peaks = vec![0; window.columns];
+                let mut peaks = vec![0; window.column_count];
                 for (interval, columns) in &visible {
                     if let IntervalKind::OutOfSync { peak } = interval.kind {
                         raise_cells(&mut peaks, columns, peak);
@@ -150,7 +149,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
                 draw_counts("out of sync", &peaks, theme::WARNING, &unknown, line, canvas);
             }
             Lane::Offline => {
-                let mut counts = vec![0; window.columns];
+                let mut counts = vec![0; window.column_count];
                 let ends = events
                     .offline_counts
                     .iter()
@@ -168,15 +167,16 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
                 let until = |column: isize| {
                     events.event_times_ms.partition_point(|time| *time <= window.column_end_time(column))
                 };
-                let counts: Vec<u64> =
-                    (0..window.columns as isize).map(|column| (until(column) - until(column - 1)) as u64).collect();
+                let counts: Vec<u64> = (0..window.column_count as isize)
+                    .map(|column| (until(column) - until(column - 1)) as u64)
+                    .collect();
                 draw_counts("changes", &counts, theme::TEXT, &unknown, line, canvas);
             }
             Lane::Cursor => {
                 let time = cursor.unwrap_or_default();
-                let (column, clock) = (window.column(time), format!("{:#}", ShortUtc(Timestamp(time))));
+                let (column, clock) = (window.column_at(time), format!("{:#}", UtcNoSuffix(Timestamp(time))));
                 let mut writer = canvas.line_writer(line);
-                let fits_right = column + clock.len() + 2 <= window.columns;
+                let fits_right = column + clock.len() + 2 <= window.column_count;
                 writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
                 writer.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
             }
@@ -200,13 +200,13 @@ fn broker_lanes(
         return Vec::new();
     }
     let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
-        IntervalKind::Broker { id, state: BrokerPhase::Down } if events.brokers.len() > room => Some(id),
+        IntervalKind::Broker { id, state: BrokerPhase::Down } if events.lane_broker_ids.len() > room => Some(id),
         _ => None,
     });
     let failed: BTreeSet<i32> = failed.collect();
     let alone = if failed.len() < room { failed.len() } else { room / 2 };
     let failed: Vec<i32> = failed.into_iter().take(alone).collect();
-    let others: Vec<i32> = events.brokers.iter().copied().filter(|id| !failed.contains(id)).collect();
+    let others: Vec<i32> = events.lane_broker_ids.iter().copied().filter(|id| !failed.contains(id)).collect();
     let shared_lanes = others.len().min(room - failed.len());
     let share = |lane: usize| &others[others.len() * lane / shared_lanes..others.len() * (lane + 1) / shared_lanes];
     let groups: Vec<&[i32]> = failed.chunks(1).chain((0..shared_lanes).map(share)).collect();
@@ -254,8 +254,8 @@ fn draw_leaders(
     let mut cells = unknown.to_vec();
     for (interval, columns) in visible {
         match interval.kind {
-            IntervalKind::Leader { .. } => raise_cells(&mut cells, columns, LaneCell::Up),
-            IntervalKind::NoLeader
+            IntervalKind::QuorumLeader { .. } => raise_cells(&mut cells, columns, LaneCell::Up),
+            IntervalKind::NoQuorumLeader
                 if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&LaneCell::Unknown)) =>
             {
                 raise_cells(&mut cells, columns, LaneCell::Down);
@@ -265,7 +265,7 @@ fn draw_leaders(
     }
     draw_cells("leader", &cells, line, canvas);
     for (interval, columns) in visible {
-        let IntervalKind::Leader { id: Some(id), .. } = interval.kind else { continue };
+        let IntervalKind::QuorumLeader { id: Some(id), .. } = interval.kind else { continue };
         // The id is drawn on the line, and hides neither a gap nor the next leader.
         let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up)));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
@@ -301,10 +301,10 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], l
 fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
     const TICK_STEPS_SECONDS: [i64; 18] =
         [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
-    let min_step = (window.length_ms / window.columns as i64).saturating_mul(10);
+    let min_step = (window.length_ms / window.column_count as i64).saturating_mul(10);
     let step = TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
     let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
-    let start = ShortUtc(Timestamp(window.start_ms)).to_string();
+    let start = UtcNoSuffix(Timestamp(window.start_ms)).to_string();
     canvas.line_writer(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
     let first = window.start_ms.saturating_add((step - window.start_ms.rem_euclid(step)) % step);
     let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
@@ -317,9 +317,9 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
         } else {
             11..19
         };
-        let label = format!("╷{}", ShortUtc(Timestamp(time)).to_string().get(part).unwrap_or_default());
+        let label = format!("╷{}", UtcNoSuffix(Timestamp(time)).to_string().get(part).unwrap_or_default());
         let mut writer = canvas.line_writer(line);
-        writer.skip(LABEL_WIDTH + window.column(time));
+        writer.skip(LABEL_WIDTH + window.column_at(time));
         if label.chars().count() <= writer.remaining() {
             writer.write(&label, theme::DIM);
         }
@@ -338,12 +338,12 @@ mod tests {
             for zoom in [0, 3] {
                 let window = TimeWindow::new((point(first), point(last)), zoom, 500, 100);
                 assert!(
-                    (0..84).all(|column| window.column(window.column_end_time(column)) == column as usize),
+                    (0..84).all(|column| window.column_at(window.column_end_time(column)) == column as usize),
                     "{window:?}"
                 );
             }
         }
         let backwards = TimeWindow::new((point(9), point(3)), 0, 0, 0);
-        assert_eq!((backwards.column(i64::MIN), backwards.column(i64::MAX)), (0, 0));
+        assert_eq!((backwards.column_at(i64::MIN), backwards.column_at(i64::MAX)), (0, 0));
     }
 }

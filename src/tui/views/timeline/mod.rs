@@ -8,7 +8,7 @@ pub(super) use panels::{open_latest_events, open_timeline_strip};
 use super::records::{is_at_offset, record_at_or_after};
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Rfc3339, ShortUtc, Thousands, counted, escape};
+use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape};
 use crate::render::{Page, Row, Tone};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
@@ -47,7 +47,7 @@ struct TimelineView {
     visible_rows: Vec<GridRow>,
     /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
     /// at the selected event.
-    cursor_time_and_line: Option<(i64, usize)>,
+    lane_cursor: Option<(i64, usize)>,
     zoom: u32,
     center_ms: i64,
     width: usize,
@@ -66,7 +66,7 @@ pub(super) fn open() -> Box<dyn View> {
 
 /// Why there are no events.
 fn empty_message(ctx: &Context) -> &'static str {
-    match &ctx.events {
+    match &ctx.event_history {
         None => "reading the log …",
         Some(history) if history.log_range.is_none() => {
             "A snapshot without a log has no timeline. Open its directory, or :diff OLDER_SNAPSHOT."
@@ -78,7 +78,7 @@ fn empty_message(ctx: &Context) -> &'static str {
 /// The time of day, with as much of the date as differs from `today`.
 pub(crate) fn short_time(time: Timestamp, today: Option<Timestamp>) -> String {
     let (text, today) =
-        (ShortUtc(time).to_string(), today.map(|today| ShortUtc(today).to_string()).unwrap_or_default());
+        (UtcNoSuffix(time).to_string(), today.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default());
     let shared = ["2026-03-02 ".len(), "2026-".len()]
         .into_iter()
         .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
@@ -91,7 +91,7 @@ impl TimelineView {
     }
 
     fn cursor_time(&self) -> Option<i64> {
-        let moved = self.cursor_time_and_line.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
+        let moved = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
         moved.or_else(|| Some(self.row_at_line(self.list.cursor())?.start.time.0))
     }
 
@@ -137,7 +137,7 @@ impl TimelineView {
         let (first, last) = self.history.as_ref()?.log_range?;
         let time = self.window()?.column_end_time(column).min(last.time.0).max(first.time.0);
         self.select_last_event_where(|row| row.start.time.0 <= time);
-        self.cursor_time_and_line = Some((time, self.list.cursor()));
+        self.lane_cursor = Some((time, self.list.cursor()));
         Some(())
     }
 
@@ -209,7 +209,7 @@ impl TimelineView {
             format!("{} to {}", start.offset, end.offset)
         };
         let mut rows: Vec<Row> = steps.collect();
-        rows.push(Row::new("when", format!("{}{until} UTC", ShortUtc(start.time))));
+        rows.push(Row::new("when", format!("{}{until} UTC", UtcNoSuffix(start.time))));
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(event.object_selector.as_ref().map(|object| Row::new("object", object).with_link(object)));
         page.rows(rows);
@@ -217,7 +217,7 @@ impl TimelineView {
             record_at_or_after(ctx.state.image().log(), start.offset).filter(|at| is_at_offset(ctx, *at, start.offset));
         Some(CustomDetails {
             title: "Event".to_owned(),
-            path: event.object_selector.clone().unwrap_or_default(),
+            object_path: event.object_selector.clone().unwrap_or_default(),
             record,
             page,
         })
@@ -264,20 +264,20 @@ impl View for TimelineView {
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         let event = self.row_at_line(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
-            (Command::Open, Some((_, time)), _) if self.cursor_time_and_line.is_some() => {
+            (Command::Open, Some((_, time)), _) if self.lane_cursor.is_some() => {
                 return Response::Go(Target::OverviewAt(Destination::MomentText(Rfc3339(Timestamp(time)).to_string())));
             }
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAt(Destination::Offset(last))),
             (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::Screen(super::ScreenId::Changes)),
             (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
             (Command::ToggleFold, ..) => drop(self.toggle_fold()),
-            (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize - 1)),
-            (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column(time) as isize + 1)),
+            (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize - 1)),
+            (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize + 1)),
             (Command::ZoomIn, Some((window, time)), _) => {
                 (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
             }
             (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
-            _ if self.list.handle(command, height) => self.cursor_time_and_line = None,
+            _ if self.list.try_handle_movement(command, height) => self.lane_cursor = None,
             _ => {}
         }
         Response::Handled
@@ -286,30 +286,30 @@ impl View for TimelineView {
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
         if line < self.lanes_height {
             column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to_column(column as isize));
-        } else if self.list.select_screen_line(line) {
-            self.cursor_time_and_line = None;
+        } else if self.list.try_select_screen_line(line) {
+            self.lane_cursor = None;
         }
         if double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
     }
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
-        if self.history.as_ref().map(Arc::as_ptr) != ctx.events.as_ref().map(Arc::as_ptr) {
+        if self.history.as_ref().map(Arc::as_ptr) != ctx.event_history.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
             let selected =
                 self.row_at_line(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
             self.offset_to_select =
                 self.offset_to_select.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
             (self.history, self.fold_toggled_rows, self.details, self.listed_rows) =
-                (ctx.events.clone(), HashSet::new(), None, Vec::new());
+                (ctx.event_history.clone(), HashSet::new(), None, Vec::new());
             self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level().count());
             self.rebuild_listed_rows();
         }
         if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
             self.select_last_event_where(|row| row.start.offset <= offset);
-            self.cursor_time_and_line = None;
+            self.lane_cursor = None;
         }
         (self.width, self.height) = (width, height);
-        self.cursor_time_and_line = self.cursor_time_and_line.filter(|(_, line)| *line == self.list.cursor());
+        self.lane_cursor = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor());
         if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
         {
             self.center_ms = time;
@@ -317,7 +317,7 @@ impl View for TimelineView {
         let history = self.history.as_ref().filter(|history| history.log_range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
         let room = (height * 11 / 20).max(height.saturating_sub(self.listed_rows.len().max(self.top_level_count) + 1));
-        self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.brokers.len() + 1));
+        self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.lane_broker_ids.len() + 1));
         self.list.header_lines = self.lanes_height;
         self.list.resize(self.listed_rows.len(), height);
         let lines = (self.list.top()..).take(self.list.page_height(height));

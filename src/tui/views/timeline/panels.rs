@@ -18,7 +18,7 @@ const MAX_EVENTS: usize = 100;
 pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
     let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
     ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
-        let events = ctx.events.iter().flat_map(|log| log.top_level().rev());
+        let events = ctx.event_history.iter().flat_map(|log| log.top_level().rev());
         let events = events.filter(|event| {
             kinds.is_empty() || event.object_kind.is_some_and(|object_kind| kinds.contains(&object_kind))
         });
@@ -51,7 +51,7 @@ impl View for TimelineStrip {
     }
 
     fn summary(&self, ctx: &Context) -> Option<String> {
-        let (first, last) = ctx.events.as_ref()?.log_range?;
+        let (first, last) = ctx.event_history.as_ref()?.log_range?;
         Some(round_duration(last.millis_since(first)).to_string())
     }
 
@@ -72,7 +72,7 @@ impl View for TimelineStrip {
     }
 
     fn click(&mut self, (column, _): (usize, usize), _: bool, ctx: &Context) -> Response {
-        let event = ctx.events.as_ref().and_then(|log| {
+        let event = ctx.event_history.as_ref().and_then(|log| {
             let time = TimeWindow::new(log.log_range?, 0, 0, self.width)
                 .column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
             log.top_level().rfind(|event| event.start.time.0 <= time)
@@ -83,8 +83,8 @@ impl View for TimelineStrip {
     fn update(&mut self, ctx: &Context, (width, _): (usize, usize)) {
         self.width = width;
         // While the log is being read, the room for its lanes is kept free.
-        let brokers = match &ctx.events {
-            Some(log) => log.log_range.map(|_| log.brokers.len()),
+        let brokers = match &ctx.event_history {
+            Some(log) => log.log_range.map(|_| log.lane_broker_ids.len()),
             None => ctx.has_timeline().then(|| ctx.state.image().cluster().brokers().len()),
         };
         self.height = brokers.map_or(0, |brokers| {
@@ -93,7 +93,7 @@ impl View for TimelineStrip {
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
-        match ctx.events.as_ref().and_then(|log| Some((log, log.log_range?))) {
+        match ctx.event_history.as_ref().and_then(|log| Some((log, log.log_range?))) {
             Some((log, range)) => {
                 let cursor = ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
                 lanes::draw(log, TimeWindow::new(range, 0, 0, self.width), cursor, canvas);

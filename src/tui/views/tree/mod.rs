@@ -16,7 +16,7 @@ use crate::query::tree::Node;
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::frame::layout::DetailPlacement;
-use crate::tui::task::{Task, take_result};
+use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
@@ -34,7 +34,7 @@ struct TreeView {
     /// Whether the selection then moves on to the next match.
     should_select_next_match: bool,
     /// Whether the selection then scrolls to the top, to show its entries.
-    scrolls_to_top: bool,
+    should_scroll_to_top: bool,
     /// Whether the rows are those of another state.
     is_stale: bool,
     /// The selection when the filter prompt was opened.
@@ -53,33 +53,33 @@ impl TreeView {
     }
 
     /// Has the rows listed again, and a node selected.
-    fn rebuild_and_select(&mut self, node: Node) {
+    fn request_rebuild_at(&mut self, node: Node) {
         (self.pending_selection, self.task, self.should_select_next_match) = (Some(node), None, false);
     }
 
     /// Opens the selected directory. Returns whether that shows more.
-    fn expand(&mut self) -> bool {
+    fn try_expand(&mut self) -> bool {
         let (node, query) = (self.selected_node(), &mut self.query);
         let was_filtered = !query.filter.is_empty() && query.unfiltered_dirs.insert(node.clone());
         let shows_more = node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
         if shows_more {
-            self.rebuild_and_select(node);
+            self.request_rebuild_at(node);
         }
         shows_more
     }
 
     /// Closes the selected directory, unless it is the root. Returns whether it was open.
-    fn collapse(&mut self) -> bool {
+    fn try_collapse(&mut self) -> bool {
         let node = self.selected_node();
         let was_open = node != Node::Root && self.query.open_dirs.remove(&node);
         if was_open {
-            self.rebuild_and_select(node);
+            self.request_rebuild_at(node);
         }
         was_open
     }
 
     fn draw_row(&self, row: &TreeRow, ctx: &Context, mut writer: LineWriter<'_>) {
-        let style = if ctx.changed_nodes.contains(&row.node) { theme::CHANGED } else { theme::TEXT };
+        let style = if ctx.changed_nodes.contains(&row.node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
         writer.skip(arrow_column(row));
         let arrow = match row.depth {
             0 => "",
@@ -91,7 +91,7 @@ impl TreeView {
         let name = if row.name.is_empty() { "\"\"" } else { &row.name };
         let matched = self.query.filter.find(name).unwrap_or(0..0);
         writer.write(&escape(&name[..matched.start]), style);
-        writer.write(&escape(&name[matched.clone()]), theme::MATCH);
+        writer.write(&escape(&name[matched.clone()]), theme::FILTER_MATCH);
         writer.write(&escape(&name[matched.end..]), style);
         if self.is_stale {
             return;
@@ -143,19 +143,19 @@ impl View for TreeView {
             Command::Open | Command::Right if !self.selected_node().is_directory() => {
                 return Response::Go(Target::Details);
             }
-            Command::Open | Command::Right if self.expand() => {}
+            Command::Open | Command::Right if self.try_expand() => {}
             Command::Open | Command::Right => match self.listed.rows.get(cursor + 1) {
                 Some(next) if next.depth > depth => self.list.step(1),
                 _ => return Response::Message("nothing in it".to_owned()),
             },
-            Command::Left | Command::ToggleFold if self.collapse() => {}
+            Command::Left | Command::ToggleFold if self.try_collapse() => {}
             Command::Left => {
                 self.list.select(self.listed.rows[..cursor].iter().rposition(|row| row.depth < depth).unwrap_or(0));
             }
-            Command::ToggleFold => drop(self.expand()),
+            Command::ToggleFold => drop(self.try_expand()),
             Command::ExpandDirectory => {
-                self.expand();
-                self.scrolls_to_top = true;
+                self.try_expand();
+                self.should_scroll_to_top = true;
             }
             Command::NextMatch | Command::PreviousMatch if self.query.filter.is_empty() => {
                 return Response::Message("no filter: / sets one".to_owned());
@@ -165,13 +165,13 @@ impl View for TreeView {
                 let next = if command == Command::NextMatch { matches.next() } else { matches.next_back() };
                 self.list.select(next.unwrap_or(cursor));
             }
-            _ => drop(self.list.handle(command, height)),
+            _ => drop(self.list.try_handle_movement(command, height)),
         }
         Response::Handled
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
-        if !self.is_loaded() || !self.list.select_screen_line(line) {
+        if !self.is_loaded() || !self.list.try_select_screen_line(line) {
             return Response::Handled;
         }
         // On the arrow, the first of two clicks has done it already.
@@ -184,11 +184,11 @@ impl View for TreeView {
             let (query, seeks_match) = (self.query.clone(), self.should_select_next_match);
             self.task = ctx.spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
         }
-        if let Some(listed) = take_result(&mut self.task) {
+        if let Some(listed) = take_if_finished(&mut self.task) {
             self.list.resize(listed.rows.len(), 0);
-            self.list.select(listed.cursor);
-            if std::mem::take(&mut self.scrolls_to_top) {
-                self.list.select_at_top(listed.cursor);
+            self.list.select(listed.row_to_select);
+            if std::mem::take(&mut self.should_scroll_to_top) {
+                self.list.select_at_top(listed.row_to_select);
             }
             (self.listed, self.pending_selection, self.is_stale) = (listed, None, false);
         }
@@ -231,7 +231,7 @@ impl View for TreeView {
             self.query.filter = Matcher::new(text);
             self.query.unfiltered_dirs.clear();
             // From where the prompt was opened, so that an erased letter undoes what it did.
-            self.rebuild_and_select(self.pre_filter_node.clone().unwrap_or(Node::Root));
+            self.request_rebuild_at(self.pre_filter_node.clone().unwrap_or(Node::Root));
             self.should_select_next_match = true;
         }
     }
@@ -256,8 +256,8 @@ impl View for TreeView {
     fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
             self.set_filter("");
-            self.query.open_dirs.extend(ctx.tree().ancestors(node).skip(1));
-            self.rebuild_and_select(node.clone());
+            self.query.open_dirs.extend(ctx.tree().self_and_ancestors(node).skip(1));
+            self.request_rebuild_at(node.clone());
             if std::mem::take(&mut self.is_stale) {
                 (self.listed, self.list) = Default::default();
             }
@@ -265,7 +265,7 @@ impl View for TreeView {
     }
 
     fn on_state_changed(&mut self, _: &Context) {
-        self.rebuild_and_select(self.selected_node());
+        self.request_rebuild_at(self.selected_node());
         self.is_stale = true;
     }
 

@@ -20,8 +20,7 @@ pub(super) struct TreeRow {
 #[derive(Default)]
 pub(super) struct TreeRows {
     pub(super) rows: Vec<TreeRow>,
-    /// The row to select.
-    pub(super) cursor: usize,
+    pub(super) row_to_select: usize,
     pub(super) match_count: usize,
     /// The number of rows without the filter.
     pub(super) unfiltered_count: usize,
@@ -49,12 +48,13 @@ impl TreeQuery {
         self.add_subtree(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
         progress.continue_unless_canceled()?;
         let total = rows.len();
-        let index = tree.ancestors(node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
+        let index =
+            tree.self_and_ancestors(node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
         let index = (index..total).chain(0..index).find(|index| seek_match && rows[*index].is_match).unwrap_or(index);
-        let cursor = rows[..index].iter().filter(|row| row.is_shown).count();
+        let row_to_select = rows[..index].iter().filter(|row| row.is_shown).count();
         rows.retain(|row| row.is_shown);
         let match_count = rows.iter().filter(|row| row.is_match).count();
-        Some(TreeRows { rows, cursor, match_count, unfiltered_count: total })
+        Some(TreeRows { rows, row_to_select, match_count, unfiltered_count: total })
     }
 
     /// Adds a node and what is open below it. Returns whether it is shown.

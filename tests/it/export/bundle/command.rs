@@ -124,7 +124,7 @@ fn summary_cannot_name_a_path_outside_its_log_directory() {
     for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {
         fs::write(&file, lines.replace("orders-0", name)).unwrap();
         let evidence = kraftlens::collect(std::slice::from_ref(&dir), &[], &LogOptions::default());
-        assert_eq!(evidence.unreadable.is_empty(), is_accepted, "{name}");
+        assert_eq!(evidence.read_errors.is_empty(), is_accepted, "{name}");
     }
 }
 
@@ -144,10 +144,14 @@ fn failed_stream_has_no_gzip_trailer() {
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());
     fs::write(data.join("server.properties"), "node.id=1\n").unwrap();
-    let options =
-        BundleOptions { reveal: false, top_dir_name: "b".into(), created_at: Timestamp(0), log: LogOptions::default() };
+    let options = BundleOptions {
+        reveal: false,
+        top_dir_name: "b".into(),
+        created_at: Timestamp(0),
+        log_options: LogOptions::default(),
+    };
     let (contents, mut out) =
-        (BundleContents::find(std::slice::from_ref(&data), &[], &options.log).unwrap(), Vec::new());
+        (BundleContents::find(std::slice::from_ref(&data), &[], &options.log_options).unwrap(), Vec::new());
     fs::remove_file(data.join("server.properties")).unwrap();
     assert!(write_bundle(&contents, &options, &mut out, &()).is_err());
     assert!(std::io::copy(&mut flate2::read::GzDecoder::new(&out[..]), &mut std::io::sink()).is_err());

@@ -11,10 +11,14 @@ use std::path::{Path, PathBuf};
 
 /// Packs a path into `out`, with the top directory `b`.
 fn pack(path: &Path, out: &Path, reveal: bool) -> PathBuf {
-    let options =
-        BundleOptions { reveal, top_dir_name: "b".into(), created_at: Timestamp(0), log: LogOptions::default() };
+    let options = BundleOptions {
+        reveal,
+        top_dir_name: "b".into(),
+        created_at: Timestamp(0),
+        log_options: LogOptions::default(),
+    };
     let contents =
-        BundleContents::find(&[path.to_owned()], &[], &options.log).unwrap_or_else(|error| panic!("{error}"));
+        BundleContents::find(&[path.to_owned()], &[], &options.log_options).unwrap_or_else(|error| panic!("{error}"));
     write_bundle(&contents, &options, &mut std::fs::File::create(out).unwrap(), &()).unwrap();
     out.to_owned()
 }

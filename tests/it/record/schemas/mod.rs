@@ -284,7 +284,7 @@ fn fork_record_is_decoded_counted_and_found_by_name() {
     let state = fixture.state(true, false);
     assert_eq!(codes(&state), []);
     // Nobody here knows what it does to the state.
-    assert_eq!(state.unapplied().count, 1);
+    assert_eq!(state.newer_kafka_records().count, 1);
 
     let text = fixture.with_schemas(&["records", "--type", "VAULT_RECORD"]).out;
     let line = text.lines().last().unwrap();
