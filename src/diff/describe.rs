@@ -381,7 +381,7 @@ pub(super) fn object_name(difference: &Difference) -> String {
     match &difference.id {
         Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => resource.name.to_string(),
         Id::Config(resource, _) => {
-            let kind = ConfigResourceType(resource.kind).display_name().to_string().to_lowercase().replace('_', " ");
+            let kind = ConfigResourceType(resource.kind).display_name().to_lowercase().replace('_', " ");
             if resource.name.is_empty() { format!("of every {kind}") } else { format!("{kind} {}", resource.name) }
         }
         Id::StaticConfig(broker, _) => broker.to_string(),

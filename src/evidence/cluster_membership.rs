@@ -9,6 +9,7 @@ use crate::evidence::divergence::fork::are_clones;
 use crate::evidence::divergence::overlap::overlap;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::model::nodes::admin_endpoints;
+use itertools::Itertools;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -154,8 +155,7 @@ fn awaits_reformatted_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
 
 /// Finds the clusters that share an id, or a beginning.
 pub(super) fn find_id_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
-    let pairs = (0..clusters.len()).flat_map(|one| (one + 1..clusters.len()).map(move |other| (one, other)));
-    pairs.filter_map(|(one, other)| find_collision((one, &clusters[one]), (other, &clusters[other]))).collect()
+    clusters.iter().enumerate().tuple_combinations().filter_map(|(one, other)| find_collision(one, other)).collect()
 }
 
 fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize, &Cluster)) -> Option<IdCollision> {

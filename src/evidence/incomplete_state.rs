@@ -3,12 +3,11 @@
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, join_and};
 use crate::image::{DecodedRecord, State};
-use crate::log::Log;
 use crate::model::TopicNames;
 use crate::record::{self, Frame, decode_with_newest_layout, reencode_as_builtin};
 use crate::source::RecordRef;
+use itertools::Itertools;
 use serde::Serialize;
-use std::collections::BTreeSet;
 
 /// What a state lacks.
 #[derive(Clone, Debug, Serialize)]
@@ -37,17 +36,14 @@ impl IncompleteState {
         }
         let log = state.image().log();
         let described: Vec<_> =
-            unapplied.first_records.iter().filter_map(|&record| describe_object(state, log, record)).collect();
+            unapplied.first_records.iter().filter_map(|&record| describe_object(state, record)).collect();
         let all_read = described.len() as u64 == unapplied.count;
-        let objects: Vec<String> = described.into_iter().collect::<BTreeSet<_>>().into_iter().collect();
+        let objects: Vec<String> = described.into_iter().sorted().dedup().collect();
         let count = counted(Thousands(unapplied.count), "unknown record", "unknown records");
         let level =
             unapplied.metadata_version.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
-        let mut named: Vec<&str> = objects.iter().take(MAX_LISTED).map(String::as_str).collect();
-        let more = format!("{} more", objects.len().saturating_sub(MAX_LISTED));
-        if objects.len() > MAX_LISTED {
-            named.push(&more);
-        }
+        let more = (objects.len() > MAX_LISTED).then(|| format!("{} more", objects.len() - MAX_LISTED));
+        let named: Vec<_> = objects.iter().take(MAX_LISTED).chain(&more).collect();
         let (changes, them, last) = match unapplied.count {
             1 => ("It changes", "it", "it"),
             _ => ("They change", "them", "the last"),
@@ -89,7 +85,8 @@ impl IncompleteState {
 }
 
 /// What a record of an unknown version is about, when the newest known layout reads it.
-fn describe_object(state: &State, log: &Log, reference: RecordRef) -> Option<String> {
+fn describe_object(state: &State, reference: RecordRef) -> Option<String> {
+    let log = state.image().log();
     let value = log.record_value(reference)?;
     let schemas = log.schemas();
     let decoded = decode_with_newest_layout(schemas, Frame::parse(value).ok()?, value).ok()?;

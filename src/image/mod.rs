@@ -28,7 +28,7 @@ pub use replay::observer::{NoObserver, Observer};
 pub use state_machine::broker_lists::BrokerList;
 pub use state_machine::cluster::{Broker, Cluster, Controller};
 pub(crate) use state_machine::cluster::{BrokerState, BrokerView, Decommission};
-pub(crate) use state_machine::configs::{ConfigResource, Configs};
+pub(crate) use state_machine::configs::{ConfigResource, Configs, ResourceConfigs};
 pub(crate) use state_machine::features::KRAFT_VERSION;
 pub use state_machine::features::{Features, METADATA_VERSION};
 pub(crate) use state_machine::partition::Directories;

@@ -1,5 +1,6 @@
 //! Numeric codes in records and Kafka's names for them. Unknown codes are preserved.
 
+use std::borrow::Cow;
 use std::fmt;
 
 macro_rules! code {
@@ -34,8 +35,8 @@ macro_rules! code {
             }
 
             /// The display name. An unknown code keeps its number: `unknown (99)`.
-            pub fn display_name(self) -> CodeName {
-                CodeName { name: self.name(), code: self.0.into() }
+            pub fn display_name(self) -> Cow<'static, str> {
+                self.name().map_or_else(|| format!("unknown ({})", self.0).into(), Cow::Borrowed)
             }
         }
 
@@ -46,22 +47,6 @@ macro_rules! code {
             }
         }
     };
-}
-
-/// The display form of a code, returned by `display_name`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CodeName {
-    name: Option<&'static str>,
-    code: i64,
-}
-
-impl fmt::Display for CodeName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.name {
-            Some(name) => f.pad(name),
-            None => write!(f, "unknown ({})", self.code),
-        }
-    }
 }
 
 code! {
@@ -162,15 +147,6 @@ code! {
 }
 
 code! {
-    /// Whether a partition's leader is still recovering from an unclean election. In a change record, -1 means
-    /// unchanged.
-    // Kafka: LeaderRecoveryState.of throws for others.
-    LeaderRecoveryState(i8), else "UNKNOWN";
-    RECOVERED = 0 "RECOVERED";
-    RECOVERING = 1 "RECOVERING";
-}
-
-code! {
     /// A topic's state in its cluster mirror. Only MIRRORING, PAUSED and STOPPED make sense as desired states.
     // Kafka: a draft of 4.5 (KIP-1279).
     MirrorState(i8), else "UNKNOWN";
@@ -198,7 +174,6 @@ mod tests {
             let row: Vec<&str> = line.split('\t').collect();
             let code: i8 = row[0].parse().unwrap();
             let mechanism = ScramMechanism(code);
-            let recovery = LeaderRecoveryState(code).name().unwrap_or("-");
             let ours = [
                 code.to_string(),
                 ConfigResourceType(code).to_string(),
@@ -209,9 +184,8 @@ mod tests {
                 mechanism.to_string().replace('-', "_"),
                 mechanism.to_string(),
                 SecurityProtocol(code.into()).to_string(),
-                recovery.into(),
             ];
-            assert_eq!(ours[..], row[..]);
+            assert_eq!(ours[..], row[..ours.len()]);
             seen += 1;
         }
         assert_eq!(seen, 41);
@@ -219,8 +193,8 @@ mod tests {
 
     #[test]
     fn unknown_codes_keep_their_number() {
-        assert_eq!(AclOperation(99).display_name().to_string(), "unknown (99)");
-        assert_eq!(AclOperation(2).display_name().to_string(), "ALL");
+        assert_eq!(AclOperation(99).display_name(), "unknown (99)");
+        assert_eq!(AclOperation(2).display_name(), "ALL");
         assert_eq!(AclOperation::from_name("TWO_PHASE_COMMIT"), Some(AclOperation(15)));
         assert_eq!(AclOperation::from_name("UNKNOWN"), None);
         // ZkMigrationState.values() of 3.6.2 and 3.9.2.

@@ -202,12 +202,6 @@ pub(crate) fn first_release_knowing(number: i16) -> Option<Release> {
     level(number)?.unstable_in.or_else(|| first_production_release(number))
 }
 
-/// The releases that read a log at this level: the first, and the last when a later one refuses it.
-pub(crate) fn release_range_reading(level: i16) -> Option<(Release, Option<Release>)> {
-    let first = first_production_release(level)?;
-    Some((first, (level < MIN_LEVEL_FOR_4X).then_some(Release::new(3, 9))))
-}
-
 /// The published releases with their latest production levels, oldest first.
 pub fn latest_level_by_release() -> impl Iterator<Item = (Release, i16)> {
     LATEST_LEVEL_BY_RELEASE.iter().copied()
@@ -352,8 +346,6 @@ mod tests {
         );
         assert_eq!(latest_level_by_release().last(), Some((Release::new(4, 4), 33)));
         assert_eq!(first_production_release(0), None);
-        assert_eq!(release_range_reading(4), Some((Release::new(3, 3), Some(Release::new(3, 9)))));
-        assert_eq!(release_range_reading(7), Some((Release::new(3, 3), None)));
         assert_eq!(MetadataVersionText(33).to_string(), "4.4-IV2 (33)");
         assert_eq!(MetadataVersionText(99).to_string(), "unknown level (99)");
     }

@@ -85,11 +85,8 @@ pub(crate) fn for_each_changed_object<'a>(
             }
         }
         Change::Config { resource, key, before, after } => {
-            emit(
-                Id::Config(resource.clone(), key.clone()),
-                before.map(Data::SingleRecord),
-                after.map(Data::SingleRecord),
-            );
+            let id = Id::Config(resource.clone(), key.clone());
+            emit(id, before.map(Data::SingleRecord), after.map(Data::SingleRecord));
         }
         Change::Quota { entity, key, before, after } => {
             let data = |quota: Quota| Data::Quota(quota.value, quota.record);

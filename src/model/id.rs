@@ -141,8 +141,7 @@ impl Id {
             Self::Provenance | Self::ProducerIds => kind.replace('-', " "),
             Self::ZkMigration => "ZooKeeper migration".to_owned(),
             Self::Config(resource, key) => {
-                let resource_type = ConfigResourceType(resource.kind).display_name().to_string();
-                let resource_type = resource_type.to_lowercase().replace('_', " ");
+                let resource_type = ConfigResourceType(resource.kind).display_name().to_lowercase().replace('_', " ");
                 match &*resource.name {
                     "" => format!("{kind} {key} of every {resource_type}"),
                     name => format!("{kind} {key} of {resource_type} {name}"),

@@ -284,17 +284,13 @@ impl<'a> NodeRepair<'a> {
         let distinct =
             dirs.iter().map(|dir| dir.canonicalize().unwrap_or_else(|_| dir.clone())).sorted().dedup().count();
         if unmatched_disks.len() != dirs.len() || distinct != dirs.len() {
-            let (message, hint) = match unmatched_disks.iter().map(|(_, disk)| &disk.name).join(", ") {
-                _ if unmatched_disks.is_empty() => {
-                    let ids = plan.disks.iter().map(|disk| disk.node).dedup().join(", ");
-                    (format!("the plan has no node {node}"), format!("it has the nodes {ids}"))
-                }
-                names => (
-                    format!("node {node} has these log directories in the plan: {names}"),
-                    "give each of them once".to_owned(),
-                ),
-            };
-            return Err(Reason::Incomplete.refuse(message, hint));
+            if unmatched_disks.is_empty() {
+                let hint = format!("it has the nodes {}", plan.disks.iter().map(|disk| disk.node).dedup().join(", "));
+                return Err(Reason::Incomplete.refuse(format!("the plan has no node {node}"), hint));
+            }
+            let names = unmatched_disks.iter().map(|(_, disk)| &disk.name).join(", ");
+            let message = format!("node {node} has these log directories in the plan: {names}");
+            return Err(Reason::Incomplete.refuse(message, "give each of them once"));
         }
         let locks = dirs.iter().map(|dir| LogDirLock::acquire(dir)).collect::<Result<_, _>>()?;
         let mut disk_repairs = Vec::new();

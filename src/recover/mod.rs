@@ -157,12 +157,10 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::feature_levels(&copies, options, &mut notes)?;
-    let snapshot_id = copies.new_snapshot_id()?;
-    let mut nodes =
-        NodePlanner::new(&disks, &copies, features.metadata_version.level, snapshot_id, options, &mut notes)?;
+    let mut nodes = NodePlanner::new(&disks, &copies, features.metadata_version.level, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
-    let snapshot = content.to_snapshot_bytes(snapshot_id.1, options, &mut notes)?;
+    let snapshot = content.to_snapshot_bytes(options, &mut notes)?;
     let outcome = RepairedCluster {
         metadata_version: features.metadata_version.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),
@@ -171,7 +169,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         topics: topics.len(),
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
     };
-    let plan = nodes.into_plan(snapshot_id, features.metadata_version.level, snapshot)?;
+    let plan = nodes.into_plan(snapshot)?;
     verify::check_repair(&plan, &outcome, &mut notes)?;
     let notes = notes.finish();
     Ok(Recovery { source: copies.source_summary(), repaired_cluster: outcome, notes, plan })

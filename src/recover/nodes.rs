@@ -32,6 +32,8 @@ pub(super) struct NodePlanner<'a> {
     pub directory_ids: Vec<Uuid>,
     disk_plans: Vec<DiskPlan>,
     cluster_id: String,
+    metadata_version: i16,
+    pub snapshot_id: (Offset, Epoch),
     pub brokers: Vec<i32>,
     pub controllers: Vec<i32>,
     /// Empty in a static quorum.
@@ -42,20 +44,21 @@ impl<'a> NodePlanner<'a> {
     pub(super) fn new(
         disks: &'a [Disk<'a>],
         copies: &MetadataCopies<'_>,
-        level: i16,
-        snapshot_id: (Offset, Epoch),
+        metadata_version: i16,
         options: &RecoverOptions,
         notes: &mut Notes,
     ) -> Result<Self, Refusal> {
-        let mut disk_ranges: BTreeMap<i32, Range<usize>> = BTreeMap::new();
+        let mut disk_indexes_by_node: BTreeMap<i32, Range<usize>> = BTreeMap::new();
         for (index, disk) in disks.iter().enumerate() {
-            disk_ranges.entry(disk.node_id).or_insert(index..index).end = index + 1;
+            disk_indexes_by_node.entry(disk.node_id).or_insert(index..index).end = index + 1;
         }
         let mut nodes = Self {
             disks,
-            disk_indexes_by_node: disk_ranges,
+            disk_indexes_by_node,
             directory_ids: Vec::new(),
             disk_plans: Vec::new(),
+            metadata_version,
+            snapshot_id: copies.new_snapshot_id()?,
             cluster_id: choose_cluster_id(disks, copies)?,
             brokers: Vec::new(),
             controllers: Vec::new(),
@@ -65,10 +68,10 @@ impl<'a> NodePlanner<'a> {
         for (id, range) in nodes.disk_indexes_by_node.clone() {
             let metadata_disk = nodes.choose_metadata_disk(id, copies.source_image())?;
             for index in range {
-                nodes.plan_disk(index, index == metadata_disk, level, snapshot_id, notes)?;
+                nodes.plan_disk(index, index == metadata_disk, notes)?;
             }
         }
-        nodes.plan_quorum(copies.source_image(), level, options, notes)?;
+        nodes.plan_quorum(copies.source_image(), options, notes)?;
         Ok(nodes)
     }
 
@@ -207,19 +210,12 @@ impl<'a> NodePlanner<'a> {
         })
     }
 
-    fn plan_disk(
-        &mut self,
-        index: usize,
-        has_metadata: bool,
-        level: i16,
-        snapshot_id: (Offset, Epoch),
-        notes: &mut Notes,
-    ) -> Result<(), Refusal> {
+    fn plan_disk(&mut self, index: usize, has_metadata: bool, notes: &mut Notes) -> Result<(), Refusal> {
         let Disk { node_id, dir, summaries, .. } = &self.disks[index];
         let name = file_name(&dir.path).into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
-        let new_id = || derive_directory_id(&format!("{} {node_id} {index} {snapshot_id:?}", self.cluster_id));
-        let directory_id = old_id.or_else(|| (level >= levels::DIRECTORY_ASSIGNMENT).then(new_id));
+        let new_id = || derive_directory_id(&format!("{} {node_id} {index} {:?}", self.cluster_id, self.snapshot_id));
+        let directory_id = old_id.or_else(|| (self.metadata_version >= levels::DIRECTORY_ASSIGNMENT).then(new_id));
         let has_right_identity = dir.properties().is_some_and(|file| {
             (file.cluster_id.as_ref(), file.node_id, file.directory_id)
                 == (Some(&self.cluster_id), Some(NodeId(*node_id)), directory_id)
@@ -240,16 +236,12 @@ impl<'a> NodePlanner<'a> {
     fn plan_quorum(
         &mut self,
         image: Option<&Image>,
-        level: i16,
         options: &RecoverOptions,
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
-        let lists = self
-            .disk_indexes_by_node
-            .keys()
-            .filter_map(|id| self.server_properties(*id))
-            .map(|file| (file, file.static_voters().unwrap_or_default().into_iter().collect::<BTreeSet<i32>>()));
-        let lists: Vec<_> = lists.collect();
+        let files = self.disk_indexes_by_node.keys().filter_map(|id| self.server_properties(*id));
+        let lists: Vec<(_, BTreeSet<i32>)> =
+            files.map(|file| (file, file.static_voters().into_iter().flatten().collect())).collect();
         let needs_voters = lists
             .iter()
             .any(|(file, voters)| voters.is_empty() && file.node_id().is_some_and(|id| self.controllers.contains(&id)));
@@ -272,7 +264,7 @@ impl<'a> NodePlanner<'a> {
             }
             return Ok(());
         }
-        if level < MIN_DYNAMIC_QUORUM_LEVEL {
+        if self.metadata_version < MIN_DYNAMIC_QUORUM_LEVEL {
             let message = format!("a quorum without {STATIC_VOTERS_KEY} needs metadata.version 3.9 or later");
             return Err(Reason::WouldNotStart.refuse(message, "set the voters in each server.properties"));
         }
@@ -313,16 +305,12 @@ impl<'a> NodePlanner<'a> {
         self.disk_plans[replica.disk_index].restore.push(replica.dir.name.to_string());
     }
 
-    pub(super) fn into_plan(
-        mut self,
-        (Offset(end_offset), Epoch(epoch)): (Offset, Epoch),
-        metadata_version: i16,
-        snapshot: Vec<u8>,
-    ) -> Result<RecoveryPlan, Refusal> {
+    pub(super) fn into_plan(mut self, snapshot: Vec<u8>) -> Result<RecoveryPlan, Refusal> {
         for (disk, plan) in self.disks.iter().zip(&mut self.disk_plans) {
             drop_offsets_of_replaced_dirs(disk, plan)?;
         }
-        let (cluster_id, disks) = (self.cluster_id, self.disk_plans);
+        let Self { cluster_id, metadata_version, disk_plans: disks, .. } = self;
+        let (Offset(end_offset), Epoch(epoch)) = self.snapshot_id;
         Ok(RecoveryPlan { cluster_id, end_offset, epoch, metadata_version, disks, snapshot })
     }
 }

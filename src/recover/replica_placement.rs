@@ -50,25 +50,18 @@ impl ReplicaPlacer<'_, '_, '_> {
     pub(super) fn place_topic(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>, is_in_metadata: bool) {
         let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
         for number in 0..=last {
-            let subject = format!("partition:{}-{number}", topic.name);
             if is_in_metadata && !topic.partitions.contains_key(&number) {
-                self.notes.add(NoteCode::AdoptedPartition, &subject, "");
+                self.notes.add(NoteCode::AdoptedPartition, format!("partition:{}-{number}", topic.name), "");
             }
-            let assignment =
-                self.place_partition(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice), &subject);
+            let assignment = self.place_partition(topic, number, dirs.get(&number).map_or(&[], Vec::as_slice));
             topic.partitions.insert(number, assignment);
         }
     }
 
-    fn place_partition(
-        &mut self,
-        topic: &TopicDefinition,
-        number: i32,
-        all: &[Replica<'_>],
-        subject: &str,
-    ) -> Assignment {
+    fn place_partition(&mut self, topic: &TopicDefinition, number: i32, all: &[Replica<'_>]) -> Assignment {
         let old = topic.partitions.get(&number).cloned().unwrap_or_default();
-        let original_name = &subject["partition:".len()..];
+        let original_name = format!("{}-{number}", topic.name);
+        let subject = &format!("partition:{original_name}");
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();

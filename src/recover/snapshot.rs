@@ -5,7 +5,7 @@ use super::nodes::NodePlanner;
 use super::source_selection::MetadataCopies;
 use super::topics::TopicDefinition;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
-use crate::base::ids::{Epoch, Timestamp};
+use crate::base::ids::Timestamp;
 use crate::image::{Image, METADATA_VERSION};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
@@ -40,16 +40,11 @@ fn config_record(kind: ConfigResourceType, name: &str, key: &str, value: &str) -
 
 impl SnapshotContent<'_> {
     // Kafka: MetadataImage.write has this order.
-    pub(super) fn to_snapshot_bytes(
-        &self,
-        epoch: Epoch,
-        options: &RecoverOptions,
-        notes: &mut Notes,
-    ) -> Result<Vec<u8>, Refusal> {
+    pub(super) fn to_snapshot_bytes(&self, options: &RecoverOptions, notes: &mut Notes) -> Result<Vec<u8>, Refusal> {
         let time = self.copies.source_image().map_or(Timestamp(0), |image| image.provenance().time.max(Timestamp(0)));
         let control = self.quorum_records()?;
         let control: Vec<(i16, &[u8])> = control.iter().map(|(kind, value)| (*kind, value.as_slice())).collect();
-        let mut writer = SnapshotWriter::new(epoch, time, time, &control);
+        let mut writer = SnapshotWriter::new(self.nodes.snapshot_id.1, time, time, &control);
         let mut push = |record: RecordBuilder| encode(&record).map(|value| writer.push(&value));
         let others = self.features.other_features.iter().map(|(name, level)| (name.as_str(), *level));
         for (name, level) in [(METADATA_VERSION, self.features.metadata_version.level)].into_iter().chain(others) {
@@ -72,10 +67,9 @@ impl SnapshotContent<'_> {
         push(record("ProducerIdsRecord", 0).set("BrokerId", -1).set("NextProducerId", self.next_producer_id()?))?;
         if let Some(image) = self.copies.source_image() {
             let handles = self.records_to_copy(image, options, notes);
-            handles
-                .into_iter()
-                .filter_map(|handle| image.log().record_value(handle))
-                .for_each(|value| writer.push(value));
+            for value in handles.into_iter().filter_map(|handle| image.log().record_value(handle)) {
+                writer.push(value);
+            }
         }
         Ok(writer.finish())
     }

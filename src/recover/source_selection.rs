@@ -123,8 +123,8 @@ impl<'a> MetadataCopy<'a> {
     fn match_disk_topics(&mut self, dirs: &PartitionDirs<'_>) {
         let image = self.image();
         let unknown = dirs.by_topic.keys().filter(|id| image.topics().by_id(**id).is_none()).count();
-        if let Some(Ok(log)) =
-            (unknown > 0).then(|| self.node.log.reopen(None, BaseSnapshot::EarliestWithDeleted).map(Arc::new))
+        if unknown > 0
+            && let Ok(log) = self.node.log.reopen(None, BaseSnapshot::EarliestWithDeleted).map(Arc::new)
         {
             State::read_with_changes(Arc::clone(&log), &mut |_, change| {
                 if let Change::TopicRemoved { before, configs } = change

@@ -9,7 +9,7 @@ use crate::base::ids::{Epoch, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
-use crate::image::{ConfigResource, Image, RecordResolver, Topic};
+use crate::image::{ConfigResource, Image, RecordResolver, ResourceConfigs, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Kind, Object, ids};
 use crate::record::MetadataRecord;
@@ -51,10 +51,7 @@ struct CandidateTopic<'a> {
 
 static NO_DIRS: TopicDirs<'static> = BTreeMap::new();
 
-fn read_configs(
-    records: RecordResolver<'_>,
-    configs: Option<&BTreeMap<Arc<str>, RecordRef>>,
-) -> BTreeMap<String, String> {
+fn read_configs(records: RecordResolver<'_>, configs: Option<&ResourceConfigs>) -> BTreeMap<String, String> {
     let read = |(key, handle): (&Arc<str>, &RecordRef)| match records.read(*handle)? {
         MetadataRecord::Config(record) => Some((key.to_string(), record.value?.to_str().into_owned())),
         _ => None,
@@ -62,16 +59,12 @@ fn read_configs(
     configs.into_iter().flatten().filter_map(read).collect()
 }
 
-fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a BTreeMap<Arc<str>, RecordRef>> {
+fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a ResourceConfigs> {
     image.configs().get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.into() }).map(Arc::as_ref)
 }
 
 impl TopicDefinition {
-    pub(super) fn new(
-        records: RecordResolver<'_>,
-        topic: &Topic,
-        configs: Option<&BTreeMap<Arc<str>, RecordRef>>,
-    ) -> Self {
+    pub(super) fn new(records: RecordResolver<'_>, topic: &Topic, configs: Option<&ResourceConfigs>) -> Self {
         let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition_view(own))));
         let configs = read_configs(records, configs);
         Self { name: topic.name().to_string(), id: topic.id(), configs, partitions: partitions.collect() }
@@ -181,10 +174,11 @@ pub(super) fn reconcile_with_disks(
             );
         } else if disables_retention && topic.config_equals(CLEANUP_POLICY, "compact") != Some(true) {
             topic.configs.extend(RETENTION_KEYS.map(|key| (key.into(), "-1".into())));
-            let mut old = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1")).peekable();
-            if old.peek().is_some() {
-                let old = old.map(|(key, value)| format!("{key} was {}", value.as_deref().unwrap_or("not set")));
-                notes.add(NoteCode::RetentionOff, topic.note_subject(), { old }.join(", "));
+            let changed = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1"));
+            let detail =
+                changed.map(|(key, old)| format!("{key} was {}", old.as_deref().unwrap_or("not set"))).join(", ");
+            if !detail.is_empty() {
+                notes.add(NoteCode::RetentionOff, topic.note_subject(), detail);
             }
         }
         let has_lagging = topic.partitions.values().any(|own| own.isr.len() < own.replicas.len());
@@ -236,6 +230,7 @@ fn collect_candidates<'a>(
             !dirs.is_empty()
                 && dirs.values().flatten().all(|own| own.dir.suffix.is_some_and(|own| suffixes.contains(&own)))
         };
+        let is_deleted_on_disks = has_only_suffixes(&[DirSuffix::Delete]);
         let (topic, origin, is_deleted) = find_definition(copies, id).unwrap_or_else(|| {
             let name = dirs.values().flatten().next().map_or("", |replica| replica.dir.topic());
             // Configs that were set after a lost TopicRecord.
@@ -247,7 +242,7 @@ fn collect_candidates<'a>(
                 configs: configs.unwrap_or_default(),
                 ..TopicDefinition::default()
             };
-            (topic, TopicOrigin::DisksOnly, has_only_suffixes(&[DirSuffix::Delete]))
+            (topic, TopicOrigin::DisksOnly, is_deleted_on_disks)
         });
         let wanted = CandidateTopic { topic, origin, dirs };
         if let Some(replica) = wanted.replicas().find(|replica| replica.dir.topic() != wanted.topic.name) {
@@ -262,14 +257,12 @@ fn collect_candidates<'a>(
             wanted.discard(NoteCode::DeletedTopic, nodes, notes);
             continue;
         }
-        if is_deleted || has_only_suffixes(&[DirSuffix::Delete]) {
+        if is_deleted || is_deleted_on_disks {
             names.iter().for_each(|name| _ = unused.remove(name));
             notes.add(NoteCode::GroupOffsets, wanted.topic.note_subject(), "Kafka deletes them with the topic");
         }
-        if !is_deleted
-            && (has_only_suffixes(&[DirSuffix::Delete])
-                || origin == TopicOrigin::DisksOnly && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]))
-        {
+        let is_stray = origin == TopicOrigin::DisksOnly && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]);
+        if !is_deleted && (is_deleted_on_disks || is_stray) {
             notes.add(NoteCode::StrayTopic, wanted.topic.note_subject(), wanted.describe());
         }
         if origin == TopicOrigin::OtherCopy {

@@ -100,8 +100,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, BrowseError> {
     terminal::install_panic_hook();
     let (sender, events) = channel();
-    let progress = TaskProgress::default();
-    spawn_load(paths.clone(), None, options.read_options.clone(), progress.clone(), sender.clone());
+    let loading = LoadingState { paths: paths.clone(), progress: TaskProgress::default() };
+    spawn_load(loading.clone(), None, options.read_options.clone(), sender.clone());
     terminal::signals::spawn_listener(sender.clone())?;
     let mut next = match events.recv_timeout(FIRST_FRAME_DELAY) {
         // Report an unreadable path before taking over the screen.
@@ -119,7 +119,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         read_option_args: options.read_option_args,
         now: now.map(Timestamp),
     };
-    let mut model = Model::new(LoadingState { paths: paths.clone(), progress }, settings, screen.size()?);
+    let mut model = Model::new(loading, settings, screen.size()?);
     let signal = 'browse: loop {
         let started = Instant::now();
         while let Some(event) = next {
@@ -144,7 +144,8 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                     let mut reading = options.read_options.clone();
                     // They belong to the cluster that was given with them.
                     reading.server_properties.retain(|_| other_paths == paths);
-                    spawn_load(other_paths, copy, reading, TaskProgress::default(), sender.clone());
+                    let loading = LoadingState { paths: other_paths, progress: TaskProgress::default() };
+                    spawn_load(loading, copy, reading, sender.clone());
                 }
                 Some(Effect::Suspend) => drop(model.update(screen.suspend()?)),
                 Some(Effect::CopyToClipboard) => {
@@ -186,15 +187,9 @@ fn paste(model: &mut Model, text: &str) -> Option<Effect> {
 }
 
 /// Reads in the background.
-fn spawn_load(
-    paths: Vec<PathBuf>,
-    copy: Option<PathBuf>,
-    options: ReadOptions,
-    progress: TaskProgress,
-    events: Sender<Event>,
-) {
+fn spawn_load(loading: LoadingState, copy: Option<PathBuf>, options: ReadOptions, events: Sender<Event>) {
     task::spawn_thread(events, move || {
-        Event::Loaded(LoadedState::open(&paths, copy.as_deref(), &options, &progress).map(Box::new))
+        Event::Loaded(LoadedState::open(&loading.paths, copy.as_deref(), &options, &loading.progress).map(Box::new))
     });
 }
 

@@ -11,6 +11,7 @@ use crate::evidence::divergence::damaged_header::find_damaged_header;
 use crate::evidence::divergence::fork::{Fork, find_fork};
 use crate::evidence::divergence::overlap::overlap;
 use crate::log::ServerProperties;
+use itertools::Itertools;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -111,10 +112,8 @@ impl Cluster {
         let headers =
             cluster.node_indexes().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
         cluster.damaged_headers = headers.collect();
-        for (index, left) in cluster.lineages.iter().enumerate() {
-            let later = cluster.lineages[index + 1..].iter();
-            cluster.forks.extend(later.filter_map(|right| find_fork(&cluster.nodes, &left.nodes, &right.nodes)));
-        }
+        let pairs = cluster.lineages.iter().map(|history| &history.nodes).tuple_combinations();
+        cluster.forks = pairs.filter_map(|(left, right)| find_fork(&cluster.nodes, left, right)).collect();
         for index in 0..cluster.lineages.len() {
             if let Some((end, proof)) = cluster.find_commit_point(&cluster.lineages[index]) {
                 let history = &mut cluster.lineages[index];

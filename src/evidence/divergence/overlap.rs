@@ -46,11 +46,8 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
             && let (Some(x), Some(y)) = (a.batch, b.batch)
             && x.bytes() == y.bytes()
         {
-            overlap.add_common(
-                u64::try_from(x.header.record_count).unwrap_or(0),
-                x.header.last_offset(),
-                x.header.epoch,
-            );
+            let count = u64::try_from(x.header.record_count).unwrap_or(0);
+            overlap.add_common(count, x.header.last_offset(), x.header.epoch);
             a.next_batch();
             b.next_batch();
             continue;
@@ -68,12 +65,9 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
         if records_equal(&x, &batch_x, &y, &batch_y) {
             overlap.add_common(1, x.offset, epochs.0);
         } else {
-            let (left_record, right_record) = ((x.reference, epochs.0), (y.reference, epochs.1));
-            overlap.first_difference.get_or_insert(RecordDifference {
-                offset: x.offset,
-                left: left_record,
-                right: right_record,
-            });
+            let difference =
+                RecordDifference { offset: x.offset, left: (x.reference, epochs.0), right: (y.reference, epochs.1) };
+            overlap.first_difference.get_or_insert(difference);
             let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header.is_control() || record.is_no_op();
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
                 let last = left.segments_end().min(right.segments_end()).unwrap_or_default().plus(-1);

@@ -39,11 +39,8 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
         }
     }
     let tail = &bytes[end..];
-    out.extend(if file.tail == Tail::Truncated {
-        blank_except(tail, &KEPT_HEADER_FIELDS)
-    } else {
-        blank_garbage(tail)
-    });
+    let is_truncated = file.tail == Tail::Truncated;
+    out.extend(if is_truncated { blank_except(tail, &KEPT_HEADER_FIELDS) } else { blank_garbage(tail) });
     out
 }
 

@@ -183,11 +183,8 @@ impl Packer<'_> {
             return self.load_log(path);
         } else if !is_known {
             // It could hold anything, even messages.
-            return Ok(LoadedFile::Other(if self.storage.size(path) == Some(0) {
-                Vec::new()
-            } else {
-                LEFT_OUT_PLACEHOLDER.into()
-            }));
+            let is_empty = self.storage.size(path) == Some(0);
+            return Ok(LoadedFile::Other(if is_empty { Vec::new() } else { LEFT_OUT_PLACEHOLDER.into() }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
         let source = SourceBuffers::default();

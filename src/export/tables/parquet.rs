@@ -313,7 +313,7 @@ impl ValueSink for ColumnBuffer {
             (Value::Endpoint(host, port, protocol), [_, host_leaf, port_leaf, protocol_leaf]) => {
                 host_leaf.push_text(host.as_bytes());
                 port_leaf.count_value().ints.push((*port).into());
-                match protocol.map(|code| codes::SecurityProtocol(code).display_name().to_string()) {
+                match protocol.map(|code| codes::SecurityProtocol(code).display_name()) {
                     Some(name) => protocol_leaf.push_text(name.as_bytes()),
                     None => protocol_leaf.push_absent(protocol_leaf.max_def_level - 1),
                 }

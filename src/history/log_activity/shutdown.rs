@@ -1,6 +1,6 @@
 //! How a log ends: whether its brokers were stopped, or had just been started.
 
-use super::{NodeExit, has_clean_shutdown_file};
+use super::{LogActivity, NodeExit, has_clean_shutdown_file};
 use crate::base::ids::{Offset, Timestamp};
 use crate::image::{DecodedRecord, Image};
 use crate::kafka::levels;
@@ -19,8 +19,6 @@ const MAX_DEPARTURE_GAP_MS: i64 = 300_000;
 const MAX_FENCING_SPREAD_MS: i64 = 60_000;
 /// A controller elects leaders at once when it fences a broker.
 const MAX_FAILOVER_MS: i64 = 10_000;
-/// A minute without a record means that no controller was active.
-const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
 /// How many batches to search backwards: about half a day of an idle cluster.
 const MAX_SCANNED_BATCHES: usize = 100_000;
 
@@ -291,21 +289,22 @@ fn read_log_tail(log: &Log) -> LogTail {
     let (mut events_newest_first, mut partition_election_time, mut controller_restart) = (Vec::new(), None, None);
     // The following batch, the time to the end of the log, and that time for the most recently visited event.
     let mut next_batch: Option<Batch<'_>> = None;
-    let (mut elapsed_ms, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
+    let (mut uptime_ms_to_log_end, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
     let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
     let batches = batches.filter(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
         let (batch_index, time) = (batch.index, batch.header.max_timestamp);
         if let Some(later) = next_batch {
             let gap = later.header.max_timestamp.millis_since(time).max(0);
-            let silent = gap >= MIN_CONTROLLER_GAP_MS && (has_seen_no_op || later.header.epoch > batch.header.epoch);
-            elapsed_ms = elapsed_ms.saturating_add(if silent { 0 } else { gap });
+            let silent = gap >= LogActivity::MIN_CONTROLLER_GAP_MS
+                && (has_seen_no_op || later.header.epoch > batch.header.epoch);
+            uptime_ms_to_log_end = uptime_ms_to_log_end.saturating_add(if silent { 0 } else { gap });
             if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
                 controller_restart.get_or_insert((later.header.base_offset, later.header.max_timestamp));
             }
         }
         next_batch = Some(batch);
-        let is_before_shutdown = last_event_ms.is_some_and(|last| elapsed_ms - last > MAX_DEPARTURE_GAP_MS);
+        let is_before_shutdown = last_event_ms.is_some_and(|last| uptime_ms_to_log_end - last > MAX_DEPARTURE_GAP_MS);
         if is_before_shutdown || events_newest_first.len() > MAX_SCANNED_BATCHES {
             break;
         }
@@ -318,15 +317,9 @@ fn read_log_tail(log: &Log) -> LogTail {
                     continue;
                 }
                 E::Unregistered(_) => {}
-                _ => last_event_ms = Some(elapsed_ms),
+                _ => last_event_ms = Some(uptime_ms_to_log_end),
             }
-            events_newest_first.push(PositionedEvent {
-                event,
-                batch_index,
-                offset,
-                time,
-                uptime_ms_to_log_end: elapsed_ms,
-            });
+            events_newest_first.push(PositionedEvent { event, batch_index, offset, time, uptime_ms_to_log_end });
         }
     }
     // What a fencing or an unregistration means depends on earlier events.

@@ -147,9 +147,7 @@ impl<'a> ReplayContext<'a> {
         let value = record.value.unwrap_or_default();
         let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
-        let first_applied_offset = self.log.first_applied_offset();
-        let offset = record.offset;
-        if !in_snapshot && offset < first_applied_offset {
+        if !in_snapshot && record.offset < self.log.first_applied_offset() {
             let kind = Frame::parse(value).ok().map(|frame| frame.api_key);
             self.count_record(batch, false, kind, bytes);
             return;
@@ -202,7 +200,7 @@ impl<'a> ReplayContext<'a> {
             self.report_defect(defect, replay);
         }
         if !in_snapshot {
-            replay.set_committed_provenance(provenance_at(batch, offset));
+            replay.set_committed_provenance(provenance_at(batch, record.offset));
         }
     }
 

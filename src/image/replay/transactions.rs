@@ -301,18 +301,16 @@ impl Replay {
         if !is_independent_of_topics {
             self.flush_deferred(context);
         }
-        match self.image.apply(handle, record) {
+        let conflict = match self.image.apply(handle, record) {
             Ok((change, conflict)) => {
                 context.observer.on_change(handle, &change);
-                if let Some(conflict) = conflict {
-                    self.flush_deferred(context);
-                    context.report_conflict(conflict);
-                }
+                conflict
             }
-            Err(conflict) => {
-                self.flush_deferred(context);
-                context.report_conflict(conflict);
-            }
+            Err(conflict) => Some(conflict),
+        };
+        if let Some(conflict) = conflict {
+            self.flush_deferred(context);
+            context.report_conflict(conflict);
         }
     }
 

@@ -40,18 +40,16 @@ impl Features {
 
     /// The level of any feature but kraft.version, 0 when off.
     pub fn level(&self, name: &str) -> i16 {
-        if name == METADATA_VERSION {
-            return self.metadata_version.map_or(0, |(level, _)| level);
-        }
-        self.non_metadata_features.get(name).map_or(0, |&(level, _)| level)
+        self.get(name).map_or(0, |(level, _)| level)
     }
 
     /// The record that set the level of a feature.
     pub(crate) fn record(&self, name: &str) -> Option<RecordRef> {
-        if name == METADATA_VERSION {
-            return self.metadata_version.map(|(_, record)| record);
-        }
-        self.non_metadata_features.get(name).map(|&(_, record)| record)
+        self.get(name).map(|(_, record)| record)
+    }
+
+    fn get(&self, name: &str) -> Option<(i16, RecordRef)> {
+        if name == METADATA_VERSION { self.metadata_version } else { self.non_metadata_features.get(name).copied() }
     }
 
     pub(crate) fn set(
@@ -75,10 +73,9 @@ impl Features {
             METADATA_VERSION => self.set_metadata_version(handle, level),
             _ => {
                 let conflict = check_level_supported(handle, &name, level);
-                let before = self.non_metadata_features.get(&*name).copied();
                 let name: Arc<str> = name.into();
                 let after = (level != 0).then_some((level, handle));
-                match after {
+                let before = match after {
                     Some(value) => self.non_metadata_features.insert(name.clone(), value),
                     None => self.non_metadata_features.remove(&name),
                 };

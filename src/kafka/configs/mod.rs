@@ -132,11 +132,8 @@ impl Config {
     /// The default as a user would set it: [`Self::default`] without the brackets around lists.
     pub fn default_value(&self) -> Option<&'static str> {
         let default = self.default?;
-        let bare = |text: &'static str| text.strip_prefix('[')?.strip_suffix(']');
-        match self.kind {
-            Type::List => Some(bare(default).unwrap_or(default)),
-            _ => Some(default),
-        }
+        let items = default.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+        Some(items.filter(|_| self.kind == Type::List).unwrap_or(default))
     }
 
     /// Whether a value means the same as the default.

@@ -52,7 +52,7 @@ pub(super) static CONFIG: &[Field] = &[
         .one_of(ConfigResourceType::names)
         .default_column()
         .identity()
-        .read(|o, to| to.put(resource(o).map(|resource| ConfigResourceType(resource.kind).display_name().to_string()))),
+        .read(|o, to| to.put(resource(o).map(|resource| ConfigResourceType(resource.kind).display_name()))),
     Field::text("resource", "what it belongs to; empty for the default of the type")
         .default_column()
         .identity()

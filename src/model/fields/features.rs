@@ -21,7 +21,7 @@ pub(super) static FEATURE: &[Field] = &[
         }),
     Field::text("neededRelease", "first release with this metadata.version").default_column().derive(|o, to| {
         let level = level(o).filter(|_| feature_name(o) == Some(METADATA_VERSION));
-        to.put(level.and_then(levels::release_range_reading).map(|(first, _)| first.to_string()));
+        to.put(level.and_then(levels::first_production_release).map(|first| first.to_string()));
     }),
 ];
 

@@ -26,7 +26,6 @@ use crate::base::ids::Uuid;
 use crate::base::problem::{Defect, Problem};
 use crate::base::text::{distance_if_similar, named};
 use crate::image::{BrokerList, Directories, Partition};
-use std::fmt;
 
 named! {
     /// The type of a field's values. Every type is nullable.
@@ -81,6 +80,7 @@ impl FieldType {
 }
 
 /// A field of an object kind.
+#[derive(Debug)]
 pub struct Field {
     /// Camel-case, the same in JSON, `--where`, `--only`, tables and `cat`.
     pub name: &'static str,
@@ -117,7 +117,7 @@ impl From<&Field> for Column {
 }
 
 /// How a field's value is obtained.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 enum Getter {
     /// A number stored in the partition. No record is decoded, so filtering millions of partitions is fast.
     NumberFromPartition(fn(&Partition) -> Option<i64>),
@@ -317,12 +317,6 @@ impl Field {
 
 fn directories<'a>(object: &Object<'a>) -> impl Iterator<Item = Uuid> + use<'a> {
     object.partition_view().map_or(Directories::AllMigrating { replica_count: 0 }, |view| view.directories).iter()
-}
-
-impl fmt::Debug for Field {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Field").field(&self.name).finish()
-    }
 }
 
 impl PartialEq for Field {

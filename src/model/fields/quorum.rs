@@ -38,9 +38,8 @@ pub(super) static VOTER: &[Field] = &[
     Field::new("kraftVersion", T::LevelRange, "levels", "levels of kraft.version that it supports")
         .default_column()
         .read(|o, to| {
-            to.scalar(&voter(o).map_or(Value::Null, |voter| {
-                Value::LevelRange(voter.kraft_version_range.0, voter.kraft_version_range.1)
-            }));
+            let range = voter(o).map(|voter| voter.kraft_version_range);
+            to.scalar(&range.map_or(Value::Null, |(min, max)| Value::LevelRange(min, max)));
         }),
     Field::flag("registered", "a controller of this id is registered").default_column().derive_from_state(
         |o, d, to| {
@@ -82,7 +81,7 @@ pub(super) static ZK_MIGRATION: &[Field] = &[
     Field::text("state", "NONE, PRE_MIGRATION, MIGRATION, POST_MIGRATION")
         .one_of(ZkMigrationState::names)
         .default_column()
-        .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).display_name().to_string()))),
+        .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).display_name()))),
     Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2").derive(|o, to| to.put(migration_code(o))),
 ];
 

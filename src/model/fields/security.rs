@@ -17,22 +17,22 @@ pub(super) static ACL: &[Field] = &[
     Field::text("permissionType", "ALLOW or DENY")
         .one_of(AclPermissionType::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclPermissionType(r.permission_type).display_name().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclPermissionType(r.permission_type).display_name()))),
     Field::text("operation", "READ, WRITE, DESCRIBE, ...")
         .one_of(AclOperation::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclOperation(r.operation).display_name().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclOperation(r.operation).display_name()))),
     Field::text("resourceType", "TOPIC, GROUP, CLUSTER, ...")
         .one_of(AclResourceType::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).display_name().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclResourceType(r.resource_type).display_name()))),
     Field::text("resourceName", "the name or prefix; * matches any")
         .default_column()
         .read(|o, to| to.put(acl(o).map(|r| r.resource_name))),
     Field::text("patternType", "LITERAL or PREFIXED")
         .one_of(AclPatternType::names)
         .default_column()
-        .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).display_name().to_string()))),
+        .read(|o, to| to.put(acl(o).map(|r| AclPatternType(r.pattern_type).display_name()))),
     Field::text("host", "client address; * matches any").default_column().read(|o, to| to.put(acl(o).map(|r| r.host))),
 ];
 
@@ -45,7 +45,7 @@ pub(super) static SCRAM: &[Field] = &[
         .one_of(ScramMechanism::names)
         .default_column()
         .identity()
-        .read(|o, to| to.put(extract!(o.id(), Id::Scram(code, _) => ScramMechanism(*code).display_name().to_string()))),
+        .read(|o, to| to.put(extract!(o.id(), Id::Scram(code, _) => ScramMechanism(*code).display_name()))),
     Field::number("iterations", "iterations", "hash iterations")
         .default_column()
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),

@@ -103,16 +103,14 @@ impl ControllerLifecycle {
             let entered = events.iter().rfind(|(event, _)| state.is_entered_by(*event)).map(|(_, since)| *since);
             let since = if state == ControllerState::Leader { leadership.map(|(_, since)| since) } else { entered };
             let registration = controller.and_then(|node| image.records().controller_record(node.registration));
+            let registered_max = registration.as_ref().and_then(max_metadata_version);
             Self {
                 id,
                 state,
                 since,
                 events,
                 range_form: registration.as_ref().map(FeatureRangeForm::from_registration),
-                max_metadata_version: registration
-                    .as_ref()
-                    .and_then(max_metadata_version)
-                    .or_else(|| history.self_reported_max_metadata_version(id)),
+                max_metadata_version: registered_max.or_else(|| history.self_reported_max_metadata_version(id)),
                 can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
             }
         };

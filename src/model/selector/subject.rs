@@ -83,7 +83,7 @@ impl ObjectKey {
             Id::Config(resource, name) => {
                 let kind = ConfigResourceType(resource.kind);
                 key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
-                key.resource_type = Some(kind.display_name().to_string());
+                key.resource_type = Some(kind.display_name().into_owned());
                 (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
             }
             Id::Quota(entity, name) => {

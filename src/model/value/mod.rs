@@ -450,7 +450,7 @@ impl Serialize for Value {
                 map.serialize_entry("host", host)?;
                 map.serialize_entry("port", port)?;
                 if let Some(code) = protocol {
-                    let protocol = codes::SecurityProtocol(*code).display_name().to_string();
+                    let protocol = codes::SecurityProtocol(*code).display_name();
                     map.serialize_entry("securityProtocol", &protocol)?;
                 }
                 map.end()

@@ -82,11 +82,8 @@ impl Tree<'_> {
                 let Some(topic) = image.topics().by_id(*id) else { return Annotation::default() };
                 let all = topic.partitions();
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
-                let annotation = replication_annotation(
-                    all.len(),
-                    count(Partition::is_offline),
-                    count(Partition::is_under_replicated),
-                );
+                let (offline, under_replicated) = (count(Partition::is_offline), count(Partition::is_under_replicated));
+                let annotation = replication_annotation(all.len(), offline, under_replicated);
                 match by {
                     TopicsBy::Id => Annotation { text: format!("{} {}", topic.name(), annotation.text), ..annotation },
                     TopicsBy::Name => annotation,

@@ -48,10 +48,8 @@ impl Tree<'_> {
     ) -> Result<(), E> {
         let shown = if path.is_empty() { "/" } else { path }.to_owned();
         if !node.is_directory() {
-            return line(KafkaTreeLine {
-                path: shown,
-                text: Some(self.metadata_shell_text(node).unwrap_or_default() + "\n"),
-            });
+            let text = self.metadata_shell_text(node).unwrap_or_default() + "\n";
+            return line(KafkaTreeLine { path: shown, text: Some(text) });
         }
         line(KafkaTreeLine { path: shown, text: None })?;
         for (name, child) in self.kafka_children(node) {

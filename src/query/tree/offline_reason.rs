@@ -13,17 +13,12 @@ impl Tree<'_> {
         let brokers = image.cluster().brokers();
         let is_active = |id| brokers.get(&id).is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown);
         let candidates = LeaderCandidates::new(view, image.features().level(ELR_VERSION) > 0, is_active);
-        Some(
-            match (
-                candidates.electable.as_slice(),
-                candidates.electable_once_active.as_slice(),
-                candidates.last_known_leader,
-            ) {
-                ([first, ..], ..) => format!("broker {first} can lead, but no controller has elected it"),
-                (_, [], Some(last)) => format!("no replica is known to have all records; broker {last} led last"),
-                (_, [], None) => "no replica is known to have all records".to_owned(),
-                (_, down, _) => format!("the replicas that may lead are down: broker {}", join_and(down)),
-            },
-        )
+        let LeaderCandidates { electable, electable_once_active, last_known_leader, .. } = candidates;
+        Some(match (electable.as_slice(), electable_once_active.as_slice(), last_known_leader) {
+            ([first, ..], ..) => format!("broker {first} can lead, but no controller has elected it"),
+            (_, [], Some(last)) => format!("no replica is known to have all records; broker {last} led last"),
+            (_, [], None) => "no replica is known to have all records".to_owned(),
+            (_, down, _) => format!("the replicas that may lead are down: broker {}", join_and(down)),
+        })
     }
 }

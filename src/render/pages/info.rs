@@ -311,10 +311,9 @@ fn describe_quorum(image: &Image) -> String {
     }];
     parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));
     let decommissioned: Vec<i32> = image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
-    parts.extend(
-        (!decommissioned.is_empty())
-            .then(|| format!("{} decommissioned", join_with_noun("controller", &decommissioned))),
-    );
+    if !decommissioned.is_empty() {
+        parts.push(format!("{} decommissioned", join_with_noun("controller", &decommissioned)));
+    }
     parts.join("; ")
 }
 

@@ -68,6 +68,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
+    let dir = problem.location.file.as_deref().and_then(Path::parent);
     let mut rows: Vec<Row> = consequence_rows(problem).chain(labeled_fact_rows(problem)).collect();
     rows.extend(affected_rows(problem, MAX_LISTED_OBJECTS));
     if problem.affected.is_none()
@@ -77,11 +78,8 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
             || problem.location.position.is_some())
     {
         // Files in the metadata directory need no path.
-        let dir = problem.location.file.as_deref().and_then(Path::parent);
-        rows.push(Row::new(
-            "at",
-            format_location(&problem.location, dir.filter(|dir| dir.ends_with("__cluster_metadata-0"))),
-        ));
+        let metadata_dir = dir.filter(|dir| dir.ends_with("__cluster_metadata-0"));
+        rows.push(Row::new("at", format_location(&problem.location, metadata_dir)));
     }
     // The same problem on another node is in the title.
     let is_new = |symptom: &&Problem| {
@@ -89,12 +87,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
     rows.extend(symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
-        let same = || {
-            format!(
-                "the same at {}",
-                format_location(&symptom.location, problem.location.file.as_deref().and_then(Path::parent))
-            )
-        };
+        let same = || format!("the same at {}", format_location(&symptom.location, dir));
         Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
     }));
     rows.extend(Row::and_n_more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));

@@ -292,12 +292,9 @@ impl ClusterReport<'_> {
                 let (time, offset) = (Utc(first.time), first.offset);
                 gaps.push(to_sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
             }
-            gaps.extend(
-                history
-                    .replayed_range
-                    .is_none()
-                    .then(|| to_sentence(&format!("{on}the history is unknown: there is no log"))),
-            );
+            if history.replayed_range.is_none() {
+                gaps.push(to_sentence(&format!("{on}the history is unknown: there is no log")));
+            }
             let missing = history
                 .expanded_events()
                 .into_iter()

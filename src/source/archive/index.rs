@@ -40,10 +40,9 @@ impl Archive {
     /// stream.
     pub(super) fn index_tar<S: TarInput>(&mut self, mut tar: TarReader<S>, contents: Option<&Arc<Bytes>>) {
         let mut links = Vec::new();
-        let mut damages = Vec::new();
         // The data partition directory currently being read.
         let mut data_partition: Option<PathBuf> = None;
-        while let Some(entry) = tar.next(&mut |damage| damages.push(damage)) {
+        while let Some(entry) = tar.next() {
             self.grow_budget_for_stream(tar.position());
             let dir = entry.name.parent().unwrap_or(Path::new(""));
             let data = match entry.kind {
@@ -57,7 +56,7 @@ impl Archive {
                 TarEntryKind::Link { target, is_symbolic } => {
                     // Links are charged like members, even dangling ones.
                     if !self.budget.try_take(member_cost(&entry.name).saturating_add(member_cost(&target))) {
-                        damages.push(tar.damage("too many links; the rest is ignored"));
+                        tar.report_damage("too many links; the rest is ignored");
                         break;
                     }
                     links.push((entry.name, target, is_symbolic));
@@ -101,10 +100,7 @@ impl Archive {
                 self.compress_older_snapshots(&entry.name);
             }
         }
-        tar.finish(&mut |damage| damages.push(damage));
-        // A broken stream repeats its error on every read.
-        damages.dedup_by(|a, b| a.message == b.message);
-        for damage in damages {
+        for damage in tar.finish() {
             self.report_damage(damage);
         }
         self.resolve_links(links);
@@ -147,10 +143,9 @@ impl Archive {
     }
 
     /// Resolves links to their targets' contents.
-    fn resolve_links(&mut self, links: Vec<(PathBuf, PathBuf, bool)>) {
+    fn resolve_links(&mut self, mut unresolved: Vec<(PathBuf, PathBuf, bool)>) {
         /// Limits the length of link chains.
         const MAX_LINK_DEPTH: usize = 4;
-        let mut unresolved = links;
         for round in 0..=MAX_LINK_DEPTH {
             let mut left = Vec::new();
             for (name, target, is_symbolic) in unresolved {

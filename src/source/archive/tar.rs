@@ -70,6 +70,7 @@ pub(super) struct TarReader<S> {
     unread_content: u64,
     padding: u64,
     max_bytes: u64,
+    damages: Vec<ArchiveDamage>,
 }
 
 /// Extended header attributes for the next member.
@@ -106,7 +107,7 @@ pub(super) fn is_header(block: &[u8; BLOCK_SIZE as usize]) -> bool {
 impl<S: TarInput> TarReader<S> {
     /// Creates a reader that consumes at most `max_bytes` bytes.
     pub(super) fn new(stream: S, max_bytes: u64) -> Self {
-        Self { stream, tar_bytes_consumed: 0, unread_content: 0, padding: 0, max_bytes }
+        Self { stream, tar_bytes_consumed: 0, unread_content: 0, padding: 0, max_bytes, damages: Vec::new() }
     }
 
     /// The read position in the archive file.
@@ -114,35 +115,35 @@ impl<S: TarInput> TarReader<S> {
         self.stream.position()
     }
 
-    pub(super) fn damage(&self, message: impl Into<String>) -> ArchiveDamage {
-        ArchiveDamage { position: self.stream.position(), message: message.into() }
+    pub(super) fn report_damage(&mut self, message: impl Into<String>) {
+        self.damages.push(ArchiveDamage { position: self.stream.position(), message: message.into() });
     }
 
-    /// Returns the next member. Damage is reported to `report` and skipped where possible.
-    pub(super) fn next(&mut self, report: &mut dyn FnMut(ArchiveDamage)) -> Option<TarEntry> {
-        self.find_next(report).unwrap_or_else(|error| {
-            report(self.damage(error.to_string()));
+    /// Returns the next member. Damage is recorded and skipped where possible.
+    pub(super) fn next(&mut self) -> Option<TarEntry> {
+        self.find_next().unwrap_or_else(|error| {
+            self.report_damage(error.to_string());
             None
         })
     }
 
-    fn find_next(&mut self, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<TarEntry>> {
+    fn find_next(&mut self) -> io::Result<Option<TarEntry>> {
         let mut extended = ExtendedHeader::default();
         let mut is_resyncing = false;
         loop {
             let left = self.unread_content.saturating_add(self.padding);
             if self.tar_bytes_consumed.saturating_add(left) > self.max_bytes {
                 let max_bytes = self.max_bytes >> 30;
-                report(self.damage(format!("only the first {max_bytes} GiB are read")));
+                self.report_damage(format!("only the first {max_bytes} GiB are read"));
                 return Ok(None);
             }
             let skipped = self.stream.skip(left)?;
             self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(skipped);
             if skipped < left {
-                report(self.damage(match self.unread_content.saturating_sub(skipped) {
+                self.report_damage(match self.unread_content.saturating_sub(skipped) {
                     0 => TRUNCATED_END_MESSAGE.to_owned(),
                     missing => format!("it is truncated: {missing} bytes of its last member are missing"),
-                }));
+                });
                 return Ok(None);
             }
             (self.unread_content, self.padding) = (0, 0);
@@ -151,7 +152,7 @@ impl<S: TarInput> TarReader<S> {
             self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(read as u64);
             if read < block.len() {
                 if !is_resyncing {
-                    report(self.damage(TRUNCATED_END_MESSAGE));
+                    self.report_damage(TRUNCATED_END_MESSAGE);
                 }
                 return Ok(None);
             }
@@ -161,7 +162,7 @@ impl<S: TarInput> TarReader<S> {
             let header = Header::from_byte_slice(&block);
             let (true, Ok(size)) = (is_header(&block), header.entry_size()) else {
                 if !is_resyncing {
-                    report(self.damage("a member header is missing: the data up to the next header is lost"));
+                    self.report_damage("a member header is missing: the data up to the next header is lost");
                 }
                 is_resyncing = true;
                 extended = ExtendedHeader::default();
@@ -170,12 +171,12 @@ impl<S: TarInput> TarReader<S> {
             is_resyncing = false;
             self.set_content_size(size);
             match header.entry_type() {
-                EntryType::GNULongName => extended.name = self.read_long_name(size, report)?,
-                EntryType::GNULongLink => extended.link = self.read_long_name(size, report)?,
-                EntryType::XHeader => self.read_pax_attributes(size, &mut extended, report)?,
+                EntryType::GNULongName => extended.name = self.read_long_name(size)?,
+                EntryType::GNULongLink => extended.link = self.read_long_name(size)?,
+                EntryType::XHeader => self.read_pax_attributes(size, &mut extended)?,
                 EntryType::XGlobalHeader => {}
                 _ => {
-                    if let Some(entry) = self.parse_entry(header, extended, report)? {
+                    if let Some(entry) = self.parse_entry(header, extended)? {
                         return Ok(Some(entry));
                     }
                     extended = ExtendedHeader::default();
@@ -192,13 +193,9 @@ impl<S: TarInput> TarReader<S> {
     }
 
     /// Reads an extended header; `None` if it is too long.
-    fn read_extended_header(
-        &mut self,
-        size: u64,
-        report: &mut dyn FnMut(ArchiveDamage),
-    ) -> io::Result<Option<Vec<u8>>> {
+    fn read_extended_header(&mut self, size: u64) -> io::Result<Option<Vec<u8>>> {
         if size > MAX_EXTENDED_HEADER_BYTES {
-            report(self.damage(format!("a name or attributes of {size} bytes")));
+            self.report_damage(format!("a name or attributes of {size} bytes"));
             return Ok(None);
         }
         let mut bytes = Vec::new();
@@ -206,18 +203,13 @@ impl<S: TarInput> TarReader<S> {
         Ok(Some(bytes))
     }
 
-    fn read_long_name(&mut self, size: u64, report: &mut dyn FnMut(ArchiveDamage)) -> io::Result<Option<Vec<u8>>> {
-        let bytes = self.read_extended_header(size, report)?;
+    fn read_long_name(&mut self, size: u64) -> io::Result<Option<Vec<u8>>> {
+        let bytes = self.read_extended_header(size)?;
         Ok(bytes.map(|bytes| bytes.into_iter().take_while(|byte| *byte != 0).collect()))
     }
 
-    fn read_pax_attributes(
-        &mut self,
-        size: u64,
-        extended: &mut ExtendedHeader,
-        report: &mut dyn FnMut(ArchiveDamage),
-    ) -> io::Result<()> {
-        let bytes = self.read_extended_header(size, report)?.unwrap_or_default();
+    fn read_pax_attributes(&mut self, size: u64, extended: &mut ExtendedHeader) -> io::Result<()> {
+        let bytes = self.read_extended_header(size)?.unwrap_or_default();
         let (mut major, mut minor) = (None, 0);
         for attribute in PaxExtensions::new(&bytes).filter_map(Result::ok) {
             let value = attribute.value_bytes();
@@ -238,12 +230,7 @@ impl<S: TarInput> TarReader<S> {
         Ok(())
     }
 
-    fn parse_entry(
-        &mut self,
-        header: &Header,
-        extended: ExtendedHeader,
-        report: &mut dyn FnMut(ArchiveDamage),
-    ) -> io::Result<Option<TarEntry>> {
+    fn parse_entry(&mut self, header: &Header, extended: ExtendedHeader) -> io::Result<Option<TarEntry>> {
         // A size beyond 8 GiB does not fit the field, and then is in the attributes.
         let stored = extended.size.unwrap_or(self.unread_content);
         self.set_content_size(stored);
@@ -297,12 +284,12 @@ impl<S: TarInput> TarReader<S> {
             },
         }
         if path.len() > MAX_NAME_BYTES {
-            report(self.damage(format!("a member with a name of {} bytes", path.len())));
+            self.report_damage(format!("a member with a name of {} bytes", path.len()));
             return Ok(None);
         }
         let Some(name) = resolve_member_path(Path::new(""), &path_from_bytes(&path)) else {
             if matches!(entry.kind, TarEntryKind::File) {
-                report(self.damage("a member without a name"));
+                self.report_damage("a member without a name");
             }
             return Ok(None);
         };
@@ -385,13 +372,16 @@ impl<S: TarInput> TarReader<S> {
         Ok(())
     }
 
-    /// Consumes the padding of the last record.
-    pub(super) fn finish(&mut self, report: &mut dyn FnMut(ArchiveDamage)) {
+    /// Consumes the padding of the last record, and returns all damage.
+    pub(super) fn finish(mut self) -> Vec<ArchiveDamage> {
         let padding =
             self.tar_bytes_consumed.next_multiple_of(TAPE_RECORD_SIZE).saturating_sub(self.tar_bytes_consumed);
         if let Err(error) = self.stream.finish(padding) {
-            report(self.damage(error.to_string()));
+            self.report_damage(error.to_string());
         }
+        // A broken stream repeats its error on every read.
+        self.damages.dedup_by(|a, b| a.message == b.message);
+        self.damages
     }
 
     /// Feeds the current member's content to `consume` until it returns false, skipping sparse holes. Returns a

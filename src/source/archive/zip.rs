@@ -55,7 +55,11 @@ pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> 
             Err(format!("it is compressed by method {number} ({name}); stored and deflated members are read"))
         } else {
             match zip.get_entry(header.wayfinder()) {
-                Ok(entry) => data_location(entry.compressed_data_range(), method, header.crc32()),
+                Ok(entry) => {
+                    let (start, end) = entry.compressed_data_range();
+                    let is_deflated = method == CompressionMethod::DEFLATE;
+                    Ok(DataLocation { range: start as usize..end as usize, is_deflated, expected_crc: header.crc32() })
+                }
                 Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
         };
@@ -71,19 +75,6 @@ pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> 
         return Err(ArchiveDamage { position: zip.eocd_offset(), message });
     }
     Ok(())
-}
-
-fn data_location(
-    (start, end): (u64, u64),
-    method: CompressionMethod,
-    expected_crc: u32,
-) -> Result<DataLocation, String> {
-    let to_usize = |n: u64| usize::try_from(n).map_err(|e| e.to_string());
-    Ok(DataLocation {
-        range: to_usize(start)?..to_usize(end)?,
-        is_deflated: method == CompressionMethod::DEFLATE,
-        expected_crc,
-    })
 }
 
 impl DataLocation {

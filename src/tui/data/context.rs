@@ -39,8 +39,8 @@ impl LoadedState {
     /// A state without time travel.
     pub(crate) fn new(state: Arc<State>) -> Self {
         let log_position = LogPosition::end_of(&state);
-        let (changed, mark, message, diagnosis, input, event_history) = Default::default();
-        Self { state, log_position, changed_nodes: changed, mark, message, diagnosis, input, event_history }
+        let (changed_nodes, mark, message, diagnosis, input, event_history) = Default::default();
+        Self { state, log_position, changed_nodes, mark, message, diagnosis, input, event_history }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -56,15 +56,9 @@ impl LoadedState {
 
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
-        let changed = Arc::new(
-            Tree::new(&point.state, Secrets::Masked)
-                .changed_nodes_and_ancestors(&point.last_step_changes.first_changes),
-        );
-        Self {
-            log_position: LogPosition::from_point(&point),
-            changed_nodes: changed,
-            ..Self::new(Arc::new(point.state))
-        }
+        let changes = &point.last_step_changes.first_changes;
+        let changed_nodes = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes_and_ancestors(changes));
+        Self { log_position: LogPosition::from_point(&point), changed_nodes, ..Self::new(Arc::new(point.state)) }
     }
 }
 
@@ -110,8 +104,7 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, log_position, changed_nodes: changed, mark, diagnosis, input, event_history, .. } =
-            loaded;
+        let LoadedState { state, log_position, changed_nodes, mark, diagnosis, input, event_history, .. } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -122,7 +115,7 @@ impl Context {
             diagnosis,
             executor: settings.executor.clone(),
             log_position,
-            changed_nodes: changed,
+            changed_nodes,
             mark,
             results_revision: 0,
             tables: Arc::default(),

@@ -245,12 +245,11 @@ impl HexView {
 /// The fields of a record, without its frame.
 pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
     let log = state.image().log();
-    let length = log.record(record_ref)?.length;
-    if length > MAX_RECORD_BYTES {
-        return Some(Fields::new().with("bytes", Value::Size(length.into())));
+    let record = log.record(record_ref)?;
+    if record.length > MAX_RECORD_BYTES {
+        return Some(Fields::new().with("bytes", Value::Size(record.length.into())));
     }
-    let parts =
-        record_fields(&log.batch_of_record(record_ref)?, &log.record(record_ref)?, secrets == Secrets::Revealed);
+    let parts = record_fields(&log.batch_of_record(record_ref)?, &record, secrets == Secrets::Revealed);
     let mut facts = Fields::new();
     let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.path.ends_with("(count)");
     for part in parts.into_iter().filter(is_leaf) {

@@ -51,10 +51,9 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
         for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
             let (count, status) = (diagnosis.count(severity), Status::from(severity));
-            parts.extend(
-                (count > 0)
-                    .then(|| (format!("{} {}", status.symbol(), counted(count, one, many)), status.symbol_style())),
-            );
+            if count > 0 {
+                parts.push((format!("{} {}", status.symbol(), counted(count, one, many)), status.symbol_style()));
+            }
         }
     }
     if browser.is_diagnosing() {

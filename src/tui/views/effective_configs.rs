@@ -122,11 +122,8 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     match only.and_then(|(value, (brokers, chain))| Some((value, *brokers.first()?, chain.first()?))) {
         Some((value, broker, setting)) => {
             let node = setting_node(setting, topic, broker);
-            setting_row(key, value, setting, ConfigResourceType::TOPIC).with_details(
-                key,
-                details,
-                node.as_ref().map(|node| (node, ctx)),
-            )
+            let row = setting_row(key, value, setting, ConfigResourceType::TOPIC);
+            row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
         }
         None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),
         None => ListRow::new(Status::Plain, [key, "-", "differs between brokers"]).with_details(key, details, None),

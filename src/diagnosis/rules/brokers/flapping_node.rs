@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
-    let duration = flapping.last.time.0.saturating_sub(flapping.first.time.0).max(0);
+    let duration = flapping.last.time.millis_since(flapping.first.time).max(0);
     let times = match flapping.restarts {
         1 => "once".to_owned(),
         many => format!("{many} times"),

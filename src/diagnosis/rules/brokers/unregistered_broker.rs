@@ -68,6 +68,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
 }
 
 fn describe(placement: &BrokerPlacement<'_>) -> String {
+    let Some(first) = placement.first_partition else { return "it has no replicas".to_owned() };
     let counts = [
         (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),
         (placement.in_sync, "in sync"),
@@ -76,8 +77,6 @@ fn describe(placement: &BrokerPlacement<'_>) -> String {
         (placement.reassigning, "being moved"),
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
-    let counts: Vec<String> = counts.map(|(count, label)| format!("{} {label}", Thousands(*count))).collect();
-    placement
-        .first_partition
-        .map_or_else(|| "it has no replicas".to_owned(), |first| format!("{}; the first of {first}", counts.join(", ")))
+    let counts = counts.map(|(count, label)| format!("{} {label}", Thousands(*count))).join(", ");
+    format!("{counts}; the first of {first}")
 }

@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     // A freshly formatted node has no default yet: the first leader writes one.
-    if image.features().level(ELR_VERSION) < 1 || image.provenance().offset < Offset(0) {
+    if !context.elr_enabled || image.provenance().offset < Offset(0) {
         return;
     }
     let mut default = None;

@@ -27,9 +27,7 @@ fn sets_thread_count(change: &Change) -> bool {
 }
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
-    for (key, &broker) in
-        THREAD_COUNT_KEYS.iter().flat_map(|key| context.image().cluster().brokers().keys().map(move |id| (*key, id)))
-    {
+    for (key, broker) in THREAD_COUNT_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|b| b.id)) {
         let settings = context.configs.broker_settings(broker, key);
         let Some(setting) = settings.first() else { continue };
         let name = match setting.source {

@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-controller", Severity::Info,
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // From this level on, removable-controller reports it.
-    if context.metadata_version() >= CONTROLLER_UNREGISTRATION {
+    if can_unregister_controllers(context) {
         return;
     }
     // A decommissioned voter is a separate error with different advice.

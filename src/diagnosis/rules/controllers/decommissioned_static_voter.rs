@@ -14,8 +14,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-static-voter", Severity::Err
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = &context.cluster_features().static_voters;
-    let ids: BTreeSet<i32> = voters.ids.iter().copied().collect();
-    for (id, decommission) in context.decommissions.current().filter(|(id, _)| ids.contains(id)) {
+    for (id, decommission) in context.decommissions.current().filter(|(id, _)| voters.ids.contains(id)) {
         let source = voters.source.describe();
         let detail = format!("{}, and a static voter ({source})", context.describe_decommission(decommission));
         violations.add(Id::Controller(id), decommission.first_record, detail);

@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("removable-controller", Severity::Warning, C
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if context.metadata_version() < CONTROLLER_UNREGISTRATION {
+    if !can_unregister_controllers(context) {
         return;
     }
     for (id, decommission) in context.decommissions.current() {

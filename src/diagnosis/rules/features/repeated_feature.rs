@@ -14,9 +14,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = nodes.controllers.values().map(|m| (Id::Controller(m.id), m));
-    for (key, node) in brokers.chain(controllers) {
-        if !node.repeated_features.is_empty() {
-            violations.add(key, node.registration, node.repeated_features.join(", "));
-        }
+    for (id, node) in brokers.chain(controllers).filter(|(_, node)| !node.repeated_features.is_empty()) {
+        violations.add(id, node.registration, node.repeated_features.join(", "));
     }
 }

@@ -37,7 +37,7 @@ pub(crate) struct Acl<'a> {
 const WILDCARD: &[u8] = b"*";
 const WILDCARD_PRINCIPAL: &[u8] = b"User:*";
 
-impl Acl<'_> {
+impl<'a> Acl<'a> {
     /// Describes the ACL: "allows User:alice READ on topic orders".
     pub(crate) fn describe(&self) -> String {
         let verb = match self.permission {
@@ -104,11 +104,11 @@ impl Acl<'_> {
     }
 
     /// Sort key of the resource pattern. A prefix sorts before the names it covers.
-    fn resource_key(&self) -> (i8, Text<'_>, std::cmp::Reverse<i8>) {
+    fn resource_key(&self) -> (i8, Text<'a>, std::cmp::Reverse<i8>) {
         (self.resource_type.0, self.resource_name, std::cmp::Reverse(self.pattern_type.0))
     }
 
-    fn entry_key(&self) -> (Text<'_>, Text<'_>, i8, i8) {
+    fn entry_key(&self) -> (Text<'a>, Text<'a>, i8, i8) {
         (self.principal, self.host, self.operation.0, self.permission.0)
     }
 
@@ -143,10 +143,7 @@ impl<'a> Acls<'a> {
             _ => None,
         });
         let mut all: Vec<Acl<'a>> = all.collect();
-        all.sort_unstable_by(|a, b| {
-            let by = a.resource_key().cmp(&b.resource_key()).then(a.entry_key().cmp(&b.entry_key()));
-            by.then(a.record.cmp(&b.record))
-        });
+        all.sort_unstable_by_key(|acl| (acl.resource_key(), acl.entry_key(), acl.record));
         Self(all)
     }
 

@@ -56,10 +56,9 @@ impl BrokerIndex {
             let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
             let directories: Vec<Uuid> = view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
             all.directory_owners.extend(directories.iter().map(|id| (*id, broker.id)));
-            let state = broker.state();
-            let level = level.map_or(0, |f| f.max_supported_version);
+            let max_metadata_version = level.map_or(0, |f| f.max_supported_version);
             *all.by_id.entry(broker.id) =
-                BrokerInfo { state, directories, max_metadata_version: level, shares_address: false };
+                BrokerInfo { state: broker.state(), directories, max_metadata_version, shares_address: false };
         }
         // Lookups are faster in a table that is mostly empty.
         all.directory_owners.reserve(all.directory_owners.len());

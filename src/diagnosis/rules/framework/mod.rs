@@ -36,7 +36,7 @@ pub(crate) use crate::kafka::codes::{
     AclOperation, AclPermissionType, AclResourceType, ConfigResourceType, ZkMigrationState,
 };
 pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
-pub(crate) use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText};
+pub(crate) use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::availability::ReplicaSet;
 pub(crate) use crate::model::effective_configs::ConfigSource;

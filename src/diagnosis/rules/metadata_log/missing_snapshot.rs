@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if restarts.contains(&before.last_offset()) || is_pause && header.epoch > before.epoch {
             current_run = 0;
         } else if !is_pause {
-            current_run = current_run.saturating_add(header.max_timestamp.0.saturating_sub(before.max_timestamp.0));
+            current_run = current_run.saturating_add(header.max_timestamp.millis_since(before.max_timestamp));
         }
         longest_run = longest_run.max(current_run);
     }

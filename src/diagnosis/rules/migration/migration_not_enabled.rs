@@ -36,11 +36,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         0 => "no topic is here".to_owned(),
         count => format!("{} here", counted(Thousands(count as u64), "topic is", "topics are")),
     };
-    for broker in image.cluster().brokers().values() {
-        if is_zk_broker(context, broker) {
-            let registered = context.format_at(broker.registration);
-            let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
-            violations.add(Id::Broker(broker.id), broker.registration, detail);
-        }
+    for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
+        let registered = context.format_at(broker.registration);
+        let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
+        violations.add(Id::Broker(broker.id), broker.registration, detail);
     }
 }

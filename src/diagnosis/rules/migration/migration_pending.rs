@@ -27,7 +27,7 @@ pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Vio
     let Some((_, record_ref)) = migration else { return };
     let mut detail = wanted.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
-        let duration = context.now.0.saturating_sub(origin.time.0).max(0);
+        let duration = context.now.millis_since(origin.time).max(0);
         detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));
     }
     if let Some(copy) = context.state.open_transaction() {

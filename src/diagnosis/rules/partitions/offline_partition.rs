@@ -68,16 +68,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// The fix for the first partition with this prediction.
 fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { electable: ready, last_known_leader: last_known, out_of_sync_live, .. } =
-        partition.leader_candidates();
+    let LeaderCandidates { electable, last_known_leader, out_of_sync_live, .. } = partition.leader_candidates();
     let name = partition.name();
     let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
     let election = partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
-        ElectionPrediction::CleanElection => ready.first().copied(),
+        ElectionPrediction::CleanElection => electable.first().copied(),
         ElectionPrediction::ManualElectionFromElr => partition.unclean_candidate_in_elr(),
         ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
-            last_known.filter(|id| out_of_sync_live.contains(id)).or_else(|| out_of_sync_live.first().copied())
+            last_known_leader.filter(|id| out_of_sync_live.contains(id)).or_else(|| out_of_sync_live.first().copied())
         }
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
@@ -99,18 +98,14 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_prediction(partition: &PartitionContext<'_>) -> String {
-    let LeaderCandidates {
-        electable: ready,
-        electable_once_active: awaited,
-        last_known_leader: last_known,
-        out_of_sync_live,
-    } = partition.leader_candidates();
+    let LeaderCandidates { electable, electable_once_active: awaited, last_known_leader, out_of_sync_live } =
+        partition.leader_candidates();
     let describe_ids = |ids: &[i32]| partition.context.brokers.describe_ids(ids.iter().copied());
     let membership =
         |id: i32| if partition.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
     let complete = describe_ids(&awaited);
     let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
-    if let Some(first) = ready.first() {
+    if let Some(first) = electable.first() {
         let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
         return format!("{first} is up and {list}: an active controller elects it without loss{others}");
     }
@@ -129,7 +124,7 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
         (true, 1) => "there is no other replica".to_owned(),
         (true, _) => "no other replica is up".to_owned(),
     };
-    match (awaited.first(), last_known) {
+    match (awaited.first(), last_known_leader) {
         (Some(first), _) => {
             let one_of = if awaited.len() > 1 { "one of " } else { "" };
             format!("waits for {one_of}{complete}, {}; {alive}", membership(*first))

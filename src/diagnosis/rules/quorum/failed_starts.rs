@@ -25,7 +25,7 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
     let registered = brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
     let has_failed = |start: &LeaderElection| {
         Some(start.offset) > registered
-            && start.active_until.is_none_or(|end| end.0.saturating_sub(start.time.0) < MAX_FAILED_RUN_MS)
+            && start.active_until.is_none_or(|end| end.millis_since(start.time) < MAX_FAILED_RUN_MS)
     };
     let failed_start_elections = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {

@@ -47,14 +47,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let elections: Vec<&LeaderElection> =
         activity.elections.iter().take_while(is_new).filter(is_without_restart).collect();
-    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.0.saturating_sub(a.time.0) <= MAX_ELECTION_GAP_MS;
+    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.millis_since(a.time) <= MAX_ELECTION_GAP_MS;
     for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
         let (first, last, count) = (run[0], run[run.len() - 1], run.len());
         // The newest run decides. A single voter is elected each time it starts.
         let is_over = activity.uptime_ms(last.time, context.now) > 86_400_000;
         violations.set_severity(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
         let leaders = run.iter().map(|election| election.leader.0).sorted().dedup().join(", ");
-        let duration = HumanDuration(last.time.0.saturating_sub(first.time.0));
+        let duration = HumanDuration(last.time.millis_since(first.time));
         let (from, epoch) = (Utc(first.time), last.epoch);
         let detail =
             format!("{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were {leaders}");

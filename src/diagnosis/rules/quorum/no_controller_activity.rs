@@ -16,7 +16,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
-        let (from, to, duration) = (Utc(gap.from), Utc(gap.to), HumanDuration(gap.to.0.saturating_sub(gap.from.0)));
+        let (from, to, duration) = (Utc(gap.from), Utc(gap.to), HumanDuration(gap.to.millis_since(gap.from)));
         let detail = format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);
         violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);
     }

@@ -1,6 +1,5 @@
 use crate::base::sort::sort_by;
 use crate::diagnosis::rules::framework::*;
-use std::collections::HashMap;
 
 pub(crate) const RULE: Rule = rule!("topic-name-collision", Severity::Warning, Check::State(check), {
     title: "Topics whose names collide in metrics",

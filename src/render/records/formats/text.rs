@@ -5,7 +5,7 @@ use super::hex_dump;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
-use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType};
+use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType, file_name};
 use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
 use crate::render::formats::color::Paint;
@@ -59,10 +59,8 @@ impl TextFormatter {
 
     fn batch_line(&self, batch: &Batch<'_>) -> String {
         let header = &batch.header;
-        let name = batch.file.path.file_name().unwrap_or_default();
-        let mut line = self
-            .paint
-            .colorize(Tone::Heading, format_args!("{}@{}", Escaped(&name.to_string_lossy()), batch.position()));
+        let name = file_name(&batch.file.path);
+        let mut line = self.paint.colorize(Tone::Heading, format_args!("{}@{}", Escaped(&name), batch.position()));
         let mut add = |part: fmt::Arguments<'_>| {
             line.push_str("  ");
             // Writing into a String cannot fail.

@@ -144,10 +144,8 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     let column = kind.field(first).is_ok();
     let keyword = ["not", "len"].contains(&first) && !rest.is_empty();
     if column || keyword || starts_with_comparison(rest) || text.starts_with('(') && text.contains(' ') {
-        let mut message = error.message;
-        if let Some(hint) = error.hint {
-            message = format!("{message}: {hint}");
-        }
+        let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
+        let message = format!("{}{hint}", error.message);
         return ParsedFilter::Invalid(escape(&message).into_owned());
     }
     ParsedFilter::Text(text.to_owned())

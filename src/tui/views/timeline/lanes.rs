@@ -150,16 +150,12 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
             }
             Lane::Offline => {
                 let mut counts = vec![0; window.column_count];
-                let ends = events
-                    .offline_counts
-                    .iter()
-                    .skip(1)
-                    .map(|(point, _)| *point)
-                    .chain(events.log_range.map(|(_, last)| last));
+                let later = events.offline_counts.iter().skip(1).map(|(point, _)| *point);
+                let ends = later.chain(events.log_range.map(|(_, last)| last));
                 for ((start, count), end) in events.offline_counts.iter().zip(ends) {
-                    window
-                        .column_range(*start, end)
-                        .inspect(|column_range| raise_cells(&mut counts, column_range, *count));
+                    if let Some(columns) = window.column_range(*start, end) {
+                        raise_cells(&mut counts, &columns, *count);
+                    }
                 }
                 draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
             }
