@@ -16,7 +16,7 @@ pub(crate) fn capitalize(text: &str) -> String {
     }
 }
 
-/// The reverse of [`sentence`], for an instruction, which begins with a verb.
+/// The reverse of [`to_sentence`], for an instruction, which begins with a verb.
 pub(crate) fn sentence_to_clause(sentence: &str) -> String {
     let mut chars = sentence.trim_end_matches('.').chars();
     chars.next().into_iter().flat_map(char::to_lowercase).chain(chars).collect()

@@ -36,7 +36,7 @@ impl Baseline {
         self.0.entry(code.to_string()).or_default().objects.insert(key);
     }
 
-    /// Whether a problem was accepted with [`Baseline::add`].
+    /// Whether a problem was accepted with [`Baseline::add_key`].
     pub(crate) fn contains_key(&self, code: Code, key: &str) -> bool {
         self.accepted_for(code.as_str()).is_some_and(|accepted| accepted.objects.contains(key))
     }

@@ -289,7 +289,7 @@ impl ClusterEvent {
         self.object_key().map(|key| key.object)
     }
 
-    /// The change, if this is a [`ClusterEventKind::Object`].
+    /// The change, if this is a [`ClusterEventKind::OtherObject`].
     pub(crate) fn object_update(&self) -> Option<&ObjectUpdate> {
         match &self.kind {
             ClusterEventKind::OtherObject(update) => Some(update),

@@ -62,8 +62,9 @@ impl ServerProperties {
         let dirs =
             lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim).filter(|dir| !dir.is_empty());
         let known = dirs.map(|dir| (dir != REDACTED && !dir.contains("${")).then(|| Path::new(dir)));
-        let known: Vec<_> = known.collect::<Option<_>>().unwrap_or_default();
-        known.iter().enumerate().filter(|&(index, dir)| index == 0 || *dir != known[0]).map(|(_, dir)| *dir).collect()
+        let mut known = known.collect::<Option<Vec<_>>>().unwrap_or_default().into_iter();
+        let first = known.next();
+        first.into_iter().chain(known.filter(|dir| Some(*dir) != first)).collect()
     }
 
     /// Its keys and values, in order.

@@ -28,7 +28,7 @@ pub enum SchemaFile<R = Arc<Record>> {
 /// comments allowed, or several in a list. JSON that is not a metadata record schema is reported as such.
 ///
 /// # Errors
-/// [`ErrorKind::Schema`] with line, record and field when the text is not JSON, has a key or a type that is unknown, or
+/// [`ErrorKind::InvalidSchema`] with line, record and field when the text is not JSON, has a key or a type that is unknown, or
 /// contradicts itself.
 // Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
 pub fn load(text: &str) -> Result<SchemaFile> {

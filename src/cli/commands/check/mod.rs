@@ -110,7 +110,7 @@ pub(crate) fn assess_paths(
     {
         assessment.plan = Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
-    Ok(AssessedClusters { clusters, collisions: collisions, read_errors, server_properties: configs })
+    Ok(AssessedClusters { clusters, collisions, read_errors, server_properties: configs })
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
