@@ -94,7 +94,7 @@ impl SelectionTerm {
         }
     }
 
-    /// Whether the term covers a field of an object. `covers_object` is the result of `covers`.
+    /// Whether the term covers a field of an object. `covers_object` is the result of [`Self::covers_object`].
     fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
         match self {
             Self::Field(name) => is_within_field(&field.name, name),

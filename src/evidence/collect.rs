@@ -7,7 +7,7 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::kafka::secrets::redact_free_text;
+use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{
     BUNDLE_MANIFEST, BUNDLE_MARKER, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
     ServerProperties, discover,
@@ -348,7 +348,10 @@ impl Collector<'_> {
         let mut paths = candidates.into_iter().flatten().map(|dir| dir.join("server.properties"));
         let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
         let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
-        let is_named = config.all_dirs().iter().any(|named| named.file_name() == files.canonical(dir).file_name());
+        let may_be_own = |named: &&Path| {
+            named.file_name() == files.canonical(dir).file_name() || is_placeholder_value(named.to_str())
+        };
+        let is_named = config.all_dirs().iter().any(may_be_own);
         let is_alone = || is_named && self.sibling_log_dirs(dir).iter().all(is_own);
         (config.node_id() == node.id().map(|id| id.0) && (is_named || config.all_dirs().is_empty()) || is_alone())
             .then_some(config)
@@ -366,7 +369,12 @@ impl Collector<'_> {
             return;
         };
         let files = self.storage_for(&first);
-        let dirs: Vec<PathBuf> = config.all_dirs().into_iter().map(Path::to_owned).collect();
+        let dirs: Vec<PathBuf> = config
+            .all_dirs()
+            .into_iter()
+            .filter(|dir| !is_placeholder_value(dir.to_str()))
+            .map(Path::to_owned)
+            .collect();
         let is_in_place = dirs.iter().any(|dir| dir.is_absolute() && files.canonical(dir) == files.canonical(&first));
         for dir in dirs {
             let path = if is_in_place { dir } else { first.with_file_name(dir.file_name().unwrap_or_default()) };

@@ -27,7 +27,7 @@ pub(super) struct MetadataCopy<'a> {
     /// The point up to which no record is missing.
     complete_until: LogEnd,
     /// The topics on the disks that its log deletes. Only known for heads.
-    pub deleted_on_disk: BTreeMap<Uuid, TopicDefinition>,
+    pub deleted_but_on_disk: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
     known_disk_topic_count: usize,
 }
@@ -98,7 +98,13 @@ impl<'a> MetadataCopy<'a> {
             let epoch = node.log.trusted_batch_at(end.plus(-1)).map(|batch| batch.header.epoch);
             (epoch.max(node.log.snapshot().and_then(|file| file.kind.epoch())).unwrap_or(Epoch(-1)), end)
         };
-        Self { node, has_damaged_header, complete_until, deleted_on_disk: BTreeMap::new(), known_disk_topic_count: 0 }
+        Self {
+            node,
+            has_damaged_header,
+            complete_until,
+            deleted_but_on_disk: BTreeMap::new(),
+            known_disk_topic_count: 0,
+        }
     }
 
     pub(super) fn image(&self) -> &'a Image {
@@ -132,11 +138,11 @@ impl<'a> MetadataCopy<'a> {
                     && image.topics().by_id(before.id()).is_none()
                 {
                     let definition = TopicDefinition::new(RecordResolver::from_log(&log), before, configs.as_deref());
-                    self.deleted_on_disk.insert(before.id(), definition);
+                    self.deleted_but_on_disk.insert(before.id(), definition);
                 }
             });
         }
-        self.known_disk_topic_count = dirs.by_topic.len() - unknown + self.deleted_on_disk.len();
+        self.known_disk_topic_count = dirs.by_topic.len() - unknown + self.deleted_but_on_disk.len();
     }
 
     fn refuse_unknown_records(&self) -> Result<(), Refusal> {

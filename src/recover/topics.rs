@@ -282,7 +282,7 @@ fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefini
         return Some((topic, TopicOrigin::SourceCopy, false));
     }
     let deleted_topics =
-        copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_on_disk.get(&id)?.clone(), true)));
+        copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_but_on_disk.get(&id)?.clone(), true)));
     let elsewhere = || {
         let mut candidates = copies.branch_tips.iter().chain(&copies.superseded);
         let copy = candidates.find(|copy| copy.image().topics().by_id(id).is_some())?;

@@ -333,10 +333,10 @@ impl Code {
                 "Mount the right disk. Do not change the cluster.id of a disk whose data you need.",
             ),
             Self::NoMetaProperties => help(
-                "The file meta.properties was deleted, or left out of the copy.",
+                "The disk is not mounted, or is new. Or meta.properties was deleted, or left out of the copy.",
                 REFUSES_TO_START,
-                "Write it again with version=1 and the node.id, cluster.id and directory.id of the registration. Do not \
-                 format the directory.",
+                "Mount the disk. If the data is there and only the file is gone, write it again with version=1 and the \
+                 node.id, cluster.id and directory.id of the registration. Do not format such a directory.",
             ),
             Self::NoDirectoryId => help(
                 "A release before 3.7 formatted the directory.",

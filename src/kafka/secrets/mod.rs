@@ -30,9 +30,9 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
     value == REDACTED.as_bytes() || !value.is_empty() && value.iter().all(|byte| *byte == MASK_BYTE)
 }
 
-/// Whether a value in a `server.properties` is masked, or comes from a config provider (KIP-421).
+/// Whether a value in a `server.properties` is masked, at least in part, or comes from a config provider (KIP-421).
 pub(crate) fn is_placeholder_value(value: Option<&str>) -> bool {
-    value.is_some_and(|value| value.contains("${") || is_masked_value(value))
+    value.is_some_and(|value| value.contains("${") || value.contains(REDACTED))
 }
 
 /// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on, so this includes any

@@ -6,6 +6,7 @@
 use super::{REDACTED, should_mask_config};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Type};
+use itertools::Itertools as _;
 
 /// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that lacks its backslash.
 pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
@@ -14,23 +15,31 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         return None;
     }
     let text = value.trim();
-    let is_list = kind == Some(Type::List) || key == "listener.security.protocol.map";
-    let end_of_list = text.split_inclusive(',').take_while(|item| is_token(item.trim_end_matches(',').trim()));
-    let (plain, rest) = text.split_at(end_of_list.map(str::len).sum());
+    let is_list = kind == Some(Type::List) || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
     let is_valid = match kind.filter(|_| !text.starts_with("${")) {
         _ if text.is_empty() => true,
         _ if should_mask_config(ConfigResourceType::BROKER, key, value) => false,
         Some(Type::Int | Type::Short | Type::Long | Type::Double) => text.parse::<f64>().is_ok(),
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
-        // Addresses and names have no free text, so the value is broken, and the checks need to see how.
-        _ if is_list && !rest.is_empty() && !key.contains(".dir") && !key.ends_with(".rules") => {
-            return Some(format!("{plain}{}", redact_free_text(rest.trim_start())));
-        }
-        _ if is_list => rest.is_empty(),
+        _ if is_list => return Some(mask_list(value)),
         _ if key == "super.users" => text.split_terminator(';').all(|principal| is_principal(principal.trim())),
         _ => is_token(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
     };
     Some(if is_valid { value } else { REDACTED }.to_owned())
+}
+
+/// Masks the entries from the first one with free text on. Their number stays, since checks count them.
+fn mask_list(list: &str) -> String {
+    let plain_count = list.split(',').take_while(|entry| is_token(entry.trim())).count();
+    let mask = |(index, entry): (usize, &str)| match entry.split_once('#') {
+        _ if index < plain_count => entry.to_owned(),
+        _ if index > plain_count => REDACTED.to_owned(),
+        // The remark breaks the value, and the checks need to see that.
+        Some((value, _)) if is_token(value.trim()) => format!("{value}#"),
+        _ if entry.trim().starts_with('/') => redact_free_text(entry.trim()),
+        _ => REDACTED.to_owned(),
+    };
+    list.split(',').enumerate().map(mask).join(",")
 }
 
 /// Redacts everything after the name, address or path with which a text begins.
@@ -77,15 +86,26 @@ mod tests {
             ("listeners", "A://:9092, B://:9093"),
             ("sasl.oauthbearer.token.endpoint.url", "https://user"),
         ];
-        let tails = ["#x9", " // x9", " the password is x9", " (x9)", ";x9", " x9,x9", "my.setting=x9", ":x9 x9@host"];
+        let tails = [
+            "#x9",
+            " // x9",
+            " the password is x9",
+            " (x9)",
+            ";x9",
+            " x9,x9",
+            ", x9 is it",
+            "my.setting=x9",
+            ":x9 x9@host",
+        ];
         for (key, value) in settings {
             assert_eq!(mask_property(key, value).as_deref(), Some(value));
             for tail in tails {
                 let masked = mask_property(key, &format!("{value}{tail}")).unwrap();
-                assert!(masked.ends_with(REDACTED) && !masked.contains("x9"), "{key}={masked}");
+                assert!(masked.ends_with([']', '#']) && !masked.contains("x9"), "{key}={masked}");
             }
         }
-        assert_eq!(mask_property("listeners", "A://:1,B://:2 # x9").unwrap(), format!("A://:1,B://:2{REDACTED}"));
+        assert_eq!(mask_property("listeners", "A://:1,B://:2 # x9").unwrap(), "A://:1,B://:2 #");
+        assert_eq!(mask_property("log.dirs", "/a,/my disk,/c").unwrap(), "/a,/my[redacted],[redacted]");
         assert_eq!(mask_property("ssl.key.pasword", "123456").unwrap(), REDACTED);
         assert_eq!(mask_property("zookeeper.connect", "u:x9@host").unwrap(), REDACTED);
         assert_eq!(mask_property("Summer.leak", "2024"), None);

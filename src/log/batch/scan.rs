@@ -134,8 +134,8 @@ impl ScannedFile {
             self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
         }
         if magic == 2 && header.codec() != Codec::None {
-            let record_count = batch.get(HEADER_SIZE..).unwrap_or_default();
-            match limits.decompress(header, record_count) {
+            let records = batch.get(HEADER_SIZE..).unwrap_or_default();
+            match limits.decompress(header, records) {
                 Ok(bytes) => {
                     entry.record_buffer = self.source.add(bytes);
                     entry.flags |= BatchEntry::DECOMPRESSED;
@@ -147,7 +147,7 @@ impl ScannedFile {
                     let kafka = if is_our_limit { "has no such limit" } else { "its Raft reader stops at this batch" };
                     // A bad CRC is already reported.
                     if is_valid {
-                        self.defects.push(defect(code, message, record_count).kafka_behavior(kafka));
+                        self.defects.push(defect(code, message, records).kafka_behavior(kafka));
                     }
                 }
             }

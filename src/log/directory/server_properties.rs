@@ -2,7 +2,6 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_properties;
-use crate::record::json::REDACTED;
 use crate::source::Storage;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -56,15 +55,13 @@ impl ServerProperties {
         Self { path: Arc::clone(&self.path), properties: parse_properties(text).unwrap_or_default() }
     }
 
-    /// `metadata.log.dir` if it is set, then the other `log.dirs`. Empty if either is masked, or comes from a config provider.
+    /// `metadata.log.dir` if it is set, then the other `log.dirs`.
     pub(crate) fn all_dirs(&self) -> Vec<&Path> {
         let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
-        let dirs =
-            lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim).filter(|dir| !dir.is_empty());
-        let known = dirs.map(|dir| (dir != REDACTED && !dir.contains("${")).then(|| Path::new(dir)));
-        let mut known = known.collect::<Option<Vec<_>>>().unwrap_or_default().into_iter();
-        let first = known.next();
-        first.into_iter().chain(known.filter(|dir| Some(*dir) != first)).collect()
+        let dirs = lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim);
+        let mut dirs = dirs.filter(|dir| !dir.is_empty()).map(Path::new);
+        let first = dirs.next();
+        first.into_iter().chain(dirs.filter(|dir| Some(*dir) != first)).collect()
     }
 
     /// Its keys and values, in order.

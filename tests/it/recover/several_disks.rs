@@ -74,3 +74,21 @@ fn remark_after_the_metadata_dir_is_not_quoted() {
     let answer = only_cluster(&["audit", arg(&drill.path("broker-6"))]);
     assert!(codes(&answer).contains(&"server-properties") && !answer.to_string().contains("hunter2"), "{answer}");
 }
+
+#[test]
+fn disks_are_counted_also_if_their_paths_are_unknown() {
+    let drill = Drill::new("several-disks");
+    drill.remove("broker-6/data2");
+    for dirs in ["${env:A}/data,${env:A}/data2", "/my disk/data,/my disk/data2"] {
+        drill.edit("broker-6/server.properties", |text| format!("{text}\nlog.dirs={dirs}\n"));
+        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+    }
+    // With one of its two disks taken out of log.dirs, its replicas there are known to be lost.
+    let only_first = "\nlog.dirs=/my disk/data\nmetadata.log.dir=/my disk/data\n";
+    drill.edit("broker-6/server.properties", |text| text + only_first);
+    let (broker, bundle) = (drill.path("broker-6"), drill.path("b.tgz"));
+    assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
+    for path in [broker, bundle] {
+        assert_eq!(codes(&only_cluster(&["audit", arg(&path)])), ["absent-directory"], "{path:?}");
+    }
+}
