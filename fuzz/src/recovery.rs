@@ -141,7 +141,7 @@ pub fn recover(data: &[u8]) {
 fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     for node in NODES {
         let dirs = [root.join(format!("{node}/data"))];
-        let repair = recover::apply::NodeRepair::open(plan, node.into(), &dirs).expect("nothing has changed");
+        let repair = recover::apply::NodeRepair::lock_and_check(plan, node.into(), &dirs).expect("nothing has changed");
         let steps = repair.remaining_steps().into_iter().filter(|step| *step != recover::apply::Step::Sync);
         steps.for_each(|step| repair.execute(&step).expect("the disk has room"));
     }

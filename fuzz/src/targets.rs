@@ -413,7 +413,7 @@ pub fn record(value: &[u8]) {
     let as_kafka = record::decode_as_kafka(schemas, value);
     let mut planned = String::new();
     let frame = record::Frame::parse(value).ok();
-    match frame.and_then(|frame| record::JsonTemplate::for_frame(&frame)?.write(frame.body, &mut planned)) {
+    match frame.and_then(|frame| record::JsonTemplate::for_frame(&frame)?.try_write(frame.body, &mut planned)) {
         None => assert_eq!(planned, ""),
         Some(tags) => {
             let (data, mut exact) =

@@ -32,7 +32,7 @@ impl Outcome {
     }
 
     /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
-    pub(crate) fn verdict(defects: &Defects, negative: bool) -> Self {
+    pub(crate) fn from_verdict(defects: &Defects, negative: bool) -> Self {
         let is_unanswered = defects.has_damage_errors() && !negative;
         Self { is_negative_verdict: negative, is_unanswered, ..Self::new(defects) }
     }

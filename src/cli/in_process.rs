@@ -29,7 +29,7 @@ impl InProcessCommand {
         let answer = cli
             .resolve_at_flag(first_path(&self.0))
             .and_then(|()| run_with_warnings(cli, is_text_format(&self.0), &mut console));
-        global.print_notes(console.err);
+        global.print_queued_messages(console.err);
         exit_status::report_result(answer, self.0.subcommand_name().unwrap_or_default(), global.strict, console.err);
         Ok([out, err])
     }

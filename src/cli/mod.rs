@@ -120,7 +120,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
     let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
-    global.print_notes(console.err);
+    global.print_queued_messages(console.err);
     let status = exit_status::report_result(answer, name, global.strict, console.err);
     if is_misplaced {
         print_usage_hint(&tokens, console);

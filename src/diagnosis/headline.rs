@@ -16,7 +16,10 @@ impl Diagnosis {
                 }
                 Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => situation,
                 _ => {
-                    format!("{situation} {}", self.all_clear_caveat().unwrap_or_else(|| "No problem found.".to_owned()))
+                    format!(
+                        "{situation} {}",
+                        self.no_problem_caveat().unwrap_or_else(|| "No problem found.".to_owned())
+                    )
                 }
             };
         };
@@ -28,7 +31,7 @@ impl Diagnosis {
     }
 
     /// What is worth saying instead of "No problem found", although no action is needed.
-    pub fn all_clear_caveat(&self) -> Option<String> {
+    pub fn no_problem_caveat(&self) -> Option<String> {
         let mut events = self.startups.iter().flat_map(|startup| &startup.events);
         let all_down = self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
         match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {

@@ -96,7 +96,7 @@ impl Situation {
             let has_run = !log.segments().is_empty() || log.side_files().quorum_state.is_some();
             return if has_run { Self::AwaitingLeader } else { Self::NeverStarted };
         }
-        let last = last_record(log).filter(|end| end.offset > last.offset).unwrap_or(last);
+        let last = last_record_point(log).filter(|end| end.offset > last.offset).unwrap_or(last);
         if let Some((shutdown, _)) = &audit.shutdown_and_prior_state {
             let since = PointInTime { offset: shutdown.last_event_offset, time: shutdown.last_event_time };
             let controllers_until = shutdown.controllers_kept_running().then_some(last);
@@ -195,7 +195,7 @@ impl Situation {
 }
 
 /// The last record of any kind. The provenance of an image ignores elections.
-fn last_record(log: &Log) -> Option<PointInTime> {
+fn last_record_point(log: &Log) -> Option<PointInTime> {
     let batch =
         log.batches().rev().find(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.last_offset()))?;
     let header = &batch.header;

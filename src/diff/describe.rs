@@ -37,10 +37,10 @@ impl Describer<'_> {
             (_, Action::Removed) if self.is_cross_cluster => {
                 let mut added = Difference { action: Action::Added, ..difference.clone() };
                 added.fields.iter_mut().for_each(|field| field.after = field.before.take());
-                self.describe_other_object(&added)
+                self.describe_non_topic(&added)
             }
-            (Id::Acl(_), Action::Removed) => format!("removed: {}", self.describe_other_object(difference)),
-            _ => self.describe_other_object(difference),
+            (Id::Acl(_), Action::Removed) => format!("removed: {}", self.describe_non_topic(difference)),
+            _ => self.describe_non_topic(difference),
         }
     }
 
@@ -214,7 +214,7 @@ impl Describer<'_> {
     }
 
     /// Describes a change to anything but a topic or a partition.
-    fn describe_other_object(self, difference: &Difference) -> String {
+    fn describe_non_topic(self, difference: &Difference) -> String {
         let text = |name: &str| {
             let [before, after] = difference.old_and_new(name);
             after.or(before).map(|value| self.reveal_if_allowed(value).to_line()).unwrap_or_default()
@@ -231,7 +231,7 @@ impl Describer<'_> {
                 };
                 if old == 0 { name(new) } else { format!("{} -> {}", name(old), name(new)) }
             }
-            (Id::Broker(_) | Id::Controller(_), Action::Added) => match releases_before_after(difference) {
+            (Id::Broker(_) | Id::Controller(_), Action::Added) => match old_and_new_releases(difference) {
                 [_, Some(release)] => format!("registered, Kafka {release}"),
                 [_, None] => "registered".to_owned(),
             },
@@ -284,7 +284,7 @@ impl Describer<'_> {
             parts.push(format!("{no_longer}decommissioned"));
         }
         let status_parts = parts.len();
-        if let [Some(old), Some(new)] = releases_before_after(difference) {
+        if let [Some(old), Some(new)] = old_and_new_releases(difference) {
             parts.push(if old == new { format!("Kafka {new}") } else { format!("Kafka {old} -> {new}") });
         }
         for field in &difference.fields {
@@ -365,7 +365,7 @@ pub(super) fn format_subject(kind: Kind, name: &str) -> String {
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
 pub(crate) fn describe_as_sentence(difference: &Difference, image: &Image, reveal: bool) -> String {
     let message = Describer { before: image, after: image, reveals_secrets: reveal, is_cross_cluster: false }
-        .describe_other_object(difference);
+        .describe_non_topic(difference);
     let subject = format_subject(difference.kind(), &object_name(difference));
     match (difference.kind(), difference.action) {
         (Kind::Acl, Action::Removed) => format!("ACL removed: {message}"),
@@ -424,7 +424,7 @@ pub(crate) fn describe_setting_change(key: &str, old: Option<&Value>, new: Optio
 }
 
 /// A node's old and new release, inferred from its supported levels, if these differ.
-fn releases_before_after(difference: &Difference) -> [Option<String>; 2] {
+fn old_and_new_releases(difference: &Difference) -> [Option<String>; 2] {
     difference.old_and_new(&format!("features.{METADATA_VERSION}")).map(|range| match range {
         Some(Value::LevelRange(_, max)) => levels::first_production_release(*max).map(|release| release.to_string()),
         _ => None,

@@ -139,7 +139,7 @@ impl<'a> ImagePair<'a> {
         }
         all.retain(|(old, new)| new.is_some() || old.is_none_or(|old| !recreated.contains(&old.id())));
         all.sort_by_key(|(old, new)| new.or(*old).map(|topic| (topic.name(), topic.id())));
-        let reassigned = if topics { self.topic_names_with_new_id(&all) } else { Vec::new() };
+        let reassigned = if topics { self.reused_name_pairs(&all) } else { Vec::new() };
         let partitions_of = move |topic: Option<&'a Arc<Topic>>| {
             let topic = topic.filter(|_| partitions).into_iter();
             topic.flat_map(|topic| {
@@ -187,7 +187,7 @@ impl<'a> ImagePair<'a> {
     }
 
     /// Names that now resolve to a different topic, although neither topic was added or removed.
-    fn topic_names_with_new_id(self, differing: &[TopicPair<'a>]) -> Vec<ObjectPair<'a>> {
+    fn reused_name_pairs(self, differing: &[TopicPair<'a>]) -> Vec<ObjectPair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         if [before, after].iter().all(|topics| topics.len() == topics.reachable_by_name().count()) {
             return Vec::new();

@@ -133,7 +133,7 @@ pub struct Selection {
 impl Selection {
     /// Selects everything a snapshot stores: the whole image, the state from its control records, and static broker
     /// configs.
-    pub(crate) fn snapshot_contents() -> Self {
+    pub(crate) fn for_snapshot_contents() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
         let mut only = Vec::from(kinds.map(|kind| SelectionTerm::Objects(Selector::Kind(kind))));
         only.push(SelectionTerm::KafkaImage);

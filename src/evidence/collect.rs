@@ -9,7 +9,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_MARKER, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
     ServerProperties, discover,
 };
 use crate::source::Storage;
@@ -114,8 +114,8 @@ impl Collector<'_> {
         };
         // The path may be a part of a bundle.
         let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
-        let top =
-            parents.find(|dir| [BUNDLE_MANIFEST, BUNDLE_MARKER].iter().any(|name| files.is_file(&dir.join(name))));
+        let top = parents
+            .find(|dir| [BUNDLE_MANIFEST, BUNDLE_START_MARKER].iter().any(|name| files.is_file(&dir.join(name))));
         self.discovery.manifests.extend(top.map(|dir| dir.join(BUNDLE_MANIFEST)));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.server_properties_files.push(path.to_owned());
@@ -241,7 +241,7 @@ impl Collector<'_> {
     fn add_unformatted_disk(&mut self, node: &mut Node, path: &Path) {
         let files = self.options.open_storage(path).unwrap_or_else(|_| node.log.storage().clone());
         if node.log_dirs.iter().all(|own| files.canonical(&own.path) != files.canonical(path)) {
-            node.log_dirs.extend(LogDir::read_from(files, path, self.options));
+            node.log_dirs.extend(LogDir::read_or_empty(files, path, self.options));
             self.evidence.ignored_input_errors.retain(|error| error.location().file.as_deref() != Some(path));
         }
     }

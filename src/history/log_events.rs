@@ -13,11 +13,11 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
         let FileKind::Snapshot { snapshot_end: end, epoch } = FileKind::from_name(&name)? else { return None };
         let text = format!("a snapshot was taken here: {end}-{epoch}");
         (file.kind == "checkpoint" && end > log.first_applied_offset())
-            .then(|| ObjectEvent::log_event(ObjectEventKind::SnapshotTaken, end, text))
+            .then(|| ObjectEvent::about_log(ObjectEventKind::SnapshotTaken, end, text))
     };
     let missing = missing_offset_ranges(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
         let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");
-        ObjectEvent::log_event(ObjectEventKind::MissingOffsets, first, text)
+        ObjectEvent::about_log(ObjectEventKind::MissingOffsets, first, text)
     });
     sorted_by_key(files.iter().filter_map(snapshot).chain(missing), |event| event.offset)
 }

@@ -30,7 +30,7 @@ pub struct ObjectHistory<'a, S> {
     log_events: Peekable<std::vec::IntoIter<ObjectEvent<'a>>>,
     sink: S,
     skips_unselected_partitions: bool,
-    event_count: u64,
+    seen_event_count: u64,
 }
 
 impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
@@ -45,18 +45,18 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             log_events: log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
             sink,
             skips_unselected_partitions: false,
-            event_count: 0,
+            seen_event_count: 0,
         }
     }
 
     /// Resumes after the log has grown. `before` is the previous image, `files` the range of new entries in
-    /// [`Log::ignored_files`], and `event_count` the number of events so far.
+    /// [`Log::ignored_files`], and `seen_event_count` the number of events so far.
     pub(crate) fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
         let files = self.log.ignored_files().get(files).unwrap_or_default();
         self.log_events = log_events(self.log, files, before.provenance().offset).into_iter().peekable();
         self.topic_names = TopicNames::from_image(before);
         self.leaders = before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();
-        self.event_count = event_count;
+        self.seen_event_count = event_count;
         self
     }
 
@@ -70,7 +70,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     /// Reads all of `log`, which must be the log this history was created for. Returns `None` if cancelled.
     pub fn read(self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
         let mut pass = ReplayPass::new(log, self.emit_pre_snapshot_records());
-        if !pass.read_with_progress(0..log.batch_count(), progress) {
+        if !pass.read_unless_canceled(0..log.batch_count(), progress) {
             return None;
         }
         let pending = pass.replay().pending_records().to_vec();
@@ -81,8 +81,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// The number of object events, including those out of bounds.
-    pub(crate) fn event_count(&self) -> u64 {
-        self.event_count
+    pub(crate) fn seen_event_count(&self) -> u64 {
+        self.seen_event_count
     }
 
     /// The topics seen.
@@ -104,7 +104,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             if let Some(decoded) = DecodedRecord::decode(log, &record).parsed() {
                 self.topic_names.insert(&decoded.record);
                 let note = "older than the snapshot that this history starts from";
-                self.emit_record(ObjectEventKind::BeforeSnapshot, record.reference, &decoded.record, note);
+                self.emit_with_note(ObjectEventKind::BeforeSnapshot, record.reference, &decoded.record, note);
             }
         }
         self
@@ -112,7 +112,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Emits the log events that follow the last object event.
     pub(crate) fn finish(&mut self) {
-        if self.event_count > 0 {
+        if self.seen_event_count > 0 {
             self.emit_log_events(None);
         }
     }
@@ -137,12 +137,12 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         let (offset, time) = origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
         if origin.as_ref().is_some_and(|o| o.in_snapshot) {
             // Snapshot records precede all log events, so there is nothing to emit yet.
-        } else if self.event_count > 0 {
+        } else if self.seen_event_count > 0 {
             self.emit_log_events(Some(offset));
         } else {
             while self.log_events.next_if(|note| note.offset <= offset).is_some() {}
         }
-        self.event_count += 1;
+        self.seen_event_count += 1;
         if !self.bounds.contains(offset, time) {
             return;
         }
@@ -163,7 +163,13 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits an event for a record that was not applied normally.
-    fn emit_record(&mut self, kind: ObjectEventKind, record_ref: RecordRef, record: &MetadataRecord<'a>, note: &str) {
+    fn emit_with_note(
+        &mut self,
+        kind: ObjectEventKind,
+        record_ref: RecordRef,
+        record: &MetadataRecord<'a>,
+        note: &str,
+    ) {
         let subject = self.topic_names.record_subject(record);
         if self.selector.matches(&subject) {
             self.emit(kind, record_ref, subject, Vec::new(), Some(note.to_owned()));
@@ -179,7 +185,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         for &record_ref in held_records {
             if let Some(record) = records.read(record_ref) {
-                self.emit_record(kind, record_ref, &record, note);
+                self.emit_with_note(kind, record_ref, &record, note);
             }
         }
     }
@@ -243,7 +249,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
             if let Some(decoded) = DecodedRecord::decode(self.log, &record).parsed() {
                 self.topic_names.insert_if_absent(&decoded.record);
                 let note = "its batch is damaged, and is not applied";
-                self.emit_record(ObjectEventKind::InDamagedBatch, record.reference, &decoded.record, note);
+                self.emit_with_note(ObjectEventKind::InDamagedBatch, record.reference, &decoded.record, note);
             }
         }
     }
@@ -279,7 +285,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     fn on_conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
         let kind = if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
         if let Some(record) = RecordResolver::from_log(self.log).read(record_ref) {
-            self.emit_record(kind, record_ref, &record, &format!("{} [{}]", defect.summary, defect.code));
+            self.emit_with_note(kind, record_ref, &record, &format!("{} [{}]", defect.summary, defect.code));
         }
     }
 
@@ -288,7 +294,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         let record = self.log.record(record_ref).map(|record| record::read(record.value.unwrap_or_default()));
         if let Some(Err(record::ParseError::TrailingBytes(_, partial, _))) = record {
             let note = format!("{} [{}]", defect.summary, defect.code);
-            self.emit_record(ObjectEventKind::Undecoded, record_ref, &partial, &note);
+            self.emit_with_note(ObjectEventKind::Undecoded, record_ref, &partial, &note);
         }
     }
 

@@ -75,8 +75,7 @@ impl ObjectEvent<'_> {
         Some(ObjectKey::new(self.subject.id.as_ref()?, self.subject.topic.map(Text::to_str).as_deref()))
     }
 
-    /// Creates an event about the log itself.
-    pub(crate) fn log_event(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
+    pub(crate) fn about_log(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
         Self {
             kind,
             subject: RecordSubject::default(),

@@ -63,7 +63,7 @@ impl<'a> DecodedRecord<'a> {
         let reencoded = match log.reencoded_value(handle) {
             Some(reencoded) => reencoded,
             None => match reencode_as_builtin(schemas, &decoded) {
-                Ok(Some(bytes)) => log.set_reencoded_value(handle, bytes),
+                Ok(Some(bytes)) => log.get_or_set_reencoded(handle, bytes),
                 Ok(None) => return Self::SuppliedOnlyType(decoded),
                 Err(error) => return Self::SuppliedIncompatible(decoded, Box::new(error)),
             },

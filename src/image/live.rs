@@ -75,7 +75,7 @@ impl LiveState {
     }
 
     /// The state built so far.
-    pub fn state(&self) -> State {
+    pub fn to_state(&self) -> State {
         self.paused.clone().resume(&self.log, NoObserver).finish()
     }
 

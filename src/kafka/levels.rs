@@ -275,8 +275,7 @@ pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bo
     first_level_writing(api_key, version).is_none_or(|first| first.level <= number)
 }
 
-/// The release whose highest metadata.version is `max`.
-pub(crate) fn infer_release(max: i16) -> Option<String> {
+pub(crate) fn release_by_max_level(max: i16) -> Option<String> {
     if let Some((release, _)) = latest_level_by_release().find(|(_, latest)| *latest == max) {
         return Some(release.to_string());
     }

@@ -97,7 +97,7 @@ impl FileKind {
 
     /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
-    pub(crate) fn can_hold_offset(self, offset: Offset) -> bool {
+    pub(crate) fn can_index_offset(self, offset: Offset) -> bool {
         let Self::Segment { base_offset: base } = self else {
             return true;
         };

@@ -32,7 +32,7 @@ pub use damage::kafka_log_loader::simulate_dir_recovery;
 pub(crate) use damage::kafka_truncation::Truncation;
 pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{
-    BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths,
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths,
     LOG_DIR_ONLY_FILES, discover, is_discovery_marker,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
@@ -114,7 +114,7 @@ impl LogOptions {
         let options = ArchiveOptions {
             mmap: self.mmap,
             decompression_budget: self.decompression_budget,
-            classifier: directory::file_type::decide_member_retention,
+            retain_policy: directory::file_type::decide_member_retention,
         };
         let resolve = |path| Storage::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
@@ -355,7 +355,7 @@ impl Log {
     pub fn with_cutoff(&self, cutoff: Option<Offset>) -> Self {
         let mut log = Self { cutoff, ..self.clone() };
         for file in &mut log.ignored_files {
-            file.update_reason(cutoff);
+            file.update_cutoff_reason(cutoff);
         }
         log
     }

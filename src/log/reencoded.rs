@@ -27,7 +27,7 @@ impl Log {
     }
 
     /// Sets the record's substitute value unless it has one, and returns the value in effect.
-    pub(crate) fn set_reencoded_value(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
+    pub(crate) fn get_or_set_reencoded(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
         let by_record = self.reencoded.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);
         let buffer = *by_record.entry(reference).or_insert_with(|| self.buffers.add(value));

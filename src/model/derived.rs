@@ -62,7 +62,7 @@ impl<'a> DerivedState<'a> {
     /// Finds exact times for objects that the snapshot set. This costs one more read of the log when first needed.
     #[must_use]
     pub(crate) fn with_full_replay(self) -> Self {
-        Self { full_replay: self.state.image().log().has_older_history().then(OnceLock::new), ..self }
+        Self { full_replay: self.state.image().log().may_have_older_history().then(OnceLock::new), ..self }
     }
 
     /// Whether two objects in one snapshot can have different times.

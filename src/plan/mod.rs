@@ -252,7 +252,7 @@ impl Assessment {
     }
 
     /// Whether steps by hand cannot bring the cluster back with all its data, but new metadata may.
-    pub fn needs_recovery(&self) -> bool {
+    pub fn needs_new_metadata(&self) -> bool {
         let blocks_every_start = |cause: &Cause| {
             Code::FATAL_CONFIG_CODES.contains(&cause.problem.code) && cause.problem.severity == Severity::Error
         };

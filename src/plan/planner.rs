@@ -25,7 +25,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         voters: cluster.voters(),
         startable_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
-        handled_nodes: Vec::new(),
+        nodes_covered_by_steps: Vec::new(),
         plan: Plan::default(),
     };
     if cluster.partly_applied_plan().is_some() {
@@ -48,7 +48,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         planner.plan_start_without_repair();
     }
     planner.replace_lost_voters();
-    planner.truncate_before_masked_copy();
+    planner.end_before_masked_copy();
     planner.add_fixes();
     planner.plan
 }
@@ -61,7 +61,7 @@ struct Planner<'a> {
     startable_nodes: Vec<NodeIndex>,
     simulation: Simulation,
     /// The nodes whose metadata files the steps take care of.
-    handled_nodes: Vec<NodeIndex>,
+    nodes_covered_by_steps: Vec<NodeIndex>,
     plan: Plan,
 }
 
@@ -94,7 +94,7 @@ impl Planner<'_> {
     }
 
     /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier edits go too.
-    fn truncate_before_masked_copy(&mut self) {
+    fn end_before_masked_copy(&mut self) {
         let nodes = &self.cluster.nodes;
         let source = |step: &Step| match &step.action {
             Action::ReplaceVoter { source, .. } => Some(*source),
@@ -148,7 +148,7 @@ impl Planner<'_> {
     }
 
     /// Whether voters that are not here may have records that no node here has.
-    fn has_unknown_voters(&self) -> bool {
+    fn may_have_absent_voters(&self) -> bool {
         self.voters.ids.is_empty() || !self.cluster.absent_voters().is_empty()
     }
 
@@ -193,7 +193,7 @@ impl Planner<'_> {
         let has_fork =
             self.cluster.forks.iter().any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
                 && self.cluster.damaged_headers.is_empty();
-        if self.has_unknown_voters() && (can_others_elect || self.voters.ids.is_empty()) && !has_fork {
+        if self.may_have_absent_voters() && (can_others_elect || self.voters.ids.is_empty()) && !has_fork {
             let is_complete = election
                 .newest_usable_node()
                 .is_some_and(|node| self.predict_metadata_loss(&election, node).0.is_empty());
@@ -301,7 +301,7 @@ impl Planner<'_> {
         self.push_edits(to_refetch, condition.as_ref());
         self.push_drop_log_steps(to_refetch, condition.clone());
         self.push(Action::Start { nodes: self.current_copies(&all) }, condition);
-        self.handled_nodes = all;
+        self.nodes_covered_by_steps = all;
     }
 
     /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
@@ -410,7 +410,7 @@ impl Planner<'_> {
         let leaders = election.possible_leaders(&running);
         // With too few voters here, the others have to join.
         let leader =
-            leaders.last().copied().or_else(|| election.newest_usable_node().filter(|_| self.has_unknown_voters()));
+            leaders.last().copied().or_else(|| election.newest_usable_node().filter(|_| self.may_have_absent_voters()));
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
         // A leader that lacks nothing that matters stands for the newest log.
         let source =
@@ -442,7 +442,7 @@ impl Planner<'_> {
                 saves_all || self.diagnosis.actionable_causes().any(|cause| cause.nodes.contains(node))
             };
             self.push_backup(&self.cluster.node_indexes().filter(needs_backup).collect::<Vec<_>>());
-            if self.has_unknown_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter)) {
+            if self.may_have_absent_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter)) {
                 self.require_audit_of_absent_voters();
             }
         }
@@ -471,7 +471,7 @@ impl Planner<'_> {
             self.push_drop_log_steps(&restart.to_refetch, condition.clone());
             self.push(Action::Start { nodes: remaining_nodes }, condition);
         }
-        self.handled_nodes = self.startable_nodes.clone();
+        self.nodes_covered_by_steps = self.startable_nodes.clone();
     }
 
     /// The plan if no node has a log to go on from.
@@ -489,7 +489,7 @@ impl Planner<'_> {
             self.push(Action::Stop { nodes: nodes.clone() }, None);
             self.push_edits(&[], None);
             self.push(Action::Start { nodes: nodes.clone() }, None);
-            self.handled_nodes = nodes;
+            self.nodes_covered_by_steps = nodes;
         }
     }
 
@@ -510,13 +510,13 @@ impl Planner<'_> {
             self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if may_lose_replicas || !self.cluster.forks.is_empty() {
             let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
-            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_missing_data());
+            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_with_data_loss());
         }
         loss
     }
 
     /// Brokers that lack the only complete replica of a partition.
-    fn brokers_missing_data(&self) -> Vec<NodeIndex> {
+    fn brokers_with_data_loss(&self) -> Vec<NodeIndex> {
         let is_reported =
             |node| self.diagnosis.causes.iter().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&node));
         self.startable_where(|node| {
@@ -530,10 +530,10 @@ impl Planner<'_> {
         // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
         let was_up =
             |node: NodeIndex| self.cluster.nodes[node].id().and_then(|id| brokers.get(&id.0)).is_none_or(|b| !b.fenced);
-        let is_certain = !self.has_unknown_voters() || surviving.image().provenance().offset < Offset(0);
+        let is_certain = !self.may_have_absent_voters() || surviving.image().provenance().offset < Offset(0);
         let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::RenamedToStray);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
-        let brokers_missing_data = self.brokers_missing_data();
+        let brokers_missing_data = self.brokers_with_data_loss();
         if !self.plan.loss.offsets.is_empty()
             || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
@@ -558,7 +558,7 @@ impl Planner<'_> {
             log_dirs.chain(node.log.dir().filter(|_| !has_data(&index)).map(Into::into))
         });
         let paths = paths.collect();
-        self.handled_nodes = nodes.clone();
+        self.nodes_covered_by_steps = nodes.clone();
         self.push(Action::Stop { nodes }, None);
         self.push(Action::Backup { paths }, None);
         if !self.cluster.absent_voters().is_empty() {
@@ -641,8 +641,9 @@ impl Planner<'_> {
         let is_handled = match cause.scope {
             Scope::Quorum => has_steps,
             Scope::Files => {
-                let is_handled =
-                    |node: &NodeIndex| self.handled_nodes.contains(node) || !self.startable_nodes.contains(node);
+                let is_handled = |node: &NodeIndex| {
+                    self.nodes_covered_by_steps.contains(node) || !self.startable_nodes.contains(node)
+                };
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
             Scope::Node => edits()

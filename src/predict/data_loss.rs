@@ -99,7 +99,7 @@ impl Loss {
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
                 self.may_reuse_ids_or_epochs |= has_lost_ids_or_epochs(node, from, surviving);
-                objects.extend(objects_changed_since(node, from, Some(surviving)));
+                objects.extend(admin_changes_since(node, from, Some(surviving)));
                 let topics = node.state().image().topics().iter();
                 let lost_topics = topics.filter(|topic| {
                     let origin = node.log.origin(topic.record());
@@ -186,7 +186,7 @@ fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Itera
 
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`
 /// has too are left out.
-pub(crate) fn objects_changed_since(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
+pub(crate) fn admin_changes_since(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
     let log: &Log = &node.log;
     let names = TopicNames::from_image(node.state().image());
     let mut objects = BTreeSet::new();

@@ -11,7 +11,7 @@ mod reapplied_records;
 mod startup;
 pub mod upgrade;
 
-pub(crate) use data_loss::objects_changed_since;
+pub(crate) use data_loss::admin_changes_since;
 pub use data_loss::{Loss, ReplicaFate, ReplicaLoss};
 pub use quorum_election::Election;
 pub use startup::{StartupEvent, StartupPrediction};

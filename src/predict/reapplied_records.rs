@@ -36,7 +36,7 @@ fn object_effect(record: &MetadataRecord<'_>) -> Option<(Id, ObjectEffect)> {
 /// Finds the first record that cannot be applied twice and so stops a controller.
 // Kafka: the Raft client delivers whole batches, starting with the one that contains the snapshot's end. The control
 // managers throw if an object already exists or is gone.
-pub(super) fn find_reapplied_record(log: &Log) -> Option<StartupEvent> {
+pub(super) fn find_reapply_failure(log: &Log) -> Option<StartupEvent> {
     let end = log.first_applied_offset();
     log.snapshot()?;
     let batch = log

@@ -139,7 +139,7 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     }
     if !is_dropped {
         events.extend(read_loop::find_read_loop(log));
-        events.extend(reapplied_records::find_reapplied_record(log));
+        events.extend(reapplied_records::find_reapply_failure(log));
     }
     events.extend(predict_replay(log, defects, is_dropped));
     events
@@ -193,7 +193,7 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     };
     // Kafka: LogLoader recovers a segment that has no index separately, before it recovers the whole log.
     let index = location.file.as_ref().map(|file| file.with_extension("index"));
-    let index = index.filter(|index| truncation.deleted_segments > 0 && !log.storage().is_file(index));
+    let index = index.filter(|index| truncation.deleted_segment_count > 0 && !log.storage().is_file(index));
     let exception = index.map_or_else(String::new, |index| {
         format!(" (without {}, as here, it keeps the later segments, after missing records)", file_name(&index))
     });

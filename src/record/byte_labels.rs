@@ -153,7 +153,7 @@ impl<'a> Labeler<'a> {
         match dynamic::decode(self.schemas, value) {
             Ok(record) => self.label_body(&record.data, record.leftover, range),
             Err(super::ParseError::MalformedBody(..)) => {
-                let read = self.add_fields_before_error(value);
+                let read = self.label_fields_until_error(value);
                 let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
                 self.add_leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
             }
@@ -165,7 +165,7 @@ impl<'a> Labeler<'a> {
     }
 
     /// Adds the fields decoded before the error. Returns the position in the value where they end.
-    fn add_fields_before_error(&mut self, value: &'a [u8]) -> usize {
+    fn label_fields_until_error(&mut self, value: &'a [u8]) -> usize {
         let mut seen = TopLevelFieldSpans::default();
         let _ = super::read_with_spans(value, &mut seen);
         let mut end = 0;

@@ -99,17 +99,17 @@ pub fn read_with_spans<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Resul
 /// tags or trailing bytes. Always inlined, so that unused fields are never stored.
 #[inline(always)]
 pub(crate) fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
-    read_exact_type(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
+    read_if_fully_known(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
 /// Like `read_partition`, for a PartitionChangeRecord.
 #[inline(always)]
 pub(crate) fn read_partition_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
-    read_exact_type(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
+    read_if_fully_known(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
 }
 
 #[inline(always)]
-fn read_exact_type<'a, R: Decode<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
+fn read_if_fully_known<'a, R: Decode<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
     let frame = Frame::parse(value).ok()?;
     if frame.api_key != api_key || !(0..=highest).contains(&frame.version) {
         return None;

@@ -62,7 +62,7 @@ macro_rules! record_structs {
                         _ => return Err(tag.not_in_version_error()),
                     }
                 }
-                Ok(Self { $($field,)* unknown_tags: tags.finish(cursor) })
+                Ok(Self { $($field,)* unknown_tags: tags.into_unknown_tags(cursor) })
             }
         }
     )*};

@@ -88,7 +88,7 @@ impl TagReader {
 
     /// The fields that the schema does not know.
     #[inline(always)]
-    pub(super) fn finish<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
+    pub(super) fn into_unknown_tags<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
         UnknownTags {
             section_bytes: cursor.bytes_since(self.first_tag_position),
             known_mask: self.known_mask,

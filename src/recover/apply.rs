@@ -270,7 +270,7 @@ impl<'a> NodeRepair<'a> {
     ///
     /// # Errors
     /// When Kafka is running or has run, or the directories are not exactly those that the plan was made for.
-    pub fn open(plan: &'a RecoveryPlan, node: i32, dirs: &[PathBuf]) -> Result<Self, Refusal> {
+    pub fn lock_and_check(plan: &'a RecoveryPlan, node: i32, dirs: &[PathBuf]) -> Result<Self, Refusal> {
         // Kafka: LogManager.loadLogs skips every directory of the metadata topic, but must be able to parse its name.
         // It knows -stray since 3.7.
         let suffix = if plan.metadata_version >= levels::CONTROLLER_REGISTRATION { "stray" } else { "future" };

@@ -16,7 +16,7 @@ pub(super) struct FeatureLevels {
     pub is_guess: bool,
 }
 
-pub(super) fn feature_levels(
+pub(super) fn choose_feature_levels(
     copies: &MetadataCopies<'_>,
     options: &RecoverOptions,
     notes: &mut Notes,

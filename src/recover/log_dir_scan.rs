@@ -77,7 +77,7 @@ impl Replica<'_> {
 
     /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata cuts that list.
     // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over, and writes time out.
-    pub(super) fn epoch_missing_from_checkpoint(&self) -> Option<Epoch> {
+    pub(super) fn unlisted_last_epoch(&self) -> Option<Epoch> {
         let is_listed = |last: &Epoch| {
             self.summary.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.summary.end_offset)
         };
@@ -157,7 +157,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
                 }
             }
         }
-        for old in disk.dir.recovery_backups.iter().map(|(_, backup)| backup.join("old")) {
+        for old in disk.dir.plan_ids_and_backups.iter().map(|(_, backup)| backup.join("old")) {
             let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
             for partition in dir.partitions.iter().filter(|partition| partition.may_have_messages()) {
                 notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");

@@ -113,7 +113,7 @@ pub enum SimplerRepair {
 
 impl Recovery {
     /// Whether anything is or may be lost.
-    pub fn has_losses(&self) -> bool {
+    pub fn may_have_losses(&self) -> bool {
         self.notes.iter().any(|note| note.section == NoteSection::Lost)
     }
 
@@ -124,12 +124,12 @@ impl Recovery {
         let needs_repair = |note: &Note| {
             matches!(note.code, NoteCode::DroppedConfig | NoteCode::LostNode | NoteCode::IncompleteReplica)
         };
-        if self.has_losses() || self.notes.iter().any(needs_repair) {
+        if self.may_have_losses() || self.notes.iter().any(needs_repair) {
             return None;
         }
         let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;
         let Assessment { diagnosis, plan, .. } = &assessment;
-        if assessment.needs_recovery() || plan.safety != Safety::Safe || !plan.loss.is_empty() {
+        if assessment.needs_new_metadata() || plan.safety != Safety::Safe || !plan.loss.is_empty() {
             return None;
         }
         let has_file_problem = diagnosis.actionable_causes().any(|cause| cause.scope != Scope::State);
@@ -156,7 +156,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let disks = log_dir_scan::read_disks(evidence)?;
     let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
-    let features = features::feature_levels(&copies, options, &mut notes)?;
+    let features = features::choose_feature_levels(&copies, options, &mut notes)?;
     let mut nodes = NodePlanner::new(&disks, &copies, features.metadata_version.level, options, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };

@@ -58,7 +58,7 @@ impl<'a> NodePlanner<'a> {
             directory_ids: Vec::new(),
             disk_plans: Vec::new(),
             metadata_version,
-            snapshot_id: copies.new_snapshot_id()?,
+            snapshot_id: copies.choose_snapshot_id()?,
             cluster_id: choose_cluster_id(disks, copies)?,
             brokers: Vec::new(),
             controllers: Vec::new(),

@@ -145,7 +145,7 @@ impl<'a> MetadataCopy<'a> {
         self.known_disk_topic_count = dirs.by_topic.len() - unknown + self.deleted_but_on_disk.len();
     }
 
-    fn refuse_unknown_records(&self) -> Result<(), Refusal> {
+    fn check_no_unknown_records(&self) -> Result<(), Refusal> {
         let state = self.node.state();
         let has_unknown_fields = state.defects().counts().any(|(code, ..)| code == Code::UnknownTag);
         if has_unknown_fields || IncompleteState::from_state(state).is_some() {
@@ -193,7 +193,7 @@ impl<'a> MetadataCopies<'a> {
             if branch_tips.iter().any(|head| copy.is_superseded_by(head)) {
                 superseded.push(copy);
             } else {
-                copy.refuse_unknown_records()?;
+                copy.check_no_unknown_records()?;
                 copy.match_disk_topics(dirs);
                 branch_tips.push(copy);
             }
@@ -235,7 +235,7 @@ impl<'a> MetadataCopies<'a> {
     }
 
     /// The end offset and the epoch of the new snapshot.
-    pub(super) fn new_snapshot_id(&self) -> Result<(Offset, Epoch), Refusal> {
+    pub(super) fn choose_snapshot_id(&self) -> Result<(Offset, Epoch), Refusal> {
         let copies = self.branch_tips.iter().chain(&self.superseded).filter(|copy| !copy.has_damaged_header);
         let ends = copies.map(|copy| copy.node.log_end());
         let (epoch, end) =

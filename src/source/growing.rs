@@ -46,7 +46,7 @@ impl GrowingFile {
         let missing = usize::try_from(self.size_at_open.saturating_sub(from)).unwrap_or(usize::MAX);
         self.file.seek(SeekFrom::Start(from))?;
         match source.buffers.get(buffer.0 as usize) {
-            Some(Bytes::Growing(growing)) if growing.remaining() >= missing => growing.append(missing, |spare| {
+            Some(Bytes::Growing(growing)) if growing.spare_capacity() >= missing => growing.append(missing, |spare| {
                 let read = fill(&mut self.file, spare)?;
                 Ok(complete_length(&spare[..read]))
             }),
@@ -93,7 +93,7 @@ impl GrowingBuffer {
     pub(super) fn append(&self, limit: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
         let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.published_len.load(Ordering::Relaxed);
-        let free = self.remaining().min(limit);
+        let free = self.spare_capacity().min(limit);
         // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
         // lock excludes other writers, and the memory is zero-initialized.
         let spare = unsafe {
@@ -105,8 +105,7 @@ impl GrowingBuffer {
         Ok(added)
     }
 
-    /// How many bytes may still be added.
-    pub(super) fn remaining(&self) -> usize {
+    pub(super) fn spare_capacity(&self) -> usize {
         self.memory.len() - self.published_len.load(Ordering::Acquire)
     }
 }
@@ -137,6 +136,6 @@ mod tests {
     fn append_is_limited_to_capacity() {
         let buffer = GrowingBuffer::new(3, 3).unwrap();
         assert_eq!(buffer.append(9, |spare| Ok(spare.len() + 5)).unwrap(), 3);
-        assert_eq!((buffer.bytes(), buffer.remaining()), (&[0; 3][..], 0));
+        assert_eq!((buffer.bytes(), buffer.spare_capacity()), (&[0; 3][..], 0));
     }
 }

@@ -43,7 +43,7 @@ fn live_node_is_followed() {
             }
         }
         steps += 1;
-        let state = followed.state();
+        let state = followed.to_state();
         assert_eq!(state.defects().stored(), [], "after {steps} steps");
         let offset = state.image().provenance().offset.0;
         if steps % 10 == 0 {
@@ -56,5 +56,5 @@ fn live_node_is_followed() {
     let trees = dir.path().join("trees");
     harness::run(["trees".as_ref(), trees.as_os_str(), log.as_os_str()]);
     let kafka = parse_kafka_tree(&fs::read_to_string(trees.join("0.jsonl")).unwrap());
-    assert_eq!(our_tree(&followed.state()), kafka);
+    assert_eq!(our_tree(&followed.to_state()), kafka);
 }

@@ -19,11 +19,11 @@ pub struct PermissionDenied {
 impl PermissionDenied {
     /// Returns `None` unless the error is a permission error.
     pub(crate) fn from_io_error(error: &io::Error, path: &Path) -> Option<Self> {
-        (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::inspect(path))
+        (error.kind() == io::ErrorKind::PermissionDenied).then(|| Self::from_denied_path(path))
     }
 
     /// Finds the path component that denies access.
-    fn inspect(path: &Path) -> Self {
+    fn from_denied_path(path: &Path) -> Self {
         let found = path.ancestors().find_map(|part| Some((part, part.metadata().ok()?)));
         let (part, metadata) = found.unzip();
         Self {
@@ -85,10 +85,10 @@ mod tests {
         let file = dir.path().join("a.checkpoint");
         std::fs::write(&file, "").unwrap();
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o600)).unwrap();
-        let message = PermissionDenied::inspect(&file).to_string();
+        let message = PermissionDenied::from_denied_path(&file).to_string();
         assert!(message.starts_with("permission denied (owner "), "{message}");
         assert!(message.ends_with(", mode 0600)"), "{message}");
-        let below = PermissionDenied::inspect(&dir.path().join("gone/b.log")).to_string();
+        let below = PermissionDenied::from_denied_path(&dir.path().join("gone/b.log")).to_string();
         let ancestor = format!("permission denied at {} (owner ", dir.path().display());
         assert!(below.starts_with(&ancestor), "{below}");
     }

@@ -68,8 +68,7 @@ impl Problem {
         Self { defect: self.defect.conflicts_with(location, what), ..self }
     }
 
-    /// The consequence of this kind, if it has one.
-    pub(crate) fn consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
+    pub(crate) fn find_consequence(&self, kind: ConsequenceKind) -> Option<&Consequence> {
         self.consequences.iter().find(|consequence| consequence.kind == kind)
     }
 
@@ -209,8 +208,7 @@ impl Fix {
         Self { command: command.into(), ..self }
     }
 
-    /// Sets the brokers that it starts.
-    pub(crate) fn starting_brokers(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+    pub(crate) fn with_brokers_to_start(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
         Self { starts_brokers: brokers.into_iter().collect(), ..self }
     }
 

@@ -87,7 +87,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         for (key, count) in &mut self.counts {
             *count = count.saturating_sub(known.unstored_count(*key));
         }
-        self.retain(|problem| !known.stored.contains(problem));
+        self.retain_stored(|problem| !known.stored.contains(problem));
         self
     }
 
@@ -140,8 +140,7 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         }
     }
 
-    /// Drops the stored problems that `predicate` rejects.
-    pub(crate) fn retain(&mut self, mut predicate: impl FnMut(&T) -> bool) {
+    pub(crate) fn retain_stored(&mut self, mut predicate: impl FnMut(&T) -> bool) {
         self.stored.retain(|problem| {
             let keep = predicate(problem);
             if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().code_and_severity()) {

@@ -22,7 +22,7 @@ pub(crate) struct AtArg {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MomentSpec {
-    At(Moment),
+    Absolute(Moment),
     /// Counted from the last record.
     Relative(TimeSpec),
     /// The last offset before the problems at the end of the log began.
@@ -36,8 +36,8 @@ pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
         "last-healthy" => Ok(MomentSpec::LastHealthy),
         "end" => Ok(MomentSpec::End),
         _ => match (text.parse(), text.parse()) {
-            (Ok(offset), _) => Ok(MomentSpec::At(Moment::Offset(Offset(offset)))),
-            (_, Ok(TimeSpec::Exact(time))) => Ok(MomentSpec::At(Moment::Time(time))),
+            (Ok(offset), _) => Ok(MomentSpec::Absolute(Moment::Offset(Offset(offset)))),
+            (_, Ok(TimeSpec::Exact(time))) => Ok(MomentSpec::Absolute(Moment::Time(time))),
             (_, Ok(time)) => Ok(MomentSpec::Relative(time)),
             _ => Err("expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy".to_owned()),
         },
@@ -81,7 +81,7 @@ impl MomentSpec {
     /// Resolves it against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
         match self {
-            Self::At(moment) => Ok(moment),
+            Self::Absolute(moment) => Ok(moment),
             Self::Relative(time) => {
                 let log = global.with_moment(None).open_log(path)?;
                 let last = log.batches().rev().find(|batch| batch.may_be_applied());

@@ -160,14 +160,14 @@ impl GlobalArgs {
     }
 
     /// Prints the pending notes and warnings about how the inputs were read.
-    pub(crate) fn print_notes(&self, err: &mut dyn Write) {
+    pub(crate) fn print_queued_messages(&self, err: &mut dyn Write) {
         for note in self.notes.take_new().into_iter().chain(self.warnings.take_new()) {
             let _ = writeln!(err, "kraftlens: {}", Escaped(&note));
         }
     }
 
     /// Merges in the flags of a shell command.
-    pub(crate) fn merge(&self, command_args: &Self) -> Self {
+    pub(crate) fn with_flags_from(&self, command_args: &Self) -> Self {
         let mut merged = Self { exits_after_command: false, ..self.clone() };
         merged.reveal |= command_args.reveal;
         merged.strict |= command_args.strict;
@@ -249,7 +249,7 @@ impl GlobalArgs {
     }
 
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
-    pub(crate) fn leak_on_exit<T>(&self, value: T) -> Rc<T> {
+    pub(crate) fn leak_if_exiting<T>(&self, value: T) -> Rc<T> {
         let value = Rc::new(value);
         if self.exits_after_command {
             std::mem::forget(Rc::clone(&value));

@@ -131,7 +131,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
         Kind::Problem => super::check::read_diagnosed_state(&args.path, &files, global)?,
         _ => (global.read_state(&args.path)?, 0),
     };
-    let state = global.leak_on_exit(state);
+    let state = global.leak_if_exiting(state);
     let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
@@ -224,7 +224,8 @@ struct ListRequest {
 
 impl ListRequest {
     fn parse(args: &ListArgs, kind: Kind) -> Result<Self, Failure> {
-        let field = |flag: &str, name: &str| kind.field(name.trim()).map_err(|missing| unknown_column(flag, &missing));
+        let field =
+            |flag: &str, name: &str| kind.field(name.trim()).map_err(|missing| unknown_column_failure(flag, &missing));
         let filters = args.filters.iter().map(|text| Filter::parse(text, kind));
         let sort = args.sort.iter().map(|name| match name.trim().strip_prefix('-') {
             Some(name) => field("--sort", name).map(|field| (field, true)),
@@ -251,7 +252,7 @@ fn filter_failure(error: FilterError) -> Failure {
     Failure::Other { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
 }
 
-fn unknown_column(flag: &str, missing: &UnknownField) -> Failure {
+fn unknown_column_failure(flag: &str, missing: &UnknownField) -> Failure {
     let hint = match missing.nearest {
         Some(name) => format!("did you mean {name}"),
         None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),

@@ -145,7 +145,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
             blockers.try_for_each(|row| writer.write(row, console.out))?;
         }
     }
-    let mut outcome = Outcome::verdict(state.defects(), preflight.accepted.is_some() && !preflight.can_proceed());
+    let mut outcome = Outcome::from_verdict(state.defects(), preflight.accepted.is_some() && !preflight.can_proceed());
     outcome.is_unanswered |= preflight.accepted.is_none();
     Ok(outcome)
 }

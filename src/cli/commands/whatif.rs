@@ -133,7 +133,7 @@ fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
             min_isr: affected.min_isr.0,
             min_isr_from: affected.min_isr.1,
             may_lead: election.candidates.electable,
-            with_loss: election.candidates.out_of_sync_live,
+            with_loss: election.candidates.out_of_sync_active,
             complete: election.candidates.electable_once_active,
         }
     })
@@ -145,7 +145,7 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
 
 pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
-    let audit = rule_runner::read_without_rules(&global.open_log(&args.path)?);
+    let audit = rule_runner::audit_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
@@ -180,7 +180,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
             outages.iter().flat_map(rows).try_for_each(|row| writer.write(&row, console.out))?;
         }
     }
-    Ok(Outcome::verdict(audit.state.defects(), is_harmful))
+    Ok(Outcome::from_verdict(audit.state.defects(), is_harmful))
 }
 
 #[cfg(test)]

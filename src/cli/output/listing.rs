@@ -38,8 +38,8 @@ pub(crate) fn write_listing(
 fn write_block(entries: &[ListingEntry], format: NameFormat, console: &mut Console<'_>) -> io::Result<()> {
     const MAX_NAME_WIDTH: usize = 40;
     /// Columns are of no use to names of this length, and all of them at once may not fit in memory.
-    const MAX_COLUMN_NAME_LEN: usize = 4096;
-    let is_plain = |entry: &ListingEntry| entry.note.is_none() && entry.name.len() < MAX_COLUMN_NAME_LEN;
+    const MAX_NAME_LEN_FOR_COLUMNS: usize = 4096;
+    let is_plain = |entry: &ListingEntry| entry.note.is_none() && entry.name.len() < MAX_NAME_LEN_FOR_COLUMNS;
     if let Some(width) = console.listing_width.filter(|_| entries.iter().all(is_plain)) {
         let names: Vec<_> = entries.iter().map(|entry| format(&entry.name)).collect();
         return write_columns(&names, width, console.out);

@@ -72,7 +72,7 @@ impl Cause {
     /// for all causes together.
     pub(crate) fn describe(&self, cluster: &Cluster, offline: u64) -> String {
         let mut text = to_sentence(&self.title(cluster));
-        if let Some(own) = self.problem.consequence(ConsequenceKind::Offline) {
+        if let Some(own) = self.problem.find_consequence(ConsequenceKind::Offline) {
             let all = offline.max(own.partition_count);
             let name =
                 own.first_partition.as_ref().filter(|_| all == 1).map_or_else(String::new, |name| format!(": {name}"));

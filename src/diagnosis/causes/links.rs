@@ -24,7 +24,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
             covers_symptom_objects,
         ),
         (&[Code::UNDER_MIN_ISR], &[Code::UNDER_REPLICATED_PARTITION], |cause, _| {
-            cause.problem.consequence(ConsequenceKind::ReplicasBelowMinIsr).is_none()
+            cause.problem.find_consequence(ConsequenceKind::ReplicasBelowMinIsr).is_none()
         }),
         // Between nodes.
         (&[DamagedHeader], &[], |cause, symptom| symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)),
@@ -103,7 +103,7 @@ fn covers_symptom_nodes(cause: &Cause, symptom: &Cause) -> bool {
 
 /// Whether the brokers of the cause lead all partitions of the symptom.
 fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
-    let led = cause.problem.consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
+    let led = cause.problem.find_consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
     led.is_some() && led == symptom.problem.affected.as_ref().map(|affected| affected.count)
 }
 
@@ -119,7 +119,7 @@ fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, sympt
 }
 
 /// Moves problems under causes that were found by another check.
-pub(crate) fn link_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
+pub(crate) fn attach_symptoms(mut causes: Vec<Cause>) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
         let symptom = causes.remove(index);
         // `demote_rule_symptoms` has done the problems of the state among each other.
@@ -177,7 +177,7 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
 fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
     let kind = CONSEQUENCE_CODES.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
     if let Some((kind, affected)) =
-        kind.filter(|kind| cause.consequence(*kind).is_none()).zip(symptom.affected.as_ref())
+        kind.filter(|kind| cause.find_consequence(*kind).is_none()).zip(symptom.affected.as_ref())
     {
         let first = affected.first_objects.first().map(|object| object.name.clone());
         cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition: first });

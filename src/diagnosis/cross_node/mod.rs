@@ -7,7 +7,7 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
-use crate::diagnosis::node_files::metadata_files::lost_objects_detail;
+use crate::diagnosis::node_files::metadata_files::at_risk_objects_fact;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
 use crate::predict::Election;
@@ -32,7 +32,7 @@ const CHECKS: &[QuorumCheck] = &[
     check_differing_snapshots,
     check_stuck_followers,
     check_voters_without_meta_properties,
-    informational_causes,
+    check_harmless_differences,
 ];
 
 pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
@@ -135,7 +135,7 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
             [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
             let objects =
-                lost_objects_detail(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
+                at_risk_objects_fact(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
             let detail = objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text));
             problem.labeled_facts.extend(detail);
         }
@@ -294,7 +294,7 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     let kafka =
         format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
     let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
-    problem.labeled_facts.extend(lost_objects_detail(&cluster.nodes[source], from, None));
+    problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from, None));
     vec![quorum_cause(cluster, &nodes, problem.lost(DataLoss::from_offsets(from..last.plus(1))))]
 }
 
@@ -412,7 +412,7 @@ fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
     cluster.node_indexes().filter_map(report).collect()
 }
 
-fn informational_causes(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_harmless_differences(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
     let unconnected = cluster.non_overlapping_pairs.iter().map(|&(one, other)| {
         let summary = format!(
             "the logs of {} have no offset in common, and cannot be compared",

@@ -6,7 +6,7 @@ pub(crate) use server_log::KnownMessage;
 pub use server_log::find_known_messages;
 
 use crate::base::problem::{Code, Severity};
-use crate::diagnosis::rules::rule;
+use crate::diagnosis::rules::find_rule;
 use serde::Serialize;
 use std::borrow::Cow;
 
@@ -28,7 +28,7 @@ pub(crate) struct Explanation {
 impl Explanation {
     /// `None` for the code of a rule that does not exist.
     pub(crate) fn new(code: Code) -> Option<Self> {
-        let (title, meaning, behaviour, advice, kafka) = if let Some(rule) = rule(code) {
+        let (title, meaning, behaviour, advice, kafka) = if let Some(rule) = find_rule(code) {
             (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka_references))
         } else {
             let help = code.help()?;

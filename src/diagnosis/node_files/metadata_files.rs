@@ -10,7 +10,7 @@ use crate::evidence::checks::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
-use crate::predict::{Election, StartupEvent, objects_changed_since};
+use crate::predict::{Election, StartupEvent, admin_changes_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -47,7 +47,7 @@ pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &Di
         problems.extend(check_every_record(&node.log).without(&problems));
     }
     if let Some(problem) = check_file_owners(&node.log) {
-        problems.retain(|other| other.code != Code::NotPermitted || other.location != problem.location);
+        problems.retain_stored(|other| other.code != Code::NotPermitted || other.location != problem.location);
         problems.push(problem);
     }
     // Repairing such files one by one would only let Kafka start an empty cluster.
@@ -134,7 +134,7 @@ pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>
         if let Some((from, _)) =
             problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).filter(|_| is_truncated)
         {
-            problem.labeled_facts.extend(lost_objects_detail(&election.cluster.nodes[node], from, None));
+            problem.labeled_facts.extend(at_risk_objects_fact(&election.cluster.nodes[node], from, None));
         }
     }
     sort_by_key(&mut first, |problem| problem.code != Code::BadArchive);
@@ -142,8 +142,8 @@ pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>
 }
 
 /// A detail row with what administrators set in a node's records from an offset on.
-pub(crate) fn lost_objects_detail(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
-    let objects = objects_changed_since(node, from, other);
+pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
+    let objects = admin_changes_since(node, from, other);
     (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(objects.iter().rev())))
 }
 

@@ -36,7 +36,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
     let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.one_copy_per_node());
     let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
     let mut reports: Vec<_> = running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
-    ReplicaInventory::mark_lost_on_all_brokers(&mut reports, best.state.image());
+    ReplicaInventory::mark_lost_if_no_source(&mut reports, best.state.image());
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
         let mut problems = check_node(cluster, node, metadata, &report);
         if let Some(metadata) = metadata {
@@ -64,7 +64,7 @@ fn check_node(
         Some(problem) => problems.push(problem),
         None => problems.push_all(partitions::check_partition_dirs(node, inventory, metadata)),
     }
-    problems.retain(|problem| {
+    problems.retain_stored(|problem| {
         let is_same = |read: &Defect| {
             read.code == problem.code
                 && (read.location.file == problem.location.file || read.code == Code::NoMetaProperties)

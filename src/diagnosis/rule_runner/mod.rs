@@ -9,7 +9,7 @@ mod partition_scan;
 
 pub use super::rules::RULES;
 pub(crate) use super::rules::framework::Acls;
-pub(crate) use super::rules::{means_no_quorum_leader, rule};
+pub(crate) use super::rules::{find_rule, means_no_quorum_leader};
 pub(crate) use baseline::Baseline;
 pub use options::AuditOptions;
 
@@ -60,7 +60,7 @@ pub(crate) fn all_codes() -> impl Iterator<Item = Code> {
 }
 
 /// Reads a log and detects a final shutdown, without running any rules.
-pub(crate) fn read_without_rules(log: &Arc<Log>) -> Audit {
+pub(crate) fn audit_without_rules(log: &Arc<Log>) -> Audit {
     audit(log, &AuditOptions { runs_rules: false, ..AuditOptions::default() })
 }
 
@@ -159,14 +159,14 @@ fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn P
     let (mut batch_index, mut shutdown) = (0, None);
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch_index;
-        pass.read_with_progress(0..batch_index, progress).then_some(())?;
+        pass.read_unless_canceled(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
             let state =
                 pass.state_after_filtered_rest(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
             shutdown = Some((found, state));
         }
     }
-    pass.read_with_progress(batch_index..log.batch_count(), progress).then_some(())?;
+    pass.read_unless_canceled(batch_index..log.batch_count(), progress).then_some(())?;
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
     let (audited_state, last_time) = match &shutdown {

@@ -182,7 +182,7 @@ pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
 ];
 
 /// Returns the rule for a code, or `None` for a read problem.
-pub(crate) fn rule(code: Code) -> Option<&'static Rule> {
+pub(crate) fn find_rule(code: Code) -> Option<&'static Rule> {
     RULES.iter().copied().find(|rule| rule.code() == code)
 }
 

@@ -20,7 +20,7 @@ impl RiskAssessor<'_> {
         if kind == ConfigResourceType::TOPIC && !(has_topic(self.before) && has_topic(self.after)) {
             return;
         }
-        let Some([old, new]) = non_secret_values(difference, found) else { return };
+        let Some([old, new]) = values_or_report_secret(difference, found) else { return };
         let effective = |image: &Image, own: Option<&Value>| match own {
             Some(value) => EffectiveValue::explicit(value.as_text()),
             None => EffectiveValue::inherited(inherited_value(image, resource, key)),
@@ -41,7 +41,7 @@ pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &m
     if difference.action != Action::Changed {
         return;
     }
-    let Some(values) = non_secret_values(difference, found) else { return };
+    let Some(values) = values_or_report_secret(difference, found) else { return };
     let default = definition(ConfigResourceType::BROKER, key).and_then(|definition| definition.default_value());
     let [before, after] = values.map(|value| match value.and_then(Value::as_text) {
         None => EffectiveValue::inherited(default.map(str::to_owned)),
@@ -51,7 +51,7 @@ pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &m
 }
 
 /// The old and the new value. `None` if they are not selected, or if they are secret, which is reported.
-fn non_secret_values<'a>(difference: &'a Difference, found: &mut RiskList) -> Option<[Option<&'a Value>; 2]> {
+fn values_or_report_secret<'a>(difference: &'a Difference, found: &mut RiskList) -> Option<[Option<&'a Value>; 2]> {
     let values = difference.old_and_new("value");
     let is_secret = values.iter().any(|value| matches!(value, Some(Value::Secret(_))));
     found.add_if(is_secret, R::SecretChanged);

@@ -90,7 +90,7 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
     };
     let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
     // The snapshot shares its small files with the log.
-    defects.retain(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage());
+    defects.retain_stored(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage());
     defects.extend(records::check_records(&snapshot));
     for file in snapshot.files() {
         snapshot_structure::check_header_and_footer(file, &snapshot, &mut defects);

@@ -21,7 +21,7 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
     if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
         let location = Location::file(Arc::clone(&snapshot.path));
-        let Ok(()) = diff(replayed, loaded, &Selection::snapshot_contents(), &mut |difference: Difference| {
+        let Ok(()) = diff(replayed, loaded, &Selection::for_snapshot_contents(), &mut |difference: Difference| {
             defects.push(difference_defect(&difference, replayed, location.clone()));
             Ok::<_, Infallible>(())
         });
@@ -51,7 +51,7 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
         Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
         Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
         Id::Config(resource, key)
-            if is_removed && !configs::survives_replay(ConfigResourceType(resource.kind), key) =>
+            if is_removed && !configs::is_kept_by_replay(ConfigResourceType(resource.kind), key) =>
         {
             Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
         }

@@ -55,7 +55,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
                 differing_object_count: 0,
                 first_object_paths: Vec::new(),
             };
-            let Ok(()) = diff(&expected, &state, &Selection::snapshot_contents(), &mut |difference: Difference| {
+            let Ok(()) = diff(&expected, &state, &Selection::for_snapshot_contents(), &mut |difference: Difference| {
                 mismatch.differing_object_count += 1;
                 if mismatch.first_object_paths.len() < MAX_LISTED {
                     mismatch.first_object_paths.push(difference.path());

@@ -189,7 +189,7 @@ pub struct LogDir {
     /// Directories that Kafka would not create here.
     pub unexpected_dirs: Vec<Box<str>>,
     /// The directories in which `apply` keeps old files, each with the id of its recovery plan.
-    pub recovery_backups: Vec<(String, PathBuf)>,
+    pub plan_ids_and_backups: Vec<(String, PathBuf)>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
@@ -210,11 +210,11 @@ impl LogDir {
     /// # Errors
     /// If it cannot be listed, or the partitions of a bundle cannot be parsed.
     pub(crate) fn read(path: &Path, options: &LogOptions) -> Result<Self> {
-        Self::read_from(options.open_storage(path)?, path, options)
+        Self::read_or_empty(options.open_storage(path)?, path, options)
     }
 
     /// Like [`Self::read`], but takes a directory that `storage` does not have as an empty one, as Kafka does.
-    pub(crate) fn read_from(storage: Storage, path: &Path, options: &LogOptions) -> Result<Self> {
+    pub(crate) fn read_or_empty(storage: Storage, path: &Path, options: &LogOptions) -> Result<Self> {
         let exists = storage.size(path).is_some();
         let mut entries = match storage.entries(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -235,7 +235,7 @@ impl LogDir {
             meta_properties: read_meta_properties(&storage, &path.join("meta.properties")),
             partitions,
             unexpected_dirs: Vec::new(),
-            recovery_backups: Vec::new(),
+            plan_ids_and_backups: Vec::new(),
             metadata_dir: None,
             clean_shutdown_broker_epoch: read_clean_shutdown_epoch(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
@@ -246,7 +246,7 @@ impl LogDir {
         for entry in &entries {
             let name = file_name(&entry.path);
             if let Some((plan, _)) = name.strip_prefix(BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-')) {
-                dir.recovery_backups.push((plan.to_owned(), entry.path.clone()));
+                dir.plan_ids_and_backups.push((plan.to_owned(), entry.path.clone()));
             }
             match DirName::parse(&name) {
                 DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
@@ -259,7 +259,7 @@ impl LogDir {
             (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
         });
         dir.unexpected_dirs.sort();
-        dir.recovery_backups.sort();
+        dir.plan_ids_and_backups.sort();
         dir.read_offset_checkpoints();
         dir.load_partition_summaries(options);
         dir.mark_lost_messages();

@@ -99,7 +99,7 @@ impl PartitionSummary {
             summary
                 .gaps
                 .extend(next_base.replace(base).map(|next| end.next_offset..next).filter(|gap| !gap.is_empty()));
-            summary.end_behind_damage = summary.end_behind_damage.max(end.end_behind_damage);
+            summary.end_behind_damage = summary.end_behind_damage.max(end.end_after_damage);
             if !is_older {
                 summary.end_offset = summary.end_offset.max(end.next_offset);
                 (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
@@ -127,7 +127,7 @@ struct SegmentEnd {
     /// Of that batch, if there is one.
     epoch: Option<Epoch>,
     max_producer_id: Option<i64>,
-    end_behind_damage: Option<Offset>,
+    end_after_damage: Option<Offset>,
 }
 
 impl SegmentEnd {
@@ -144,7 +144,7 @@ impl SegmentEnd {
             let middle = used.midpoint(end);
             if position(middle).is_some() { used = middle + 1 } else { end = middle }
         }
-        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, end_behind_damage: None };
+        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, end_after_damage: None };
         let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
         for start in earlier.chain([0]) {
             found.read_batches(segment, start, crc_bytes)?;
@@ -174,7 +174,7 @@ impl SegmentEnd {
                 is_cut = true;
                 continue;
             } else if is_cut {
-                self.end_behind_damage = Some(header.next_offset());
+                self.end_after_damage = Some(header.next_offset());
             } else {
                 (self.next_offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             }

@@ -3,7 +3,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::Rfc3339;
 use crate::evidence::{Manifest, sha256_hex};
-use crate::log::{BUNDLE_MANIFEST, BUNDLE_MARKER};
+use crate::log::{BUNDLE_MANIFEST, BUNDLE_START_MARKER};
 use crate::source::{BUNDLE_COMMENT, FilePermissions};
 use flate2::write::GzEncoder;
 use flate2::{Compression, GzBuilder};
@@ -58,7 +58,7 @@ impl<'a> ArchiveWriter<'a> {
     pub(super) fn add_top_dir(&mut self) -> io::Result<()> {
         let mode = if self.manifest.masked { 0o755 } else { 0o700 };
         self.add_dir(Path::new(""), Some(FilePermissions { uid: 0, gid: 0, mode }))?;
-        self.add_file(Path::new(BUNDLE_MARKER), None, &[])
+        self.add_file(Path::new(BUNDLE_START_MARKER), None, &[])
     }
 
     pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {

@@ -5,7 +5,8 @@ use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
 use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_MARKER, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover, may_be_log_file,
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover,
+    may_be_log_file,
 };
 use std::collections::BTreeMap;
 use std::io;
@@ -30,7 +31,7 @@ pub struct BundleContents {
     /// reader assigns disks and configs to the same nodes.
     pub(super) source_path_by_part: BTreeMap<(PartKind, PathBuf), PathBuf>,
     /// The places of each log directory that is missing or has no identity, and of the first log directory of its node.
-    pub(super) disk_owners: Vec<[PathBuf; 2]>,
+    pub(super) disk_and_owner_paths: Vec<[PathBuf; 2]>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -97,7 +98,7 @@ impl BundleContents {
             self.first_masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
         node.log_dirs.iter().filter(|dir| dir.exists).for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
-            self.disk_owners.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
+            self.disk_and_owner_paths.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
         match (log.dir(), log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
@@ -135,11 +136,11 @@ impl BundleContents {
             let levels = if *part == PartKind::LogFile { 2 } else { 1 };
             bundled_path.ancestors().take(levels + 1).last().unwrap_or(bundled_path)
         });
-        let mut parents = parents.chain(self.disk_owners.iter().filter_map(|[disk, _]| disk.parent()));
+        let mut parents = parents.chain(self.disk_and_owner_paths.iter().filter_map(|[disk, _]| disk.parent()));
         let first = parents.next().unwrap_or(Path::new(""));
         let common =
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
-        let reserved = [BUNDLE_MANIFEST, BUNDLE_MARKER].map(|name| common.join(name));
+        let reserved = [BUNDLE_MANIFEST, BUNDLE_START_MARKER].map(|name| common.join(name));
         let is_taken =
             self.source_path_by_part.keys().any(|(_, path)| reserved.iter().any(|own| path.starts_with(own)));
         common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()

@@ -98,7 +98,7 @@ pub fn write_bundle(
             PartKind::Config => packer.pack_config(path, name)?,
         }
     }
-    for places in &contents.disk_owners {
+    for places in &contents.disk_and_owner_paths {
         let [disk, owner] = places.each_ref().map(|place| place.strip_prefix(&base).unwrap_or(place).to_string_lossy());
         packer.archive.manifest.disk_owners.insert(disk.into(), owner.into());
     }
@@ -224,7 +224,7 @@ impl Packer<'_> {
 
     fn mask(&self, content: FileContent, file: &ScannedFile) -> Result<Vec<u8>> {
         // Blanking what is only over our own limit would make it look damaged.
-        if let Some(defect) = file.defects.stored().iter().find(|defect| defect.code == Code::BatchTooLarge) {
+        if let Some(defect) = file.batch_defects.stored().iter().find(|defect| defect.code == Code::BatchTooLarge) {
             return Err(Error::io(io::Error::other(defect.summary.clone()), &file.path));
         }
         Ok(match content {
@@ -278,7 +278,7 @@ impl Packer<'_> {
         }
         self.pack_partition_summaries(&dir, name)?;
         // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set aside.
-        for (_, backup) in &dir.recovery_backups {
+        for (_, backup) in &dir.plan_ids_and_backups {
             let name = name.join(backup.file_name().unwrap_or_default());
             self.archive.add_dir(&name, self.storage.permissions(backup))?;
             if self.storage.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)) {

@@ -203,12 +203,12 @@ impl LeafBuffer {
     fn push_absent(&mut self, definition: i16) {
         self.def_levels.resize(self.len, self.max_def_level);
         self.def_levels.push(definition);
-        self.count_value().next_rep_level = i16::from(definition > 1);
+        self.begin_value().next_rep_level = i16::from(definition > 1);
     }
 
     /// Counts a value, which the caller adds to the list for its type.
     #[inline]
-    fn count_value(&mut self) -> &mut Self {
+    fn begin_value(&mut self) -> &mut Self {
         self.len += 1;
         if self.is_repeated {
             self.rep_levels.push(std::mem::replace(&mut self.next_rep_level, 1));
@@ -219,7 +219,7 @@ impl LeafBuffer {
     fn push_text(&mut self, text: &[u8]) {
         let is_same = |own: &&ByteArray| own.data() == text;
         if self.texts.get(self.text_count).filter(is_same).is_some() {
-            self.count_value().text_count += 1;
+            self.begin_value().text_count += 1;
         } else {
             let previous = self.texts[..self.text_count].last().filter(is_same).cloned();
             self.push_shared_text(previous.unwrap_or_else(|| text.to_vec().into()));
@@ -231,7 +231,7 @@ impl LeafBuffer {
             Some(slot) => *slot = text,
             None => self.texts.push(text),
         }
-        self.count_value().text_count += 1;
+        self.begin_value().text_count += 1;
     }
 
     fn expand_repeats(&mut self) {
@@ -303,16 +303,16 @@ impl ValueSink for ColumnBuffer {
             // The old and new value of an event can have any type.
             _ if self.kind == T::Text => self.text(&value.format(ValueFormat::MachineReadable)),
             (Value::Bool(flag), _) => self.bool(*flag),
-            (Value::Real(number), [leaf]) => leaf.count_value().reals.push(*number),
+            (Value::Real(number), [leaf]) => leaf.begin_value().reals.push(*number),
             (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIMESTAMP_MS)),
             (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => self.int(value.as_i64().unwrap_or(i64::MAX)),
             (Value::LevelRange(min, max), [.., min_leaf, max_leaf]) => {
-                min_leaf.count_value().ints.push((*min).into());
-                max_leaf.count_value().ints.push((*max).into());
+                min_leaf.begin_value().ints.push((*min).into());
+                max_leaf.begin_value().ints.push((*max).into());
             }
             (Value::Endpoint(host, port, protocol), [_, host_leaf, port_leaf, protocol_leaf]) => {
                 host_leaf.push_text(host.as_bytes());
-                port_leaf.count_value().ints.push((*port).into());
+                port_leaf.begin_value().ints.push((*port).into());
                 match protocol.map(|code| codes::SecurityProtocol(code).display_name()) {
                     Some(name) => protocol_leaf.push_text(name.as_bytes()),
                     None => protocol_leaf.push_absent(protocol_leaf.max_def_level - 1),
@@ -327,16 +327,16 @@ impl ValueSink for ColumnBuffer {
     }
 
     fn bool(&mut self, flag: bool) {
-        self.leaves[0].count_value().bools.push(flag);
+        self.leaves[0].begin_value().bools.push(flag);
     }
 
     fn int(&mut self, number: i64) {
-        self.leaves[0].count_value().ints.push(number);
+        self.leaves[0].begin_value().ints.push(number);
     }
 
     fn ints(&mut self, numbers: Array<'_, i32>) {
         let leaf = &mut self.leaves[0];
-        numbers.iter().for_each(|number| leaf.count_value().ints.push(number.into()));
+        numbers.iter().for_each(|number| leaf.begin_value().ints.push(number.into()));
         self.end_collection();
     }
 

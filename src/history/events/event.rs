@@ -48,7 +48,7 @@ pub struct ClusterEvent {
     /// Set if a node registered with another release than before.
     pub(crate) release_change: Option<ReleaseChange>,
     /// Whether its own object is selected. It may be reported anyway, for its effects or its children.
-    pub(crate) is_selected: bool,
+    pub(crate) is_object_selected: bool,
 }
 
 /// What kind of event it is.
@@ -219,7 +219,7 @@ impl ClusterEvent {
             duration: None,
             children,
             release_change: None,
-            is_selected: true,
+            is_object_selected: true,
         }
     }
 

@@ -20,7 +20,7 @@ pub(crate) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 }
 
 /// Replaces each list of events, given by ascending indexes, by one event of the given kind.
-fn fold_into(events: Vec<ClusterEvent>, folds: impl IntoIterator<Item = (Kind, Vec<usize>)>) -> Vec<ClusterEvent> {
+fn apply_folds(events: Vec<ClusterEvent>, folds: impl IntoIterator<Item = (Kind, Vec<usize>)>) -> Vec<ClusterEvent> {
     let mut slots: Vec<_> = events.into_iter().map(Some).collect();
     for (kind, members) in folds {
         let children: Vec<_> = members.iter().filter_map(|index| slots[*index].take()).collect();
@@ -54,7 +54,7 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
             _ => {}
         }
     }
-    fold_into(events, restarts)
+    apply_folds(events, restarts)
 }
 
 /// A rolling restart ends with a long pause, or when a broker has its second turn.
@@ -87,7 +87,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         latest = Some(event);
     }
     rolling_restarts.retain(|(brokers, _)| brokers.len() > 1);
-    fold_into(events, rolling_restarts.into_iter().map(|(_, members)| (Kind::RollingRestart, members)))
+    apply_folds(events, rolling_restarts.into_iter().map(|(_, members)| (Kind::RollingRestart, members)))
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.

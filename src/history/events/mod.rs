@@ -27,7 +27,7 @@ impl ClusterHistory {
     /// canceled.
     pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
         let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
-        pass.read_with_progress(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
+        pass.read_unless_canceled(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
     }
 
     /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
@@ -35,7 +35,7 @@ impl ClusterHistory {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
         let longest =
-            log.has_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
+            log.may_have_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
     }
@@ -128,7 +128,7 @@ impl HistoryRecorder {
         let selects_partitions = self.options.selection.can_select(Kind::Partition);
         events.retain(|event| {
             self.options.bounds.overlaps(event.start, event.end)
-                && (event.is_selected
+                && (event.is_object_selected
                     || !event.children.is_empty()
                     || (selects_partitions && !event.effects.is_empty()))
         });
@@ -161,8 +161,8 @@ impl HistoryRecorder {
     }
 
     /// Adds an event and returns its index.
-    fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef, is_selected: bool) -> usize {
-        self.events.push(ClusterEvent { is_selected, ..ClusterEvent::new(kind, self.log_point_of(record_ref)) });
+    fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef, is_object_selected: bool) -> usize {
+        self.events.push(ClusterEvent { is_object_selected, ..ClusterEvent::new(kind, self.log_point_of(record_ref)) });
         self.events.len() - 1
     }
 

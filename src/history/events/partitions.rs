@@ -35,7 +35,7 @@ pub(super) struct PartitionTracker {
     /// How many partitions have replicas out of sync.
     out_of_sync_count: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    always_out_of_sync_count: u64,
+    min_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
     initial_out_of_sync_interval: Option<usize>,
     new_out_of_sync_interval: Option<usize>,
@@ -51,8 +51,7 @@ struct PartitionTransition {
     new_leader: NodeId,
     is_unclean: bool,
     has_isr_shrunk: bool,
-    /// `None` unless a reassignment began or ended.
-    reassignment_began: Option<bool>,
+    reassigning_changed_to: Option<bool>,
 }
 
 /// Which of the fields of a partition are selected.
@@ -161,7 +160,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.is_before_history).then(|| self.record_new_partitions(topic, partitions)).flatten();
+        let event = (!self.is_before_history).then(|| self.add_partitions_to_event(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
             let selected = self.selected_fields(topic, partition.id());
             let is_out_of_sync = selected.isr && partition.is_under_replicated();
@@ -174,7 +173,7 @@ impl HistoryRecorder {
     }
 
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
-    fn record_new_partitions(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
+    fn add_partitions_to_event(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         self.attribute_transitions();
         let (first, last) =
             (partitions.first()?.creation_record(), self.log_point_of(partitions.last()?.creation_record()));
@@ -192,7 +191,7 @@ impl HistoryRecorder {
             *count += partitions.len() as u64;
         }
         event.extend_to(last, last);
-        event.is_selected |= has_selected;
+        event.is_object_selected |= has_selected;
         Some(self.events.len() - 1)
     }
 
@@ -208,12 +207,12 @@ impl HistoryRecorder {
             new_leader: after.leader(),
             is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
             has_isr_shrunk: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
-            reassignment_began: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
+            reassigning_changed_to: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
         };
         if selected.isr {
             self.track_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
         }
-        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.reassignment_began.is_some() {
+        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.reassigning_changed_to.is_some() {
             self.partitions.pending_transitions.push(change);
             self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
         }
@@ -267,8 +266,8 @@ impl HistoryRecorder {
             }
             effects.unclean_elections += u64::from(change.is_unclean);
             effects.unexplained_isr_shrinks += u64::from(change.has_isr_shrunk && !has_cause);
-            effects.reassignments_begun += u64::from(change.reassignment_began == Some(true));
-            effects.reassignments_ended += u64::from(change.reassignment_began == Some(false));
+            effects.reassignments_begun += u64::from(change.reassigning_changed_to == Some(true));
+            effects.reassignments_ended += u64::from(change.reassigning_changed_to == Some(false));
         }
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
@@ -335,7 +334,7 @@ impl HistoryRecorder {
     /// Opens the interval of the partitions that are out of sync where the log begins.
     pub(super) fn open_initial_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync_count;
-        self.partitions.always_out_of_sync_count = peak;
+        self.partitions.min_out_of_sync_count = peak;
         self.partitions.initial_out_of_sync_interval =
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
@@ -347,7 +346,7 @@ impl HistoryRecorder {
         if was_out_of_sync == is_out_of_sync || self.is_before_history {
             return;
         }
-        if count > self.partitions.always_out_of_sync_count {
+        if count > self.partitions.min_out_of_sync_count {
             let open = self.partitions.new_out_of_sync_interval;
             let index = open
                 .unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.log_point_of(record)));
@@ -358,7 +357,7 @@ impl HistoryRecorder {
             return;
         }
         let state = &mut self.partitions;
-        state.always_out_of_sync_count = count;
+        state.min_out_of_sync_count = count;
         for index in [state.new_out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)]
         {
             index.into_iter().for_each(|index| self.close_interval(index, self.log_point_of(record)));

@@ -12,7 +12,7 @@ pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
 pub use registrations::NodeRole;
 pub(crate) use registrations::{Flapping, NodeProcess, NodeRegistrations};
 pub use shutdown::StopKind;
-pub(crate) use shutdown::{Shutdown, stopped_voter_majority};
+pub(crate) use shutdown::{Shutdown, stopped_voters_if_no_quorum};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::sort::sorted_by_key;

@@ -69,7 +69,7 @@ pub struct BrokerDeparture {
     /// Whether it had entered controlled shutdown.
     pub is_controlled: bool,
     /// It has registered again since, but does not serve clients yet.
-    pub is_restarting: bool,
+    pub has_reregistered: bool,
 }
 
 /// A broker lifecycle event or partition election.
@@ -142,7 +142,7 @@ impl Shutdown {
                 has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
-                ms_to_end_ignoring_cutoff: entry.uptime_ms_to_log_end.saturating_add(millis_after_cutoff(log)),
+                ms_to_end_ignoring_cutoff: entry.uptime_ms_to_log_end.saturating_add(uptime_ms_after_cutoff(log)),
             });
             run.first_batch_index = match entry.event {
                 E::FencedUncleanly(_) => first_fencing_batch(log, entry.batch_index),
@@ -157,7 +157,7 @@ impl Shutdown {
                 }
                 E::FencedUncleanly(_) => last_killed = last_killed.or(Some(entry)),
                 E::Registered(_) => {
-                    departure.is_restarting = true;
+                    departure.has_reregistered = true;
                     first_registered = Some(entry);
                 }
                 _ => {}
@@ -209,7 +209,7 @@ impl Shutdown {
         };
         // A combined node also leaves as a voter, and one that was already down had no vote.
         let has_left = |id| self.departures.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
-        is_stopped && departed_voter_majority(before, has_left).is_some()
+        is_stopped && departed_voters_if_no_quorum(before, has_left).is_some()
     }
 
     /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
@@ -271,7 +271,7 @@ impl Shutdown {
 
     /// Whether any broker has registered again.
     pub(crate) fn has_reregistered_broker(&self) -> bool {
-        self.departures.values().any(|broker| broker.is_restarting)
+        self.departures.values().any(|broker| broker.has_reregistered)
     }
 }
 
@@ -345,7 +345,7 @@ fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
 }
 
 /// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_DEPARTURE_GAP_MS`.
-fn millis_after_cutoff(log: &Log) -> i64 {
+fn uptime_ms_after_cutoff(log: &Log) -> i64 {
     let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else { return 0 };
     let from = log.split_batches_at(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
@@ -363,15 +363,14 @@ fn millis_after_cutoff(log: &Log) -> i64 {
 }
 
 /// The voters that are combined nodes and whose broker is down or leaving, if the others are no majority.
-pub(crate) fn stopped_voter_majority(image: &Image) -> Option<Vec<i32>> {
+pub(crate) fn stopped_voters_if_no_quorum(image: &Image) -> Option<Vec<i32>> {
     let brokers = image.cluster().brokers();
-    departed_voter_majority(image, |id| {
+    departed_voters_if_no_quorum(image, |id| {
         brokers.get(&id).is_some_and(|broker| broker.fenced || broker.in_controlled_shutdown)
     })
 }
 
-/// The voters that have left, if the others are no majority.
-fn departed_voter_majority(image: &Image, has_left: impl Fn(i32) -> bool) -> Option<Vec<i32>> {
+fn departed_voters_if_no_quorum(image: &Image, has_left: impl Fn(i32) -> bool) -> Option<Vec<i32>> {
     let voters = image.quorum().voter_ids();
     let left: Vec<i32> = voters.iter().map(|voter| voter.0).filter(|id| has_left(*id)).collect();
     (!voters.is_empty() && left.len() >= voters.len().div_ceil(2)).then_some(left)

@@ -16,8 +16,7 @@ use std::sync::mpsc;
 /// One unit of input, delivered in log order.
 #[derive(Debug)]
 pub(crate) enum ReplayItem<'a> {
-    /// A batch begins.
-    Batch(Batch<'a>),
+    BatchStart(Batch<'a>),
     /// Records that are ready to apply without further checks.
     RecordRun(RecordRun),
     /// Any other record.
@@ -137,7 +136,7 @@ pub(crate) fn read_sequential<'a>(
 
 /// Hands every item of one batch to `consume`.
 fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, defers_changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
-    consume(ReplayItem::Batch(batch));
+    consume(ReplayItem::BatchStart(batch));
     if !batch.may_be_applied() {
         return;
     }
@@ -240,7 +239,7 @@ mod tests {
             let mut items = Vec::new();
             read_chunks(&log, chunks, true, &mut |item| {
                 items.push(match item {
-                    ReplayItem::Batch(batch) => format!("batch {}", batch.index),
+                    ReplayItem::BatchStart(batch) => format!("batch {}", batch.index),
                     item => format!("{item:?}"),
                 });
             });

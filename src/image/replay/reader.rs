@@ -46,7 +46,7 @@ impl<'a> ReplayContext<'a> {
     }
 
     fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
-        if let ReplayItem::Batch(batch) = item {
+        if let ReplayItem::BatchStart(batch) = item {
             self.tally(&batch).batch_count += 1;
             self.observer.on_batch(&batch);
             replay.begin_batch();
@@ -66,7 +66,7 @@ impl<'a> ReplayContext<'a> {
             // The log has already reported the cause.
             ReplayItem::Malformed(error) if error.kind == RecordErrorKind::NotDecompressed => {}
             ReplayItem::Malformed(error) => self.report_defect(batch.record_error_defect(&error), replay),
-            ReplayItem::Batch(_) => {}
+            ReplayItem::BatchStart(_) => {}
         }
     }
 
@@ -99,7 +99,7 @@ impl<'a> ReplayContext<'a> {
             }
         }
         if !batch.in_snapshot() {
-            replay.set_committed_provenance(provenance_at(batch, last));
+            replay.set_provenance_if_committed(provenance_at(batch, last));
         }
     }
 
@@ -200,7 +200,7 @@ impl<'a> ReplayContext<'a> {
             self.report_defect(defect, replay);
         }
         if !in_snapshot {
-            replay.set_committed_provenance(provenance_at(batch, record.offset));
+            replay.set_provenance_if_committed(provenance_at(batch, record.offset));
         }
     }
 

@@ -122,7 +122,7 @@ impl PausedPass {
     pub(crate) fn new(log: &Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         let mut replay = Replay::new(Image::empty(log.clone()));
         if let Some(provenance) = snapshot_provenance(log) {
-            replay.set_committed_provenance(provenance);
+            replay.set_provenance_if_committed(provenance);
         }
         Self { result: ReplayResult::new(log, filter), replay }
     }
@@ -150,7 +150,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Reads the next batches and reports progress in bytes. Returns `false` if cancelled.
-    pub(crate) fn read_with_progress(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
+    pub(crate) fn read_unless_canceled(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
         let (log, end) = (self.log, batches.end);
         if batches.start == 0 {
             progress.set_total(total_bytes(log, 0..log.batch_count()));

@@ -26,7 +26,7 @@ pub(crate) struct Replay {
     deferred_changes: Vec<DeferredPartitionChange>,
     open_transaction: Option<OpenTransaction>,
     closed_transactions: Vec<Transaction>,
-    transaction_aborted_in_batch: Option<usize>,
+    just_aborted_index: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -44,7 +44,7 @@ impl Replay {
             deferred_changes: Vec::new(),
             open_transaction: None,
             closed_transactions: Vec::new(),
-            transaction_aborted_in_batch: None,
+            just_aborted_index: None,
         }
     }
 
@@ -78,11 +78,11 @@ impl Replay {
 
     /// Signals the start of a batch.
     pub(crate) fn begin_batch(&mut self) {
-        self.transaction_aborted_in_batch = None;
+        self.just_aborted_index = None;
     }
 
     /// Updates the image's provenance, unless a transaction is open.
-    pub(crate) fn set_committed_provenance(&mut self, provenance: Provenance) {
+    pub(crate) fn set_provenance_if_committed(&mut self, provenance: Provenance) {
         if self.open_transaction.is_none() {
             self.image.provenance = provenance;
         }
@@ -126,7 +126,7 @@ impl Replay {
             R::AbortTransaction(abort) => match self.open_transaction.take() {
                 Some(open) => {
                     if !open.pending_records.is_empty() {
-                        self.transaction_aborted_in_batch = Some(self.closed_transactions.len());
+                        self.just_aborted_index = Some(self.closed_transactions.len());
                     }
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: handle, reason };
@@ -161,7 +161,7 @@ impl Replay {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            let change = self.image.topics.deferred_change(self.deferred_changes.len(), topic, partition, handle);
+            let change = self.image.topics.new_deferred_change(self.deferred_changes.len(), topic, partition, handle);
             self.deferred_changes.push(change);
         }
         if self.deferred_changes.len() >= MAX_DEFERRED {
@@ -194,7 +194,7 @@ impl Replay {
         context: &mut ReplayContext<'_>,
     ) -> Vec<Partition> {
         self.flush_deferred(context);
-        if self.open_transaction.is_some() || self.transaction_aborted_in_batch.is_some() {
+        if self.open_transaction.is_some() || self.just_aborted_index.is_some() {
             return partitions;
         }
         self.image
@@ -318,7 +318,7 @@ impl Replay {
     // follows before its next flush.
     #[inline(always)]
     fn report_records_after_abort(&mut self, handle: RecordRef, context: &mut ReplayContext<'_>) {
-        let Some(aborted) = self.transaction_aborted_in_batch.take() else { return };
+        let Some(aborted) = self.just_aborted_index.take() else { return };
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
         let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");

@@ -31,9 +31,9 @@ pub struct Broker {
     /// The record that last changed it.
     pub last_record: RecordRef,
     /// The record that last changed `fenced`. Records that repeat the same value are ignored.
-    pub fencing_record: RecordRef,
+    pub fenced_change_record: RecordRef,
     /// The record that last changed `in_controlled_shutdown`.
-    pub shutdown_record: RecordRef,
+    pub shutdown_change_record: RecordRef,
     /// The record that named its log directories.
     pub(crate) log_dirs_record: RecordRef,
     cordoned_dirs_record: RecordRef,
@@ -77,7 +77,7 @@ impl Broker {
 
     fn set_fenced(&mut self, handle: RecordRef, fenced: bool) {
         if self.fenced != fenced {
-            (self.fenced, self.fencing_record) = (fenced, handle);
+            (self.fenced, self.fenced_change_record) = (fenced, handle);
         }
     }
 }
@@ -176,7 +176,7 @@ impl Cluster {
             let message = format!("broker {} registers an unknown security protocol", record.broker_id);
             Conflict::new(Code::InvalidValue, handle, message).expected_found("0 to 3", unknown).mark_applied()
         });
-        // A fenced broker that registers again as fenced keeps its original `fencing_record`.
+        // A fenced broker that registers again as fenced keeps its original `fenced_change_record`.
         let old = self.brokers.get(&record.broker_id);
         let fenced = old.filter(|old| old.fenced == record.fenced);
         let stopping = record.in_controlled_shutdown.value();
@@ -189,8 +189,8 @@ impl Cluster {
             in_controlled_shutdown: stopping,
             registration: handle,
             last_record: handle,
-            fencing_record: fenced.map_or(handle, |old| old.fencing_record),
-            shutdown_record: shutdown.map_or(handle, |old| old.shutdown_record),
+            fenced_change_record: fenced.map_or(handle, |old| old.fenced_change_record),
+            shutdown_change_record: shutdown.map_or(handle, |old| old.shutdown_change_record),
             log_dirs_record: handle,
             cordoned_dirs_record: handle,
             static_configs: StaticConfigIndex::default(),
@@ -264,7 +264,7 @@ impl Cluster {
         match record.in_controlled_shutdown.value() {
             0 => {}
             1 if broker.in_controlled_shutdown => {}
-            1 => (broker.in_controlled_shutdown, broker.shutdown_record) = (true, handle),
+            1 => (broker.in_controlled_shutdown, broker.shutdown_change_record) = (true, handle),
             other => return Err(invalid("controlled shutdown", "0 or 1", other)),
         }
         if !record.log_dirs.value().is_empty() {

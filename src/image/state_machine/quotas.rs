@@ -42,7 +42,7 @@ impl QuotaEntity {
     }
 
     /// The name of one part: `None` if the part is absent, `Some(None)` for the default.
-    pub(crate) fn part(&self, kind: &str) -> Option<Option<&str>> {
+    pub(crate) fn part_name(&self, kind: &str) -> Option<Option<&str>> {
         self.parts().find_map(|(part_kind, name)| (part_kind == kind).then_some(name))
     }
 }

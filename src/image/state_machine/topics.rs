@@ -390,7 +390,7 @@ impl Topics {
     /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
     /// or removed until it is applied.
     #[inline]
-    pub(crate) fn deferred_change(
+    pub(crate) fn new_deferred_change(
         &self,
         n: usize,
         topic: Uuid,

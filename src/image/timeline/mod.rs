@@ -249,7 +249,7 @@ impl Timeline {
     ///
     /// # Errors
     /// Fails like [`open`](Self::open), leaving the timeline unchanged.
-    pub fn follow(&mut self) -> Result<TimelinePoint> {
+    pub fn reopen_following(&mut self) -> Result<TimelinePoint> {
         let options = LogOptions { follow: true, ..self.options.clone() };
         let (timeline, point) = Self::open(&self.path, options, &())?;
         *self = timeline;

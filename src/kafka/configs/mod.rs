@@ -255,7 +255,7 @@ pub(crate) fn inheriting_topic_configs(broker_name: &str) -> impl Iterator<Item 
 /// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
 /// never reach an image, and are lost with the next snapshot.
 // Kafka: DefaultSupportedConfigChecker of 4.4.0.
-pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool {
+pub(crate) fn is_kept_by_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => exact_definition(scope, name).is_some_and(Config::is_in_latest_release),
@@ -264,8 +264,8 @@ pub(crate) fn survives_replay(resource: ConfigResourceType, name: &str) -> bool 
     }
 }
 
-/// Like [`survives_replay`], for a specific older release (4.2 or later).
-pub(crate) fn survives_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
+/// Like [`is_kept_by_replay`], for a specific older release (4.2 or later).
+pub(crate) fn is_kept_by_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => exact_definition(scope, name).is_some_and(|config| config.exists_in_release(release)),
@@ -356,7 +356,7 @@ mod tests {
             (Resource::BROKER_LOGGER, "kafka", false),
             (Resource(0), "retention.ms", false),
         ] {
-            assert_eq!(survives_replay(resource, name), survives, "{resource} {name}");
+            assert_eq!(is_kept_by_replay(resource, name), survives, "{resource} {name}");
         }
     }
 }

@@ -28,7 +28,7 @@ fn is_hidden(data: &Struct<'_>, index: usize, hides_config: fn(ConfigResourceTyp
         ("BrokerStaticConfig", "Value") => {
             text("Name").is_none_or(|key| hides_config(ConfigResourceType::BROKER, &key, &own()))
         }
-        (record, name) if secrets::is_builtin_field(record, name) => secrets::is_secret_field(record, name),
+        (record, name) if secrets::is_builtin_field(record, name) => secrets::is_secret_builtin_field(record, name),
         (record, name) => {
             let can_hold_secret = match field.kind {
                 Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_) => true,

@@ -67,7 +67,7 @@ pub(crate) fn is_secret_static_config(key: &str, value: &str) -> bool {
 /// Whether a field is secret wherever it appears, by the names of the record schema and of the field.
 /// Values of configs depend on their key: see [`is_secret_config`].
 // Kafka: RecordRedactor.
-pub(crate) fn is_secret_field(record: &str, field: &str) -> bool {
+pub(crate) fn is_secret_builtin_field(record: &str, field: &str) -> bool {
     record == "UserScramCredentialRecord" && matches!(field, "Salt" | "StoredKey" | "ServerKey")
 }
 
@@ -269,9 +269,9 @@ mod tests {
 
     #[test]
     fn secret_fields_and_record_types_are_redacted() {
-        assert!(is_secret_field("UserScramCredentialRecord", "StoredKey"));
-        assert!(!is_secret_field("UserScramCredentialRecord", "Iterations"));
-        assert!(!is_secret_field("DelegationTokenRecord", "TokenId"));
+        assert!(is_secret_builtin_field("UserScramCredentialRecord", "StoredKey"));
+        assert!(!is_secret_builtin_field("UserScramCredentialRecord", "Iterations"));
+        assert!(!is_secret_builtin_field("DelegationTokenRecord", "TokenId"));
         assert!(should_redact_raw_value(None) && should_redact_raw_value(Some(0)));
         assert!(should_redact_raw_value(Some(4)) && should_redact_raw_value(Some(11)));
         assert!(!should_redact_raw_value(Some(2)) && !should_redact_raw_value(Some(2000)));

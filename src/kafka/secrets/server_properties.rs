@@ -11,7 +11,7 @@ use itertools::Itertools as _;
 /// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that lacks its backslash.
 pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
-    if kind.is_none() && (!is_config_key(key) || value.is_empty()) {
+    if kind.is_none() && (!has_config_key_syntax(key) || value.is_empty()) {
         return None;
     }
     let text = value.trim();
@@ -63,7 +63,7 @@ fn is_principal(text: &str) -> bool {
     text.split_once(':').is_some_and(|(kind, name)| is_token(kind) && is_name(name))
 }
 
-fn is_config_key(key: &str) -> bool {
+fn has_config_key_syntax(key: &str) -> bool {
     key.split_once('.').is_some_and(|(first, _)| first.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()))
         && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
         // A line that lacks its `=` has the password in its key.

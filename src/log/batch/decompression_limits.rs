@@ -32,7 +32,7 @@ const INPUT_BYTES_COVERED_BY_BUDGET: u64 = 1 << 20;
 const BUDGET_PER_INPUT_BYTE: u64 = 128;
 /// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
 /// cost more because their names are copied into the image and again into listings.
-const RECORD_COST: u64 = 1000;
+const MIN_RECORD_COST: u64 = 1000;
 /// What a batch costs in the table of all batches.
 const BATCH_COST: u64 = size_of::<BatchEntry>() as u64 * 2;
 /// Fixed cost of a file: its tables and defects.
@@ -116,7 +116,7 @@ impl DecompressionLimits {
 /// Estimates the image memory that these records may need.
 fn estimate_image_bytes(records: u64, bytes: u64) -> u64 {
     let copied = bytes.saturating_mul(2);
-    records.saturating_mul(RECORD_COST).max(copied)
+    records.saturating_mul(MIN_RECORD_COST).max(copied)
 }
 
 const OVER_BUDGET_MESSAGE: &str =

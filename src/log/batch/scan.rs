@@ -34,8 +34,7 @@ pub(crate) struct ScannedFile {
     pub(crate) first_salvageable: Vec<SalvageableBatch>,
     /// How many intact batches the tail has in all.
     pub(crate) salvageable_count: u64,
-    /// The defects of single batches.
-    pub(crate) defects: Defects,
+    pub(crate) batch_defects: Defects,
     /// The timestamp in its snapshot header, if it has one.
     pub(crate) last_contained_time: Option<Timestamp>,
     /// Whether its last batch ends with a snapshot footer. A tail does not invalidate it.
@@ -65,7 +64,7 @@ impl ScannedFile {
             tail: Tail::None,
             first_salvageable: Vec::new(),
             salvageable_count: 0,
-            defects: Defects::default(),
+            batch_defects: Defects::default(),
             last_contained_time: None,
             has_footer: false,
         };
@@ -120,7 +119,7 @@ impl ScannedFile {
             let defect =
                 defect(Code::UnsupportedMagic, format!("a batch of magic {magic}; metadata logs have 2"), batch);
             let kafka = if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATION_BEHAVIOR };
-            self.defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
+            self.batch_defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
         } else if !is_valid {
             let subject = if first == last {
                 format!("with offset {first}")
@@ -131,7 +130,8 @@ impl ScannedFile {
                 format!("at offset {first}")
             };
             let defect = defect(Code::CrcMismatch, format!("the batch {subject} is damaged: its CRC is wrong"), batch);
-            self.defects.push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
+            self.batch_defects
+                .push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
         }
         if magic == 2 && header.codec() != Codec::None {
             let records = batch.get(HEADER_SIZE..).unwrap_or_default();
@@ -147,7 +147,7 @@ impl ScannedFile {
                     let kafka = if is_our_limit { "has no such limit" } else { "its Raft reader stops at this batch" };
                     // A bad CRC is already reported.
                     if is_valid {
-                        self.defects.push(defect(code, message, records).kafka_behavior(kafka));
+                        self.batch_defects.push(defect(code, message, records).kafka_behavior(kafka));
                     }
                 }
             }
@@ -161,7 +161,7 @@ impl ScannedFile {
             "the last {bytes} bytes are not read: the archive exceeds the memory limit; unpack it and open the directory"
         );
         let defect = Defect::new(Code::BatchTooLarge, Location::new(&self.path, self.tail_start, offset), message);
-        self.defects.push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
+        self.batch_defects.push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
     }
 
     fn read_snapshot_time(&self) -> Option<Timestamp> {

@@ -29,7 +29,7 @@ struct ContinuityChecker<'a> {
     /// The batch at which the epoch last increased, and the epoch before it.
     last_epoch_increase: Option<(FileBatch<'a>, Epoch)>,
     /// A pending defect that explains missing offsets. The next batch determines their range.
-    pending_gap: Option<Defect>,
+    pending_tail_defect: Option<Defect>,
     /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
     pending_misplaced: Option<MisplacedBatch<'a>>,
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
@@ -62,13 +62,13 @@ pub(crate) fn check_continuity<'a>(
         ..ContinuityChecker::default()
     };
     for (index, file) in files.iter().enumerate() {
-        defects.extend(file.defects.clone());
+        defects.extend(file.batch_defects.clone());
         // Batches found after damage are covered by the defect for that damage.
         let reached = file.entries.iter();
         for entry in reached.take_while(|e| !e.has_flag(BatchEntry::SALVAGED)) {
             checker.check_batch((file, entry), defects);
         }
-        let has_no_gap = checker.pending_gap.is_none();
+        let has_no_gap = checker.pending_tail_defect.is_none();
         let is_contiguous =
             has_no_gap && checker.next_offset.is_some() && checker.next_offset == file.kind.base_offset();
         if has_no_gap && file.entries.is_empty() {
@@ -86,14 +86,14 @@ pub(crate) fn check_continuity<'a>(
             }
             // Zero bytes represent no offsets.
             Some(defect) if file.tail == Tail::Zeros => defects.push(defect),
-            Some(defect) => checker.pending_gap = Some(defect),
+            Some(defect) => checker.pending_tail_defect = Some(defect),
             None => {}
         }
     }
     defects.push_all(checker.pending_misplaced.take().and_then(|misplaced| misplaced.defect));
-    defects.push_all(checker.pending_gap.take());
+    defects.push_all(checker.pending_tail_defect.take());
     if !checker.untrusted_batch_ranges.is_empty() {
-        defects.update_each(|defect| checker.correct_lost_range(defect));
+        defects.update_each(|defect| checker.set_inferred_loss(defect));
     }
     checker.misnumbered_files
 }
@@ -110,7 +110,7 @@ impl<'a> ContinuityChecker<'a> {
         self.resolve_misplaced(entry, defects);
         self.infer_untrusted_range(entry);
         let misplaced = self.detect_misplaced((file, entry));
-        defects.push_all(self.pending_gap.take());
+        defects.push_all(self.pending_tail_defect.take());
         if !entry.is_valid_v2() {
             self.pending_untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
             defects.push_all(misplaced.and_then(|misplaced| misplaced.defect));
@@ -142,7 +142,7 @@ impl<'a> ContinuityChecker<'a> {
         let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
         let defect = Defect::new(Code::MisnumberedBatch, file.batch_location(before), summary)
             .expected_found(expected_offset, found);
-        defects.push(if file.kind.can_hold_offset(before.last_offset()) {
+        defects.push(if file.kind.can_index_offset(before.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
         } else {
             defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
@@ -162,7 +162,7 @@ impl<'a> ContinuityChecker<'a> {
     }
 
     /// Sets the loss reported for an untrusted batch to the range inferred from its neighbors.
-    fn correct_lost_range(&self, defect: &mut Defect) {
+    fn set_inferred_loss(&self, defect: &mut Defect) {
         if !matches!(defect.code, Code::CrcMismatch | Code::UnsupportedMagic) {
             return;
         }
@@ -179,18 +179,18 @@ impl<'a> ContinuityChecker<'a> {
         let base = entry.base_offset;
         let Some(next) = self.next_offset else {
             // Only the file name gives an expected offset, and a name mismatch is reported separately.
-            let is_first = entry.position == Position(0) && self.pending_gap.is_none();
+            let is_first = entry.position == Position(0) && self.pending_tail_defect.is_none();
             let expected_offset = file.kind.base_offset().filter(|named| is_first && *named != base)?;
             return Some(MisplacedBatch { batch, expected_offset, defect: None });
         };
-        if let Some(gap) = &mut self.pending_gap {
+        if let Some(gap) = &mut self.pending_tail_defect {
             if base > next {
                 let bytes = gap.lost.take().and_then(|l| l.bytes);
                 gap.lost = Some(DataLoss { bytes, ..DataLoss::from_offsets(next..base) });
             }
             return None;
         }
-        let fits_segment = file.kind.can_hold_offset(entry.last_offset());
+        let fits_segment = file.kind.can_index_offset(entry.last_offset());
         let defect = match base.cmp(&next) {
             Ordering::Equal => return None,
             Ordering::Greater => {

@@ -16,7 +16,7 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
         let message = format!("the segment is named {base} but begins at offset {}", first.base_offset);
         let defect = Defect::new(Code::SegmentNameMismatch, file.batch_location(first), message)
             .expected_found(base, first.base_offset);
-        defects.push(if file.kind.can_hold_offset(first.last_offset()) {
+        defects.push(if file.kind.can_index_offset(first.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and uses the name")
         } else {
             // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.

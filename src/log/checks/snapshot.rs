@@ -178,7 +178,7 @@ pub(crate) fn check_and_find_replay_start(
         let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
         defects.push(defect.kafka_behavior("replays whole batches, so it applies the first records twice"));
     }
-    if let Some(defect) = check_snapshot_time(snapshot, segments) {
+    if let Some(defect) = check_renamed_snapshot(snapshot, segments) {
         defects.push(conflict(defect));
     }
     if is_ahead { end.max(log_end) } else { end }
@@ -196,7 +196,7 @@ pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range
 }
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
-fn check_snapshot_time(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
+fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
     let (end, time) = (snapshot.kind.snapshot_end()?, snapshot.last_contained_time.filter(|time| time.0 > 0)?);
     // If the log contains the snapshot's last offset, the batch there is better evidence.
     let mut later =

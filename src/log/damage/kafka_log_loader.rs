@@ -76,7 +76,7 @@ impl SegmentSummary {
         let (mut indexed, mut indexed_position) = (None, 0);
         for entry in entries.take_while(|e| e.has_flag(BatchEntry::VALID_CRC) && !e.has_flag(BatchEntry::SALVAGED)) {
             let last = entry.last_offset();
-            if before_overflow.is_none() && !kind.can_hold_offset(last) {
+            if before_overflow.is_none() && !kind.can_index_offset(last) {
                 before_overflow = Some(summary.clone());
             }
             if summary.valid_bytes.saturating_sub(indexed_position) > INDEX_INTERVAL_BYTES {
@@ -93,7 +93,7 @@ impl SegmentSummary {
             }
         }
         // Kafka splits a segment whose last offset is too great, and keeps all of it.
-        let splits = summary.next_offset.is_some_and(|next| next > base && !kind.can_hold_offset(next.plus(-1)));
+        let splits = summary.next_offset.is_some_and(|next| next > base && !kind.can_index_offset(next.plus(-1)));
         match before_overflow {
             Some(before_overflow) if !splits => {
                 Self { failure: Some(RecoveryFailure::SegmentOffsetOverflow), ..before_overflow }

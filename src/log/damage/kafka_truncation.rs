@@ -12,13 +12,13 @@ pub struct Truncation {
     /// The first byte removed, and its offset if known.
     pub location: Location,
     /// The number of later segments deleted.
-    pub deleted_segments: usize,
+    pub deleted_segment_count: usize,
 }
 
 impl Truncation {
     /// Completes "truncates ...": empty, or such as " and deletes 2 later segments".
     pub(crate) fn describe_deletions(&self) -> String {
-        match self.deleted_segments {
+        match self.deleted_segment_count {
             0 => String::new(),
             1 => " and deletes the later segment".to_owned(),
             n => format!(" and deletes {n} later segments"),

@@ -56,7 +56,7 @@ pub(crate) fn mark_and_find_truncation(
     }
     let (kept, location) =
         find_first_damage(segments).into_iter().chain(first_invalid).min_by_key(|(kept, _)| *kept)?;
-    Some(Truncation { location, deleted_segments: segments.len().saturating_sub(kept) })
+    Some(Truncation { location, deleted_segment_count: segments.len().saturating_sub(kept) })
 }
 
 impl Log {

@@ -26,7 +26,7 @@ pub(crate) const LOG_DIR_ONLY_FILES: [&str; 7] = [
 /// The file in the top directory of a bundle that lists all others.
 pub(crate) const BUNDLE_MANIFEST: &str = "kraftlens-manifest.json";
 /// An empty file beside it. It is packed first and the manifest last, so a bundle that was cut short has only this.
-pub(crate) const BUNDLE_MARKER: &str = "kraftlens-manifest.required";
+pub(crate) const BUNDLE_START_MARKER: &str = "kraftlens-manifest.required";
 
 /// What a bundle has in a log directory in place of its partitions: a directory, and the file in it. Kafka cannot parse
 /// that name as a partition, so a broker refuses to start on an unpacked bundle, instead of serving it as an empty disk.
@@ -41,7 +41,7 @@ const MAX_DEPTH: u32 = 32;
 
 /// Whether a search draws conclusions from an entry of this name.
 pub(crate) fn is_discovery_marker(name: &str) -> bool {
-    let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_DIR];
+    let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_DIR];
     LOG_DIR_ONLY_FILES.contains(&name) || others.contains(&name) || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
 }
 
@@ -151,7 +151,7 @@ impl DiscoveredPaths {
             let name = file_name(&entry.path);
             if name == "server.properties" {
                 self.server_properties_files.push(entry.path);
-            } else if name == BUNDLE_MANIFEST || name == BUNDLE_MARKER {
+            } else if name == BUNDLE_MANIFEST || name == BUNDLE_START_MARKER {
                 self.manifests.push(dir.join(BUNDLE_MANIFEST));
             } else if !is_log_dir
                 && name.ends_with(".checkpoint")

@@ -1,6 +1,6 @@
 //! Classifies files by content first and name second.
 
-use super::discovery::{BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES};
+use super::discovery::{BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES};
 use super::side_files::is_data_partition;
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
@@ -93,7 +93,7 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
     if path.parent().is_some_and(has_metadata_dir_name)
         || describe_extension(&name).is_some()
         || name.ends_with("server.properties")
-        || [BUNDLE_MANIFEST, BUNDLE_MARKER, BUNDLED_PARTITIONS_FILE].contains(&&*name)
+        || [BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE].contains(&&*name)
         || LOG_DIR_ONLY_FILES.contains(&&*name)
     {
         return RetainDecision::Retain;
@@ -103,7 +103,7 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
         Some(true) => RetainDecision::Retain,
         Some(false) => RetainDecision::TopicData,
         None if may_be_log_file(path) || !file.entries.is_empty() => RetainDecision::Undecided,
-        None => RetainDecision::Discard,
+        None => RetainDecision::Unrelated,
     }
 }
 

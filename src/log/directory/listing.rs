@@ -35,7 +35,7 @@ impl IgnoredFile {
     }
 
     /// Updates the reason for a new last offset of the state.
-    pub(crate) fn update_reason(&mut self, until: Option<Offset>) {
+    pub(crate) fn update_cutoff_reason(&mut self, until: Option<Offset>) {
         if self.reason == Self::REASON_AFTER_CUTOFF || self.reason == Self::REASON_REDUNDANT {
             let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = until.is_some_and(|until| end > Some(until.plus(1)));

@@ -125,7 +125,7 @@ impl LogLoader {
         let reason = format!("it is {}", content.description());
         let defect = defect(format!("is not valid: {reason}")).lost(DataLoss::from_bytes(file.size));
         // A snapshot's offsets begin at 0.
-        let fits_name = || FileKind::from_name(&file_name(path)).is_none_or(|kind| kind.can_hold_offset(Offset(0)));
+        let fits_name = || FileKind::from_name(&file_name(path)).is_none_or(|kind| kind.can_index_offset(Offset(0)));
         let defect = match content {
             _ if wanted == FileContent::Snapshot => {
                 defect.kafka_behavior("stops when it loads the snapshot, or reads it as an empty state")
@@ -195,7 +195,7 @@ impl LogLoader {
             // A zero tail in the same file would be a duplicate report.
             self.log
                 .defects
-                .retain(|other| other.code != Code::ZeroTail || other.location.file != defect.location.file);
+                .retain_stored(|other| other.code != Code::ZeroTail || other.location.file != defect.location.file);
             self.log.defects.push(defect);
         }
         if let Some(defect) =

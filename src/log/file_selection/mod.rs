@@ -88,7 +88,7 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
 /// Fallback when there is no metadata directory: opens an archive's only metadata file.
 fn open_single_archive_member(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     let archive = storage.archive().ok_or_else(|| Error::new(ErrorKind::NoMetadata, Location::file(path)))?;
-    let files: Vec<_> = archive.files().filter(|file| file.starts_with(path)).collect();
+    let files: Vec<_> = archive.member_paths().filter(|file| file.starts_with(path)).collect();
     let is_metadata = |file: &Path| {
         may_be_log_file(file)
             && matches!(sniff_content(storage, file), Ok(FileContent::Segment | FileContent::Snapshot))

@@ -14,7 +14,7 @@ pub struct LeaderCandidates {
     /// The last known leader, if no replica is known to have all records.
     pub last_known_leader: Option<i32>,
     /// Active replicas that may lack records. Electing one is an unclean election.
-    pub out_of_sync_live: Vec<i32>,
+    pub out_of_sync_active: Vec<i32>,
 }
 
 impl LeaderCandidates {
@@ -44,7 +44,7 @@ impl LeaderCandidates {
             match (complete, is_active(id)) {
                 (true, true) => all.electable.push(id),
                 (true, false) => all.electable_once_active.push(id),
-                (false, true) => all.out_of_sync_live.push(id),
+                (false, true) => all.out_of_sync_active.push(id),
                 (false, false) => {}
             }
         }

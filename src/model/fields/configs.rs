@@ -66,7 +66,7 @@ pub(super) static CONFIG: &[Field] = &[
     LAST_RELEASE,
     Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").derive(|o, to| {
         let Id::Config(resource, key) = o.id() else { return to.null() };
-        to.put(!configs::survives_replay(ConfigResourceType(resource.kind), key));
+        to.put(!configs::is_kept_by_replay(ConfigResourceType(resource.kind), key));
     }),
 ];
 
@@ -144,11 +144,11 @@ pub(super) static QUOTA: &[Field] = &[
         .identity()
         .read(|o, to| to.put(entity(o).map(quota_entity_name))),
     Field::text("user", "the user; null when it is for every user or names none")
-        .derive(|o, to| to.put(entity(o).and_then(|e| e.part("user")).flatten())),
+        .derive(|o, to| to.put(entity(o).and_then(|e| e.part_name("user")).flatten())),
     Field::text("clientId", "the client id; null when it is for every client or names none")
-        .derive(|o, to| to.put(entity(o).and_then(|e| e.part("client-id")).flatten())),
+        .derive(|o, to| to.put(entity(o).and_then(|e| e.part_name("client-id")).flatten())),
     Field::text("ip", "the address; null when it is for every address or names none")
-        .derive(|o, to| to.put(entity(o).and_then(|e| e.part("ip")).flatten())),
+        .derive(|o, to| to.put(entity(o).and_then(|e| e.part_name("ip")).flatten())),
     Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").derive(|o, to| {
         let defaults = entity(o).into_iter().flat_map(QuotaEntity::parts).filter(|(_, name)| name.is_none());
         to.put_all(defaults.map(|(kind, _)| kind));

@@ -130,9 +130,9 @@ enum Getter {
     /// Read from the object's own records.
     FromObject(fn(&Object<'_>, &mut dyn ValueSink)),
     /// Read from a defect, without the log.
-    Defect(fn(&Defect, &mut dyn ValueSink)),
+    FromDefect(fn(&Defect, &mut dyn ValueSink)),
     /// Read from what a diagnosis adds to a defect, without the log.
-    Problem(fn(&Problem, &mut dyn ValueSink)),
+    FromProblem(fn(&Problem, &mut dyn ValueSink)),
     /// Derived from the whole state. Never compared.
     FromState(for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)),
 }
@@ -213,11 +213,11 @@ impl Field {
     }
 
     const fn read_defect(self, get: fn(&Defect, &mut dyn ValueSink)) -> Self {
-        Self { getter: Getter::Defect(get), ..self }
+        Self { getter: Getter::FromDefect(get), ..self }
     }
 
     const fn read_problem(self, get: fn(&Problem, &mut dyn ValueSink)) -> Self {
-        Self { getter: Getter::Problem(get), ..self }
+        Self { getter: Getter::FromProblem(get), ..self }
     }
 
     const fn read(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
@@ -257,7 +257,7 @@ impl Field {
             Getter::Brokers(list) => sink.put(object.partition_view().map(|view| view.list(list))),
             Getter::Directories => sink.put_all(directories(object).map(DirectoryId)),
             Getter::FromObject(get) => get(object, sink),
-            Getter::Defect(_) | Getter::Problem(_) => match object.data() {
+            Getter::FromDefect(_) | Getter::FromProblem(_) => match object.data() {
                 ObjectData::Problem(defect, problem) => self.write_problem(defect, problem, sink),
                 _ => sink.null(),
             },
@@ -271,8 +271,8 @@ impl Field {
     /// Writes a field of a defect or problem, or null if it requires the log.
     fn write_problem(&self, defect: &Defect, problem: Option<&Problem>, sink: &mut dyn ValueSink) {
         match (self.getter, problem) {
-            (Getter::Defect(get), _) => get(defect, sink),
-            (Getter::Problem(get), Some(problem)) => get(problem, sink),
+            (Getter::FromDefect(get), _) => get(defect, sink),
+            (Getter::FromProblem(get), Some(problem)) => get(problem, sink),
             _ => sink.null(),
         }
     }

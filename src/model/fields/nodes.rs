@@ -21,7 +21,7 @@ const FEATURE_RANGES: Field =
         .read(write_features);
 
 const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
-    .derive(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::infer_release(max))));
+    .derive(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::release_by_max_level(max))));
 
 const METADATA_VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
     .derive(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
@@ -73,7 +73,9 @@ pub(super) static BROKER: &[Field] = &[
         },
     ),
     Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it").derive_from_state(
-        |o, d, to| to.put(d.record_time(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fencing_record))),
+        |o, d, to| {
+            to.put(d.record_time(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)))
+        },
     ),
     Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
         .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.broker()?.broker.registration)))),

@@ -86,7 +86,7 @@ impl NodeHistory {
     pub fn read(image: &Image) -> Self {
         let own = image.log();
         let earlier = own
-            .has_older_history()
+            .may_have_older_history()
             .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {

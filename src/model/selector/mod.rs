@@ -285,13 +285,13 @@ impl Selector {
             }
             Self::User(name) => match &subject.id {
                 Some(Id::Scram(_, user)) => name.matches(user),
-                Some(Id::Quota(entity, _)) => is_named(entity.part("user").flatten(), name),
+                Some(Id::Quota(entity, _)) => is_named(entity.part_name("user").flatten(), name),
                 _ => {
                     is_named(subject.principal_or_leader.as_deref().and_then(|owner| owner.strip_prefix("User:")), name)
                 }
             },
             Self::Client(name) => {
-                matches!(&subject.id, Some(Id::Quota(entity, _)) if is_named(entity.part("client-id").flatten(), name))
+                matches!(&subject.id, Some(Id::Quota(entity, _)) if is_named(entity.part_name("client-id").flatten(), name))
             }
             Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
                 let is_below = |topic: Option<&str>| {

@@ -70,7 +70,7 @@ pub(super) struct Adviser<'a> {
 
 impl Adviser<'_> {
     /// The commands that send the request, as the remedy has edited it; none if they would fail or change nothing.
-    pub(super) fn update_commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
+    pub(super) fn feature_commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
         let changes = match remedy {
             None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
             None => self.request.changes.clone(),
@@ -103,13 +103,13 @@ impl Adviser<'_> {
         let mut tasks: BTreeMap<NodeTask, Vec<BlockingNode>> = BTreeMap::new();
         let mut add = |task, node| tasks.entry(task).or_default().push(cluster.resolve_active_controller(node));
         let mut needed_release = String::new();
-        let voters = cluster.live_and_static_voters();
+        let voters = cluster.all_voters();
         for action in &remedy.actions {
             match action {
                 RemedyAction::RunRelease { node, release } => {
                     needed_release = format!("Kafka {release} or later");
                     match *node {
-                        BlockingNode::ActiveController if cluster.is_leader_checked_via_registration() => {}
+                        BlockingNode::ActiveController if cluster.is_leader_check_redundant() => {}
                         BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
                             add(NodeTask::StartToRegister, *node)
                         }
@@ -212,7 +212,7 @@ impl Adviser<'_> {
         if retirement.is_impossible() {
             return steps;
         }
-        if self.cluster.live_and_static_voters().into_iter().eq([id]) {
+        if self.cluster.all_voters().into_iter().eq([id]) {
             steps.push(Fix::new("it is the only voter: add another controller to the quorum, and remove this one"));
         } else {
             let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);

@@ -157,7 +157,7 @@ fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVe
         blockers: find_blockers(image, cluster, variant, &verdicts),
         skipped: skipped.map(|controller| controller.id).collect(),
         fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &verdicts)).unwrap_or_default(),
-        commands: adviser.update_commands(remedy.as_ref(), &verdicts),
+        commands: adviser.feature_commands(remedy.as_ref(), &verdicts),
         verdicts,
         remedy,
     }

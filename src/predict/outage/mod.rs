@@ -243,7 +243,7 @@ impl<'a> Outage<'a> {
         let candidates = LeaderCandidates::with_failed_brokers(view, self.elr_enabled, active, |id| !is_left(id));
         let before = view.partition.leader().0;
         let clean = if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
-        let unclean = candidates.out_of_sync_live.first().copied();
+        let unclean = candidates.out_of_sync_active.first().copied();
         let unclean = unclean.filter(|_| clean.is_none() && self.unclean_policy.is_enabled(topic));
         let in_sync = ReplicaSet::new(view.isr);
         let mut isr: Vec<i32> = left.into_iter().filter(|id| in_sync.contains(*id)).collect();

@@ -244,7 +244,7 @@ impl ReplicaInventory {
     }
 
     /// Marks replicas as lost if all brokers that they would be copied from lack them too. `reports` has broker ids.
-    pub(crate) fn mark_lost_on_all_brokers(reports: &mut [(i32, &mut Self)], image: &Image) {
+    pub(crate) fn mark_lost_if_no_source(reports: &mut [(i32, &mut Self)], image: &Image) {
         let mut lacking = HashSet::new();
         for (id, report) in
             reports.iter().filter(|(_, report)| report.classifications.iter().any(|all| !all.is_empty()))

@@ -66,13 +66,13 @@ pub(crate) fn find_blockers(
     variant: KafkaVariant,
     verdicts: &[FeatureVerdict],
 ) -> Vec<Blocker> {
-    let (voters, down) = (cluster.live_and_static_voters(), cluster.down_brokers());
+    let (voters, down) = (cluster.all_voters(), cluster.down_brokers());
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
     for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
         let (refused_by, cause) = match *refusal {
             Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
-                if cluster.is_leader_checked_via_registration() =>
+                if cluster.is_leader_check_redundant() =>
             {
                 continue;
             }

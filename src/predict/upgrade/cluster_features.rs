@@ -232,14 +232,14 @@ impl ClusterFeatures {
     }
 
     /// The union of live and static voters.
-    pub(crate) fn live_and_static_voters(&self) -> BTreeSet<i32> {
+    pub(crate) fn all_voters(&self) -> BTreeSet<i32> {
         let live = self.live_voters.iter().flatten();
         live.chain(&self.static_voters.ids).copied().collect()
     }
 
     /// Whether the active controller's ranges are borrowed from a registration that is checked anyway: its own as a
     /// broker, or that of a voter when it is unknown which one leads.
-    pub(crate) fn is_leader_checked_via_registration(&self) -> bool {
+    pub(crate) fn is_leader_check_redundant(&self) -> bool {
         match (self.active_controller.source, self.active_controller.id()) {
             (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
             (RangeSource::Controllers, None) => self.checks_controller_ranges(),
@@ -270,7 +270,7 @@ impl ClusterFeatures {
 
     /// Whether a node is a live or static voter.
     pub(crate) fn is_voter(&self, id: i32) -> bool {
-        self.live_and_static_voters().contains(&id)
+        self.all_voters().contains(&id)
     }
 }
 

@@ -71,7 +71,7 @@ fn is_applied_by_shell(record: &MetadataRecord<'_>) -> bool {
         // Kafka: SupportedConfigChecker, in ConfigurationsDelta.replay.
         MetadataRecord::Config(r) => {
             let resource = codes::ConfigResourceType(r.resource_type);
-            configs::survives_replay_in(EMULATED_RELEASE, resource, &r.name.to_str())
+            configs::is_kept_by_replay_in(EMULATED_RELEASE, resource, &r.name.to_str())
         }
         // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {

@@ -28,14 +28,14 @@ pub(super) struct TaggedField {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reader {
     pub(super) version: i16,
-    pub(super) highest_version: i16,
+    pub(super) highest_known_version: i16,
     pub(super) strictness: Strictness,
 }
 
 impl Reader {
     pub(super) fn new(schema: &Record, version: i16, strictness: Strictness) -> Self {
         // Kafka: a version that is negative as a short behaves like version 0.
-        Self { version: version.max(0), highest_version: schema.versions.highest(), strictness }
+        Self { version: version.max(0), highest_known_version: schema.versions.highest(), strictness }
     }
 
     /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
@@ -175,7 +175,7 @@ impl Reader {
 
     fn read_nested<'a>(self, layout: &'a schema::Struct, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         // Kafka: only nested structs refuse a version that their schema does not know.
-        if self.version > self.highest_version {
+        if self.version > self.highest_known_version {
             return Err(cursor.error(CursorErrorKind::UnknownVersion(self.version)));
         }
         self.read_struct(layout, cursor).map(Value::Struct)

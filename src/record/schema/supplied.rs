@@ -45,8 +45,11 @@ impl SuppliedSchemas {
     pub fn load(path: &Path) -> Result<Self> {
         let jar = find_metadata_jar(path);
         let path = jar.as_deref().unwrap_or(path);
-        let options =
-            ArchiveOptions { mmap: false, decompression_budget: JAR_DECOMPRESSION_BUDGET, classifier: retain_if_json };
+        let options = ArchiveOptions {
+            mmap: false,
+            decompression_budget: JAR_DECOMPRESSION_BUDGET,
+            retain_policy: retain_if_json,
+        };
         let files = Storage::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);
         let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
@@ -100,7 +103,7 @@ fn is_json(file: &Path) -> bool {
 
 /// Decides whether to keep a file from a stream. A standalone file has an empty name.
 fn retain_if_json(file: &Path, _: &[u8]) -> RetainDecision {
-    if is_json(file) || file == Path::new("") { RetainDecision::Retain } else { RetainDecision::Discard }
+    if is_json(file) || file == Path::new("") { RetainDecision::Retain } else { RetainDecision::Unrelated }
 }
 
 /// The jar with the schemas in an installation of Kafka, or in its `libs`.

@@ -9,7 +9,7 @@ use std::sync::mpsc;
 pub(crate) const CHUNK_BYTES: usize = 256 << 10;
 
 /// Preallocates a buffer for `rows`, since growing it costs more than filling it.
-pub(crate) fn chunk_buffer(rows: &Range<usize>) -> String {
+pub(crate) fn new_chunk_buffer(rows: &Range<usize>) -> String {
     String::with_capacity((rows.len() * 1024).min(CHUNK_BYTES))
 }
 

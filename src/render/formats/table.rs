@@ -3,7 +3,7 @@
 use super::color::Paint;
 use super::csv::quote_csv_cell;
 use super::json::SCHEMA_VERSION;
-use super::parallel::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
+use super::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use super::rows::RowFormat;
 use crate::base::text::{Append as _, display_width, truncate_end};
 use crate::export::tables::CellWriter;
@@ -147,7 +147,7 @@ impl TableWriter<'_> {
         let make = |range: Range<usize>| {
             let mut buffer = RowBuffer {
                 table: self,
-                text: chunk_buffer(&range),
+                text: new_chunk_buffer(&range),
                 cell_ends: Vec::new(),
                 column: 0,
                 remaining_rows: range,

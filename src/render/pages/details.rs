@@ -250,7 +250,8 @@ pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
         return None;
     }
     let last = brokers.values().filter_map(|broker| {
-        let record = if broker.in_controlled_shutdown { broker.shutdown_record } else { broker.fencing_record };
+        let record =
+            if broker.in_controlled_shutdown { broker.shutdown_change_record } else { broker.fenced_change_record };
         Some((EventTime::from(&image.log().origin(record)?), broker))
     });
     let (since, last) = last.max_by_key(|(since, _)| since.offset)?;

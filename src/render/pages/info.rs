@@ -35,7 +35,7 @@ impl Page {
             diagnosis.worst_severity().and_then(Tone::from_severity).unwrap_or(Tone::Heading),
         );
         let first = diagnosis.actionable_causes().next();
-        let (next, mut steps) = next_steps(assessment);
+        let (next, mut steps) = advice_and_step_rows(assessment);
         self.optional_line(next.clone(), None);
         let mut loss = loss_rows(assessment);
         // The headline and two empty lines.
@@ -151,7 +151,7 @@ pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]
 }
 
 /// The second line of the page, and the steps that are not in it.
-fn next_steps(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
+fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if diagnosis.worst_severity().is_none() {
         return (describe_outlook(assessment), Vec::new());
@@ -196,7 +196,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
             ))
         }
         Situation::Stopped { how: StopKind::Clean, .. }
-            if diagnosis.all_clear_caveat().is_none() && plan.loss.is_empty() =>
+            if diagnosis.no_problem_caveat().is_none() && plan.loss.is_empty() =>
         {
             let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
                 0 => return None,

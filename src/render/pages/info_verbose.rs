@@ -46,7 +46,7 @@ impl Page {
 }
 
 /// A row for each of the first few texts, and how many more there are.
-fn limited_rows(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
+fn rows_under_label(label: &str, max: usize, texts: impl Iterator<Item = String>) -> Vec<Row> {
     let mut texts = texts.fuse();
     let mut rows: Vec<Row> = texts.by_ref().take(max).map(|text| Row::new("", text)).collect();
     rows.extend(Row::and_n_more(texts.count() as u64));
@@ -101,18 +101,18 @@ fn file_rows(node: &Node) -> Vec<Row> {
     let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
-    rows.extend(limited_rows("--at takes", MAX_ROWS_PER_LABEL, ranges));
+    rows.extend(rows_under_label("--at takes", MAX_ROWS_PER_LABEL, ranges));
     let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
-    rows.extend(limited_rows("ignored", MAX_ROWS_PER_LABEL, ignored));
+    rows.extend(rows_under_label("ignored", MAX_ROWS_PER_LABEL, ignored));
     let large = log.batches().filter(Batch::may_be_applied).filter_map(|batch| describe_oversized_batch(&batch));
-    rows.extend(limited_rows("large", MAX_ROWS_PER_LABEL, large));
+    rows.extend(rows_under_label("large", MAX_ROWS_PER_LABEL, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_or_overridden_versions(record).into_iter().map(move |(first, last, overrides)| {
             let overrides = if overrides { ", replacing the built-in schema" } else { "" };
             format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.type_id)
         })
     });
-    rows.extend(limited_rows("--schema", MAX_ROWS_PER_LABEL, schemas));
+    rows.extend(rows_under_label("--schema", MAX_ROWS_PER_LABEL, schemas));
     rows
 }
 
@@ -168,14 +168,14 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     };
     let note = |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
     let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);
-    rows.extend(limited_rows("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
+    rows.extend(rows_under_label("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
     let removed = quorum.voter_history().windows(2).flat_map(|sets| {
         let is_kept =
             |old: &Voter| sets[1].voters.iter().any(|new| (new.id, new.directory_id) == (old.id, old.directory_id));
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
         gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
-    rows.extend(limited_rows("removed", MAX_ROWS_PER_LABEL, removed));
+    rows.extend(rows_under_label("removed", MAX_ROWS_PER_LABEL, removed));
     let registered = controllers.values().map(|controller| {
         let is_voter = voter_ids.iter().any(|id| id.0 == controller.id);
         let since = since_suffix(log, controller.registration);
@@ -193,7 +193,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         });
         format!("{}: {role}{range}", controller.id)
     });
-    rows.extend(limited_rows("controllers", MAX_NODES, registered));
+    rows.extend(rows_under_label("controllers", MAX_NODES, registered));
     rows
 }
 

@@ -27,10 +27,12 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut rows = Vec::new();
     match group_blockers(&answer.blockers).as_slice() {
         _ if !is_about_nodes => {}
-        [all] => page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_blockers(all)), None),
+        [all] => {
+            page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_block_reason(all)), None)
+        }
         groups => {
             let row =
-                |group: &Vec<&Blocker>| Row::new(format_blockers(group.iter().copied()), describe_blockers(group));
+                |group: &Vec<&Blocker>| Row::new(format_blockers(group.iter().copied()), describe_block_reason(group));
             rows.extend(capped_rows(groups.iter().map(row)));
         }
     }
@@ -190,7 +192,7 @@ impl PreflightPage<'_> {
         }
         let text = match group_blockers(&other.blockers).first() {
             Some(group) => {
-                format!("refuses it: {} {}", format_blockers(group.iter().copied()), describe_blockers(group))
+                format!("refuses it: {} {}", format_blockers(group.iter().copied()), describe_block_reason(group))
             }
             None => {
                 let skipped = other.skipped.iter().map(|id| BlockingNode::Controller(*id));
@@ -368,7 +370,7 @@ fn group_blockers(blockers: &[Blocker]) -> Vec<Vec<&Blocker>> {
 }
 
 /// What follows the names of a group of nodes: `last registered on 2026-03-02 with Kafka 3.9 (levels 1 to 21)`.
-fn describe_blockers(group: &[&Blocker]) -> String {
+fn describe_block_reason(group: &[&Blocker]) -> String {
     let Some(Blocker { cause, feature, range, release, status, .. }) = group.first() else { return String::new() };
     let by_number = |one, many| if group.len() == 1 { one } else { many };
     let levels = match range {

@@ -5,7 +5,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::{Code, ConsequenceKind, DataLoss, Problem, Severity};
 use crate::base::text::{Thousands, capitalize, counted};
 use crate::diagnosis::Cause;
-use crate::diagnosis::rule_runner::rule;
+use crate::diagnosis::rule_runner::find_rule;
 use crate::log::FileKind;
 use crate::plan::Assessment;
 use crate::render::{Block, Page, Row, SEVERITY_WIDTH, Tone};
@@ -32,7 +32,7 @@ impl Page {
             let location_text = if symptom.location == Location::default() {
                 String::new()
             } else {
-                format!(" ({})", format_location(&symptom.location, dir))
+                format!(" ({})", format_relative_location(&symptom.location, dir))
             };
             Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
         }));
@@ -79,7 +79,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     {
         // Files in the metadata directory need no path.
         let metadata_dir = dir.filter(|dir| dir.ends_with("__cluster_metadata-0"));
-        rows.push(Row::new("at", format_location(&problem.location, metadata_dir)));
+        rows.push(Row::new("at", format_relative_location(&problem.location, metadata_dir)));
     }
     // The same problem on another node is in the title.
     let is_new = |symptom: &&Problem| {
@@ -87,7 +87,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
     rows.extend(symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
-        let same = || format!("the same at {}", format_location(&symptom.location, dir));
+        let same = || format!("the same at {}", format_relative_location(&symptom.location, dir));
         Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
     }));
     rows.extend(Row::and_n_more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
@@ -100,14 +100,14 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     const MAX_DETAILS: usize = 10;
     let mut rows = affected_rows(problem, MAX_DETAILS);
     if problem.affected.is_none() && problem.location != Location::default() {
-        rows.push(Row::new("at", format_location(&problem.location, dir)));
+        rows.push(Row::new("at", format_relative_location(&problem.location, dir)));
     }
     let values = [("expected", &problem.expected), ("found", &problem.found)];
     rows.extend(values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))));
     let others = [("against", &problem.conflict), ("because", &problem.caused_by)];
     rows.extend(others.into_iter().filter_map(|(label, other)| {
         let (other_location, what) = other.as_ref()?;
-        Some(Row::new(label, format!("{what} ({})", format_location(other_location, dir))))
+        Some(Row::new(label, format!("{what} ({})", format_relative_location(other_location, dir))))
     }));
     rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("lost", text)));
     for (n, batch) in problem.salvageable_batches.iter().take(MAX_DETAILS).enumerate() {
@@ -128,7 +128,7 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         Row::new("", format!("{not}without this record the rest {does}"))
     }));
     // The general meaning does not apply to a problem that another one caused.
-    let rule = rule(problem.code).filter(|_| problem.caused_by.is_none());
+    let rule = find_rule(problem.code).filter(|_| problem.caused_by.is_none());
     rows.extend(rule.map(|rule| Row::new("means", rule.meaning)));
     rows
 }
@@ -184,7 +184,7 @@ fn describe_log_offset(location: &Location) -> Option<String> {
 }
 
 /// A place, with its file by its name in the directory.
-fn format_location(location: &Location, dir: Option<&Path>) -> String {
+fn format_relative_location(location: &Location, dir: Option<&Path>) -> String {
     let mut location = location.clone();
     if let Some(file) = &location.file {
         let below = dir.and_then(|dir| file.strip_prefix(dir).ok());

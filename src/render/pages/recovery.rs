@@ -60,7 +60,7 @@ pub(crate) fn recovery_page(
         count(outcome.topics, "topic", "topics"),
         count(outcome.partitions, "partition", "partitions")
     );
-    if recovery.has_losses() {
+    if recovery.may_have_losses() {
         page.line(format!("This plan brings back {size}, but not everything: read what is lost."), Tone::Error);
     } else {
         page.line(format!("This plan brings back {size}. No loss was found."), Tone::Heading);

@@ -103,7 +103,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
         let is_open = affected.impact == Impact::NoLeader && !outage.unclean_policy.is_setting_known(affected.topic);
-        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.out_of_sync_live.is_empty()
+        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.out_of_sync_active.is_empty()
     };
     if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
         let text = "whether unclean.leader.election.enable is set on the controllers; if so, others lead and records \
@@ -141,7 +141,7 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
                 }
                 others => format!("offline until broker {} is back", join_or(others)),
             };
-            match outcome.candidates.out_of_sync_live.as_slice() {
+            match outcome.candidates.out_of_sync_active.as_slice() {
                 [] => until,
                 others => format!("{until}; broker {} lacks records", join_or(others)),
             }

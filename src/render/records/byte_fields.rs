@@ -84,7 +84,7 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
         let field = bytes.get(label.span.clone());
         // A single zero byte means no tagged fields.
         let is_empty = label.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
-        let hidden = !reveal && !is_empty && is_hidden(&label, hides_value, redacts_unparsed_bytes);
+        let hidden = !reveal && !is_empty && should_redact_span(&label, hides_value, redacts_unparsed_bytes);
         ByteField {
             position: start + label.span.start as u64,
             length: label.span.len(),
@@ -98,7 +98,7 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
 }
 
 /// Whether to redact a span. Framing numbers and non-secret fields are shown unless the whole value is hidden.
-fn is_hidden(label: &LabeledSpan<'_>, hides_value: bool, redacts_unparsed_bytes: bool) -> bool {
+fn should_redact_span(label: &LabeledSpan<'_>, hides_value: bool, redacts_unparsed_bytes: bool) -> bool {
     let in_value = label.depth > 0 || label.path == "value";
     match label.field {
         _ if hides_value && in_value => true,

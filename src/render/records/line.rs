@@ -38,7 +38,7 @@ impl Display for RecordLine<'_, '_, '_> {
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
             RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
         }
-        self.write_key_and_headers(f)?;
+        self.write_unusual_fields(f)?;
         let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
         // A committed transaction is labelled only on its first record.
         let tone = match outcome {
@@ -105,7 +105,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     fn write_supplied_schema_record(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
         let Some(decoded) = external.dynamic() else { return Ok(()) };
         if !self.omits_type_and_subject {
-            f.write_str(&type_label(decoded.schema.name()))?;
+            f.write_str(&schema_name_to_label(decoded.schema.name()))?;
         }
         if !self.reveal && redaction::redacts_supplied_schema_value(self.context.batch.has_valid_crc(), decoded) {
             write!(f, "  {REDACTED}")?;
@@ -262,7 +262,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes what metadata records normally lack: a key, headers, attributes or their own timestamp.
-    fn write_key_and_headers(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn write_unusual_fields(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
         if let Some(key) = record.key.filter(|_| !self.context.batch.header.is_control()) {
@@ -298,7 +298,7 @@ pub(crate) fn record_type_label(context: &RecordContext<'_, '_>) -> String {
         (RecordContent::Control(Ok(parsed)), _) => control_name(&parsed.record).to_owned(),
         (RecordContent::Control(Err(_)), _) | (_, None) => String::new(),
         (_, Some(key)) => match context.batch.log.schemas().metadata(key) {
-            Some(schema) => type_label(schema.name()),
+            Some(schema) => schema_name_to_label(schema.name()),
             None => format!("type {key}"),
         },
     }
@@ -318,7 +318,7 @@ fn control_name(record: &ControlRecord<'_>) -> &'static str {
 }
 
 /// Turns `RegisterBrokerRecord` into `register broker`.
-fn type_label(schema: &str) -> String {
+fn schema_name_to_label(schema: &str) -> String {
     if schema == "NoOpRecord" {
         return "NoOp".to_owned();
     }

@@ -25,7 +25,7 @@ use timeline::Timeline;
 /// The kinds of objects that decide who may do what.
 const ACCESS_KINDS: [(Kind, &str); 4] =
     [(Kind::Acl, "ACLs"), (Kind::Scram, "SCRAM users"), (Kind::Token, "Delegation tokens"), (Kind::Quota, "Quotas")];
-const SECTIONS: [&str; 7] = [
+const SECTION_TITLES: [&str; 7] = [
     "Problems and plan",
     "Outages and events",
     "Nodes",
@@ -74,7 +74,7 @@ impl Report<'_> {
                     style { (PreEscaped(include_str!("style.css"))) }
                 }
                 body {
-                    @if self.clusters.len() > 1 { (self.overview(&title)) }
+                    @if self.clusters.len() > 1 { (self.verdict_table(&title)) }
                     @for (index, cluster) in self.clusters.iter().enumerate() { (cluster.article(index + 1, self)) }
                     footer {
                         "Written by kraftlens " (env!("CARGO_PKG_VERSION")) " from files, without connecting to Kafka."
@@ -87,7 +87,7 @@ impl Report<'_> {
         page.into_string().replace("<tr", "\n<tr").replace("<g>", "\n<g>").replace("<section", "\n<section") + "\n"
     }
 
-    fn overview(&self, title: &str) -> Markup {
+    fn verdict_table(&self, title: &str) -> Markup {
         let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
             html! { tr.(cluster.verdict_class(self)) {
                 td { a href={ "#c" (index + 1) } { (text_to_html(&cluster.title())) } }
@@ -127,7 +127,7 @@ impl ClusterReport<'_> {
     fn verdict_class(&self, report: &Report<'_>) -> &'static str {
         let diagnosis = &self.assessment.diagnosis;
         match diagnosis.worst_severity() {
-            None if self.verdict_caveats(report).is_empty() && diagnosis.all_clear_caveat().is_none() => "good",
+            None if self.verdict_caveats(report).is_empty() && diagnosis.no_problem_caveat().is_none() => "good",
             None => "warning",
             severity => markup::severity_class(severity),
         }
@@ -203,8 +203,8 @@ impl ClusterReport<'_> {
             @for ((nodes, _), timeline) in self.histories_by_branch.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) } }
             }
-            nav { @for (index, name) in (1..).zip(SECTIONS) { a href={ "#c" (number) "-" (index) } { (name) } } }
-            @for (index, (name, content)) in SECTIONS.iter().zip(sections).enumerate() {
+            nav { @for (index, name) in (1..).zip(SECTION_TITLES) { a href={ "#c" (number) "-" (index) } { (name) } } }
+            @for (index, (name, content)) in SECTION_TITLES.iter().zip(sections).enumerate() {
                 section #{ "c" (number) "-" (index + 1) } { h2 { span { (index + 1) } (name) } (content) }
             }
         } }

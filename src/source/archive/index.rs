@@ -78,7 +78,7 @@ impl Archive {
                                 data_partition = Some(dir.to_owned());
                                 MemberData::Unreadable(TOPIC_DATA_REASON.into())
                             }
-                            Ok(retained) if retained.decision == RetainDecision::Discard => {
+                            Ok(retained) if retained.decision == RetainDecision::Unrelated => {
                                 self.budget.add(retained.charged_bytes);
                                 MemberData::Unreadable("it is ignored inside an archive; unpack it".into())
                             }

@@ -56,12 +56,10 @@ pub(crate) struct Archive {
     explicit_dirs: BTreeMap<PathBuf, Option<FilePermissions>>,
     defects: Defects,
     budget: MemoryBudget,
-    /// Archive bytes already credited to the budget.
-    budgeted_input_bytes: u64,
+    credited_input_bytes: u64,
     /// The remaining budget for probing deflated members.
     member_probe_budget: MemoryBudget,
-    /// Decides which streamed members to keep.
-    classifier: fn(&Path, &[u8]) -> RetainDecision,
+    retain_policy: fn(&Path, &[u8]) -> RetainDecision,
 }
 
 /// How an archive is read.
@@ -72,7 +70,7 @@ pub(crate) struct ArchiveOptions {
     /// The decompression budget in bytes for its first 1 MiB.
     pub(crate) decompression_budget: u64,
     /// Decides from its path and first bytes whether to keep a streamed member.
-    pub(crate) classifier: fn(&Path, &[u8]) -> RetainDecision,
+    pub(crate) retain_policy: fn(&Path, &[u8]) -> RetainDecision,
 }
 
 /// Who owns a file, and its Unix permission bits.
@@ -115,8 +113,7 @@ enum MemberData {
 enum ArchiveFormat {
     Tar,
     CompressedTar(Compression),
-    /// A single compressed file.
-    Compressed(Compression),
+    CompressedFile(Compression),
     Zip,
     /// A single piped file rather than an archive.
     PipedFile,
@@ -134,7 +131,7 @@ impl ArchiveFormat {
             // On error, use what was decompressed so far.
             let _ = decoder.take(512).read_to_end(&mut head);
             let is_tar = is_tar(&head);
-            return Some(if is_tar { Self::CompressedTar(compression) } else { Self::Compressed(compression) });
+            return Some(if is_tar { Self::CompressedTar(compression) } else { Self::CompressedFile(compression) });
         }
         is_tar(bytes).then_some(Self::Tar)
     }
@@ -162,9 +159,9 @@ impl Archive {
             explicit_dirs: BTreeMap::new(),
             defects: Defects::default(),
             budget: MemoryBudget::new(options.decompression_budget),
-            budgeted_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
+            credited_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
             member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
-            classifier: options.classifier,
+            retain_policy: options.retain_policy,
         }
     }
 
@@ -211,11 +208,11 @@ impl Archive {
 
     /// Reads the input once, copying the relevant members. A single file gets `name`.
     fn index_stream(&mut self, input: &mut dyn BufRead, name: &Path, max_bytes: u64) {
-        use ArchiveFormat::{Compressed, CompressedTar, PipedFile, Tar, Zip};
+        use ArchiveFormat::{CompressedFile, CompressedTar, PipedFile, Tar, Zip};
         match self.format {
             Tar => self.index_tar(TarReader::new(CountingReader::new(input), max_bytes), None),
             CompressedTar(codec) => self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None),
-            Compressed(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
+            CompressedFile(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
             Zip | PipedFile => self.index_single_file(name, CountingReader::new(input)),
         }
     }
@@ -224,14 +221,14 @@ impl Archive {
     fn detect_bundle(&mut self, head: &[u8]) {
         const GZIP_HEADER_BYTES: usize = 10;
         if head.get(GZIP_HEADER_BYTES..).is_some_and(|rest| rest.starts_with(BUNDLE_COMMENT)) {
-            (self.is_bundle, self.budgeted_input_bytes) = (true, 0);
+            (self.is_bundle, self.credited_input_bytes) = (true, 0);
         }
     }
 
     /// Grows the budgets, given the total archive bytes read so far.
     fn grow_budgets(&mut self, read: u64) {
-        let more = read.saturating_sub(self.budgeted_input_bytes);
-        self.budgeted_input_bytes = self.budgeted_input_bytes.saturating_add(more);
+        let more = read.saturating_sub(self.credited_input_bytes);
+        self.credited_input_bytes = self.credited_input_bytes.saturating_add(more);
         self.budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         self.member_probe_budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
     }
@@ -251,7 +248,7 @@ impl Archive {
         match self.format {
             ArchiveFormat::Tar => "a tar archive",
             ArchiveFormat::CompressedTar(_) => "a compressed tar archive",
-            ArchiveFormat::Compressed(_) => "a compressed file",
+            ArchiveFormat::CompressedFile(_) => "a compressed file",
             ArchiveFormat::Zip => "a zip archive",
             ArchiveFormat::PipedFile => "a stream",
         }
@@ -268,7 +265,7 @@ impl Archive {
     }
 
     /// All files in it, in the order of their paths.
-    pub(crate) fn files(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn member_paths(&self) -> impl Iterator<Item = PathBuf> {
         self.members.keys().map(|name| self.path.join(name))
     }
 
@@ -298,7 +295,7 @@ impl Archive {
     pub(super) fn is_compressed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
             MemberData::Plain { .. } => {
-                matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::Compressed(_))
+                matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::CompressedFile(_))
             }
             MemberData::Deferred(deferred) => !deferred.data_location.is_uncompressed(),
             MemberData::Unreadable(_) => false,

@@ -13,7 +13,7 @@ pub(crate) enum RetainDecision {
     /// Discard: it is topic data, so its directory is a data partition.
     TopicData,
     /// Discard: it is unrelated.
-    Discard,
+    Unrelated,
     /// More bytes are needed to decide.
     Undecided,
 }
@@ -96,7 +96,7 @@ impl Archive {
                 decision = if next_check > MAX_CLASSIFY_BYTES {
                     RetainDecision::Retain
                 } else {
-                    (self.classifier)(name, buffer.bytes())
+                    (self.retain_policy)(name, buffer.bytes())
                 };
                 next_check = next_check.saturating_mul(2);
             }
@@ -107,7 +107,7 @@ impl Archive {
         }
         let content = buffer.bytes();
         // Keep other small files, since they may still be needed.
-        if decision == RetainDecision::Undecided && (self.classifier)(name, content) == RetainDecision::TopicData {
+        if decision == RetainDecision::Undecided && (self.retain_policy)(name, content) == RetainDecision::TopicData {
             decision = RetainDecision::TopicData;
         }
         let bytes =

@@ -169,7 +169,7 @@ impl<S: TarInput> TarReader<S> {
                 continue;
             };
             is_resyncing = false;
-            self.set_content_size(size);
+            self.expect_content(size);
             match header.entry_type() {
                 EntryType::GNULongName => extended.name = self.read_long_name(size)?,
                 EntryType::GNULongLink => extended.link = self.read_long_name(size)?,
@@ -186,7 +186,7 @@ impl<S: TarInput> TarReader<S> {
     }
 
     /// Expects `content` bytes next, padded to a whole block.
-    fn set_content_size(&mut self, content: u64) {
+    fn expect_content(&mut self, content: u64) {
         self.unread_content = content;
         let blocks = content.div_ceil(BLOCK_SIZE);
         self.padding = blocks.saturating_mul(BLOCK_SIZE).saturating_sub(content);
@@ -233,7 +233,7 @@ impl<S: TarInput> TarReader<S> {
     fn parse_entry(&mut self, header: &Header, extended: ExtendedHeader) -> io::Result<Option<TarEntry>> {
         // A size beyond 8 GiB does not fit the field, and then is in the attributes.
         let stored = extended.size.unwrap_or(self.unread_content);
-        self.set_content_size(stored);
+        self.expect_content(stored);
         let path = extended.sparse_name.or(extended.name);
         let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
         let id = |id: io::Result<u64>| u32::try_from(id.ok()?).ok();
@@ -256,16 +256,16 @@ impl<S: TarInput> TarReader<S> {
                     is_symbolic: header.entry_type() == EntryType::Symlink,
                 };
                 // Some writers give a hard link its target's size, but it has no content.
-                self.set_content_size(0);
+                self.expect_content(0);
             }
             EntryType::GNUSparse => self.read_gnu_sparse_map(header, &mut entry)?,
             EntryType::Block | EntryType::Char | EntryType::Fifo => {
                 entry.kind = TarEntryKind::Unreadable("it is not a regular file".to_owned());
-                self.set_content_size(0);
+                self.expect_content(0);
             }
             EntryType::Directory => {
                 entry.kind = TarEntryKind::Directory;
-                self.set_content_size(0);
+                self.expect_content(0);
             }
             // GNU extensions: volume labels, multi-volume continuations and directory listings.
             kind if b"VMDN".contains(&kind.as_byte()) => entry.kind = TarEntryKind::Ignored,

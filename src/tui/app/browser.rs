@@ -31,7 +31,7 @@ pub(crate) struct Screen {
     pub(crate) panels: Vec<Box<dyn View>>,
     pub(crate) active_panel: usize,
     /// The most lines that details have had here. It never shrinks, so that the layout does not jump with each row.
-    max_detail_lines: usize,
+    peak_detail_lines: usize,
 }
 
 /// A main screen and the stack of screens opened from it.
@@ -46,7 +46,7 @@ struct ScreenStack {
 impl ScreenStack {
     fn open(id: ScreenId, ctx: &Context) -> Self {
         let active = if id == ScreenId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
-        let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, max_detail_lines: 0 };
+        let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, peak_detail_lines: 0 };
         Self { id, screens: vec![screen], filler_panels: id.open_filler_panels(ctx) }
     }
 }
@@ -113,8 +113,7 @@ impl Browser {
         self.diagnosis_task.is_some()
     }
 
-    /// How far the history has been read, in percent.
-    pub(crate) fn history_percent(&self) -> Option<usize> {
+    pub(crate) fn history_load_percent(&self) -> Option<usize> {
         self.history_task.as_ref().map(Task::percent)
     }
 
@@ -161,7 +160,7 @@ impl Browser {
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
-        match self.time_travel.poll(&self.ctx.executor)? {
+        match self.time_travel.take_update(&self.ctx.executor)? {
             StateUpdate::NoOpsOnly(state, _) => {
                 (self.ctx.state, self.ctx.log_position) = (state, self.time_travel.log_position.clone());
                 None
@@ -259,7 +258,7 @@ impl Browser {
     }
 
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
-    pub(crate) fn select_tab(&mut self, id: ScreenId) {
+    pub(crate) fn show_or_cycle_tab(&mut self, id: ScreenId) {
         if self.shows_main_screen(id) && self.focus == Focus::View {
             self.activate_next_panel(true);
         }
@@ -293,7 +292,7 @@ impl Browser {
     /// Opens a view on top of the current screen.
     pub(crate) fn push_view(&mut self, view: Box<dyn View>) {
         self.close_details();
-        self.stack_mut().0.screens.push(Screen { panels: vec![view], active_panel: 0, max_detail_lines: 0 });
+        self.stack_mut().0.screens.push(Screen { panels: vec![view], active_panel: 0, peak_detail_lines: 0 });
     }
 
     /// Does what a view asked for. Returns a status message.
@@ -312,7 +311,7 @@ impl Browser {
             Target::Screen(id) => self.show_main_screen(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
-            Target::TreePath(path) => match self.find_node(&path) {
+            Target::PathOrSelector(path) => match self.find_node(&path) {
                 Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
@@ -330,7 +329,7 @@ impl Browser {
                 self.travel(moment);
                 self.show_main_screen(ScreenId::Overview);
             }
-            Target::Changes(from, to) => self.push_view(diff::open(diff::DiffSource::Offsets(from, to))),
+            Target::DiffBetween(from, to) => self.push_view(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
             Target::NodeCopy(path) => self.requested_node_copy = Some(path),
         }
@@ -374,7 +373,7 @@ impl Browser {
     }
 
     /// Whether `q` would close something instead of quitting.
-    pub(crate) fn can_close(&self) -> bool {
+    pub(crate) fn can_close_topmost(&self) -> bool {
         self.focus == Focus::Detail || !self.main_screen_id().has_tab() || self.stack().screens.len() > 1
     }
 
@@ -384,7 +383,7 @@ impl Browser {
             self.close_details();
             return true;
         }
-        self.can_close() && self.try_go_back()
+        self.can_close_topmost() && self.try_go_back()
     }
 
     pub(crate) fn close_details(&mut self) {
@@ -410,7 +409,7 @@ impl Browser {
     }
 
     /// Handles the commands that work on any selected object. Returns a status message.
-    pub(crate) fn handle_on_selection(&mut self, command: Command) -> Option<String> {
+    pub(crate) fn handle_object_command(&mut self, command: Command) -> Option<String> {
         let section = match command {
             Command::ShowInTree => {
                 return self.go(self.selected_node().map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
@@ -432,7 +431,7 @@ impl Browser {
             Command::GoToRecord => {
                 let detail = self.detail.as_ref()?;
                 return match detail
-                    .last_set_offset
+                    .exact_origin_offset
                     .map(Target::RecordAtOffset)
                     .or(detail.origin_record.map(Target::Record))
                 {
@@ -501,7 +500,7 @@ impl Browser {
         let mut request = LayoutRequest {
             panel_lines: screen.panels.iter().map(|view| view.content_height()).collect(),
             filler_lines: self.filler_panels().iter().map(|view| view.content_height()).collect(),
-            detail_lines: screen.max_detail_lines,
+            detail_lines: screen.peak_detail_lines,
             active_panel: screen.active_panel,
             is_overview: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
@@ -608,7 +607,7 @@ impl Browser {
         }
         let lines = if self.are_details_expanded { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();
-        screen.max_detail_lines = screen.max_detail_lines.max(lines).max(MIN_DETAIL_LINES);
+        screen.peak_detail_lines = screen.peak_detail_lines.max(lines).max(MIN_DETAIL_LINES);
     }
 }
 

@@ -90,8 +90,7 @@ pub(super) enum Mode {
         top: usize,
         shows_all_keys: bool,
     },
-    /// The column to sort by is being selected.
-    Sort {
+    SortMenu {
         columns: Vec<String>,
         list: ListCursor,
     },
@@ -154,7 +153,7 @@ impl Model {
         let command = self.command_for_key(key);
         let selects = matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch));
         let must_wait = match &self.mode {
-            Mode::Help { .. } | Mode::Sort { .. } => false,
+            Mode::Help { .. } | Mode::SortMenu { .. } => false,
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
                 let needs_moment =
@@ -267,7 +266,7 @@ impl Model {
         let last = help::max_scroll_top(self);
         match &mut self.mode {
             Mode::Help { top, .. } => *top = (*top).min(last),
-            Mode::Sort { columns, list } => list.resize(columns.len(), usize::from(self.size.1) / 2),
+            Mode::SortMenu { columns, list } => list.resize(columns.len(), usize::from(self.size.1) / 2),
             Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } => {}
         }
     }
@@ -316,7 +315,7 @@ impl Model {
                 None if command == Command::Help && !*shows_all_keys => (*top, *shows_all_keys) = (0, true),
                 None => self.mode = Mode::Panes,
             },
-            (Mode::Sort { list, .. }, Some(browser), _) => {
+            (Mode::SortMenu { list, .. }, Some(browser), _) => {
                 if command == Command::Open {
                     browser.active_view_mut().0.sort(list.cursor());
                 }
@@ -355,10 +354,10 @@ impl Model {
                     let mut list = ListCursor::default();
                     list.resize(columns.len(), 0);
                     list.select(current);
-                    self.mode = Mode::Sort { columns, list };
+                    self.mode = Mode::SortMenu { columns, list };
                 }
             },
-            Command::SelectTab(index) => browser.select_tab(SCREENS[index].id),
+            Command::SelectTab(index) => browser.show_or_cycle_tab(SCREENS[index].id),
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
             Command::StepInTime { forward } => browser.travel(Destination::Step { forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
@@ -400,14 +399,14 @@ impl Model {
                 browser.set_context(browser.ctx.with_secrets(self.settings.secrets));
                 *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
             }
-            Command::ToggleShowAll if in_details => *message = browser.handle_on_selection(command),
+            Command::ToggleShowAll if in_details => *message = browser.handle_object_command(command),
             Command::Details
             | Command::Bytes
             | Command::History
             | Command::GoToRecord
             | Command::Configs
             | Command::ShowInTree => {
-                *message = browser.handle_on_selection(command);
+                *message = browser.handle_object_command(command);
             }
             _ if in_details && command != Command::Diff => {
                 let height = layout.map_or(1, |layout| content_size(layout.detail).1);
@@ -447,7 +446,7 @@ impl Model {
     }
 
     fn click(&mut self, click: Position, double: bool) -> Option<Effect> {
-        if let Mode::Help { .. } | Mode::Sort { .. } = self.mode {
+        if let Mode::Help { .. } | Mode::SortMenu { .. } = self.mode {
             self.mode = Mode::Panes;
             return None;
         }

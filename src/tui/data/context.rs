@@ -151,7 +151,7 @@ impl Context {
     /// False if there is only a snapshot.
     pub(crate) fn has_timeline(&self) -> bool {
         let log = self.state.image().log();
-        let may_have_events = || !log.segments().is_empty() || log.has_older_history();
+        let may_have_events = || !log.segments().is_empty() || log.may_have_older_history();
         self.event_history.as_ref().map_or_else(may_have_events, |events| events.log_range.is_some())
     }
 

@@ -3,7 +3,7 @@
 use super::context::Context;
 use crate::base::problem::Severity;
 use crate::base::text::{capitalize, to_sentence};
-use crate::diagnosis::rule_runner::rule;
+use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::plan::{Assessment, assess};
@@ -80,7 +80,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
         rows.extend(loss_rows(assessment));
         rows.extend(step_rows(assessment, &|own| own == index));
     }
-    rows.extend(rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
+    rows.extend(find_rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
     let objects = problem.affected.iter().flat_map(|evidence| &evidence.first_objects);
     let others = objects.filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));
     let others =

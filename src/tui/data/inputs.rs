@@ -41,7 +41,7 @@ pub(crate) struct Inputs {
     /// None for a state without time travel.
     pub(crate) timeline: Option<SharedTimeline>,
     /// What opening found, until the first diagnosis takes it.
-    initial_cluster: Mutex<Option<Cluster>>,
+    preloaded_cluster: Mutex<Option<Cluster>>,
 }
 
 /// One node's copy of the metadata.
@@ -88,14 +88,14 @@ impl Inputs {
         let found = cluster.iter().flat_map(|cluster| &cluster.nodes).filter_map(|node| node.config.clone());
         server_properties
             .extend(found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)));
-        let (timeline, initial_cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
+        let (timeline, preloaded_cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
         let (paths, options) = (paths.to_vec(), options.clone());
-        Ok((Self { paths, copies, server_properties, options, timeline, initial_cluster }, point))
+        Ok((Self { paths, copies, server_properties, options, timeline, preloaded_cluster }, point))
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.
     pub(super) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {
-        let opened = self.initial_cluster.lock().ok().and_then(|mut cluster| cluster.take());
+        let opened = self.preloaded_cluster.lock().ok().and_then(|mut cluster| cluster.take());
         let current =
             is_end.then(|| opened.or_else(|| find_cluster(self.options.collect_evidence(&self.paths), state)));
         current.flatten().unwrap_or_else(|| Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))]))

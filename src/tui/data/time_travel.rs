@@ -113,7 +113,7 @@ impl TimeTravel {
     }
 
     /// Takes the result of a move, or newly written records.
-    pub(crate) fn poll(&mut self, executor: &Executor) -> Option<StateUpdate> {
+    pub(crate) fn take_update(&mut self, executor: &Executor) -> Option<StateUpdate> {
         let update =
             take_if_finished(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
         self.pending_moves.clear();
@@ -143,7 +143,7 @@ impl TimeTravel {
                 _ => {}
             }
             self.offset_range.1 = self.offset_range.1.max(self.log_position.offset);
-            self.spawn_poll(executor);
+            self.spawn_log_poller(executor);
         }
         Some(update)
     }
@@ -161,12 +161,11 @@ impl TimeTravel {
             change_count: 0,
             was_readable: true,
         });
-        self.spawn_poll(executor);
+        self.spawn_log_poller(executor);
         "following the log; F stops"
     }
 
-    /// Polls the log in the background.
-    pub(crate) fn spawn_poll(&mut self, executor: &Executor) {
+    pub(crate) fn spawn_log_poller(&mut self, executor: &Executor) {
         let (Some(timeline), Some(following)) = (self.timeline.clone(), &mut self.following) else {
             return;
         };
@@ -202,7 +201,7 @@ impl TimeTravel {
 fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> Result<Option<StateUpdate>, Error> {
     let changed = |point| StateUpdate::changed(LoadedState::from_point(point));
     if !timeline.is_following() {
-        return Ok(Some(changed(timeline.follow()?)));
+        return Ok(Some(changed(timeline.reopen_following()?)));
     }
     Ok(match (timeline.poll(progress)?, timeline.last_offset()) {
         (Some((point, Some(divergence))), _) => {

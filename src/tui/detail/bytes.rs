@@ -25,12 +25,12 @@ use ratatui::style::Modifier;
 use std::ops::Range;
 
 /// Bytes per line; the first that fits is used.
-const BYTES_PER_LINE: [usize; 3] = [16, 8, 4];
+const BYTES_PER_LINE_OPTIONS: [usize; 3] = [16, 8, 4];
 
 const COLUMN_GAP: usize = 2;
 
 /// Larger records are not decoded, to keep the browser responsive.
-const MAX_RECORD_BYTES: u32 = 1 << 18;
+const MAX_DECODED_BYTES: u32 = 1 << 18;
 
 /// How an area is shared.
 #[derive(Clone, Copy, Debug, Default)]
@@ -50,7 +50,7 @@ struct DecodedField {
     value: String,
     /// Its bytes, counted from the first one of the record.
     span: Range<usize>,
-    has_parts: bool,
+    has_children: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -77,7 +77,7 @@ impl HexView {
     pub(super) fn load(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Self> {
         let log = state.image().log();
         let (batch, found) = (log.batch_of_record(record_ref)?, log.record(record_ref)?);
-        if found.length > MAX_RECORD_BYTES {
+        if found.length > MAX_DECODED_BYTES {
             return None;
         }
         let parts = record_fields(&batch, &found, secrets == Secrets::Revealed);
@@ -98,7 +98,7 @@ impl HexView {
                 name: escape(part.path.strip_prefix("data.").unwrap_or(&part.path)).into_owned(),
                 value: if is_secret { REDACTED.to_owned() } else { part.value_text },
                 span,
-                has_parts: part.has_children,
+                has_children: part.has_children,
             });
         }
         let length = counted(bytes.len() as u64, "byte", "bytes");
@@ -132,7 +132,7 @@ impl HexView {
     /// Goes to a byte, and with it to the field that it belongs to.
     fn select_byte(&mut self, byte: usize) {
         self.selected_byte = byte.min(self.bytes.len().saturating_sub(1));
-        let inside = |field: &DecodedField| !field.has_parts && field.span.contains(&self.selected_byte);
+        let inside = |field: &DecodedField| !field.has_children && field.span.contains(&self.selected_byte);
         if let Some(field) = self.fields.iter().position(inside) {
             self.field_cursor.select(field);
         }
@@ -174,7 +174,7 @@ impl HexView {
     /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
         let fits = |count: &usize| self.position_digits() + COLUMN_GAP + count * 3 <= width + 1;
-        let bytes_per_line = BYTES_PER_LINE.into_iter().find(fits).unwrap_or(1);
+        let bytes_per_line = BYTES_PER_LINE_OPTIONS.into_iter().find(fits).unwrap_or(1);
         let all = self.bytes.len().div_ceil(bytes_per_line);
         // Two lines are headings.
         let room = height.saturating_sub(2);
@@ -196,7 +196,7 @@ impl HexView {
             (counted(span.len() as u64, "byte", "bytes"), self.record_position.saturating_add(span.start as u64));
         let mut writer = canvas.line_writer(fields + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
-        writer.write(&"─".repeat(writer.remaining()), theme::DIM);
+        writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);
         let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
         for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows) {
@@ -220,7 +220,7 @@ impl HexView {
                 Some(_) => '.',
                 None => '*',
             };
-            if writer.remaining() >= bytes.len() {
+            if writer.remaining_width() >= bytes.len() {
                 writer.write(&bytes.iter().map(letter).collect::<String>(), theme::DIM);
             }
         }
@@ -246,7 +246,7 @@ impl HexView {
 pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
     let log = state.image().log();
     let record = log.record(record_ref)?;
-    if record.length > MAX_RECORD_BYTES {
+    if record.length > MAX_DECODED_BYTES {
         return Some(Fields::new().with("bytes", Value::Size(record.length.into())));
     }
     let parts = record_fields(&log.batch_of_record(record_ref)?, &record, secrets == Secrets::Revealed);

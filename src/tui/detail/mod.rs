@@ -38,12 +38,12 @@ pub(super) struct DetailPane {
     pub(super) path: String,
     pub(super) origin_record: Option<RecordRef>,
     /// What is loaded or loading; None while the pane is hidden.
-    loaded_section: Option<Section>,
+    current_section: Option<Section>,
     page_task: Option<Task<Page>>,
     /// Looks up in older records what the snapshot only knows as "before".
     exact_times_task: Option<Task<(Page, Option<Offset>)>>,
     /// The offset of the record that set it, if that was found there.
-    pub(super) last_set_offset: Option<Offset>,
+    pub(super) exact_origin_offset: Option<Offset>,
     page_view: PageView,
     hex_view: Option<HexView>,
     has_initial_selection: bool,
@@ -64,10 +64,10 @@ impl DetailPane {
             selection,
             path,
             origin_record,
-            loaded_section: None,
+            current_section: None,
             page_task: None,
             exact_times_task: None,
-            last_set_offset: None,
+            exact_origin_offset: None,
             page_view: PageView::default(),
             hex_view: None,
             has_initial_selection: false,
@@ -89,14 +89,14 @@ impl DetailPane {
 
     /// The equivalent command without PATH, if there is one.
     pub(super) fn command_args(&self, ctx: &Context) -> Option<Vec<String>> {
-        let arguments = match (self.loaded_section?, &self.selection) {
-            (Section::History, _) => vec!["history".to_owned(), self.history_subject(ctx)?],
+        let arguments = match (self.current_section?, &self.selection) {
+            (Section::History, _) => vec!["history".to_owned(), self.history_selector(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
                 let origin =
                     ctx.state.image().log().origin(self.origin_record?).filter(|origin| !origin.in_snapshot)?;
                 let offset = origin.offset.to_string();
-                let raw = (self.loaded_section == Some(Section::Bytes)).then_some("--raw");
+                let raw = (self.current_section == Some(Section::Bytes)).then_some("--raw");
                 ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
             }
             (_, Selection::Node(node)) => vec!["cat".to_owned(), ctx.tree().path(node)],
@@ -106,7 +106,7 @@ impl DetailPane {
     }
 
     pub(super) fn title(&self) -> String {
-        let name = match (self.loaded_section.unwrap_or_default(), &self.selection) {
+        let name = match (self.current_section.unwrap_or_default(), &self.selection) {
             (Section::Summary | Section::AllFields, Selection::Custom(details)) => &escape(&details.title),
             (Section::Summary, _) => "Details",
             (Section::AllFields, _) => "All fields",
@@ -135,7 +135,7 @@ impl DetailPane {
 
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
     pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
-        if self.loaded_section.replace(section) != Some(section) {
+        if self.current_section.replace(section) != Some(section) {
             (self.page_view, self.hex_view, self.page_task, self.has_initial_selection) =
                 (PageView::default(), None, None, false);
             self.exact_times_task = None;
@@ -144,7 +144,7 @@ impl DetailPane {
         if let Some(page) = take_if_finished(&mut self.page_task) {
             self.page_view = PageView::new(page);
             if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.selection, section)
-                && ctx.state.image().log().has_older_history()
+                && ctx.state.image().log().may_have_older_history()
             {
                 let (node, all) = (node.clone(), section == Section::AllFields);
                 self.exact_times_task =
@@ -153,7 +153,7 @@ impl DetailPane {
         }
         if let Some((page, set_at)) = take_if_finished(&mut self.exact_times_task) {
             let list = self.page_view.list;
-            (self.page_view, self.last_set_offset) = (PageView::new(page), set_at);
+            (self.page_view, self.exact_origin_offset) = (PageView::new(page), set_at);
             self.page_view.list = list;
         }
         self.page_view.resize(size);
@@ -171,7 +171,7 @@ impl DetailPane {
                 let (selection, all) = (self.selection.clone(), section == Section::AllFields);
                 return self.page_task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
             }
-            (Section::History, _) => match self.history_subject(ctx).and_then(|subject| subject.parse().ok()) {
+            (Section::History, _) => match self.history_selector(ctx).and_then(|subject| subject.parse().ok()) {
                 Some(query) => return self.page_task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
                 None => "It has no history: select a single object.",
             },
@@ -187,7 +187,7 @@ impl DetailPane {
     }
 
     /// The object whose history is shown, as `kraftlens history` takes it.
-    fn history_subject(&self, ctx: &Context) -> Option<String> {
+    fn history_selector(&self, ctx: &Context) -> Option<String> {
         let subject = match &self.selection {
             Selection::Node(node) => ctx.tree().path(node),
             Selection::Custom(details) => details.object_path.clone(),

@@ -12,8 +12,7 @@ use crate::tui::task::TaskProgress;
 use crate::tui::views::Selection;
 use crate::tui::views::overview::describe_broker_state;
 
-/// The most entries of a directory that are listed.
-const MAX_CHILDREN: usize = 100;
+const MAX_LISTED_CHILDREN: usize = 100;
 
 /// `all` adds the empty and derived fields, and the position of the record.
 pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Context) -> Page {
@@ -56,7 +55,7 @@ pub(super) fn describe_with_exact_times(
 fn describe_node(node: &Node, shows_all_fields: bool, derived: &DerivedState<'_>, ctx: &Context) -> Page {
     let (tree, mut page) = (Tree::new(derived.state(), ctx.secrets), Page::default());
     if node.object_id().is_none() && node.is_directory() {
-        let found = tree.complete(node, "", MAX_CHILDREN);
+        let found = tree.complete(node, "", MAX_LISTED_CHILDREN);
         let children = found.first_matches.iter().filter_map(|(name, _)| Some((name, tree.child(node, name)?)));
         page.rows(
             children
@@ -93,7 +92,7 @@ fn related_object_rows(node: &Node, ctx: &Context) -> Vec<(Row, Node)> {
         Node::Partition(_, id, number) => {
             let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
             let replicas = topic.partition(*number).into_iter().flat_map(|p| image.partition_view(p).replicas.iter());
-            replicas.take(MAX_CHILDREN).filter_map(broker_row).chain([topic_row(topic)]).collect()
+            replicas.take(MAX_LISTED_CHILDREN).filter_map(broker_row).chain([topic_row(topic)]).collect()
         }
         Node::Object(Id::Config(resource, _)) if resource.kind == ConfigResourceType::TOPIC.0 => {
             image.topics().by_name(&resource.name).map(|topic| topic_row(topic)).into_iter().collect()

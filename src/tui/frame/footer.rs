@@ -20,7 +20,7 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
     let (prompt, message) = match &model.mode {
         Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
-        Mode::Panes | Mode::Help { .. } | Mode::Sort { .. } => (None, model.status_message.clone()),
+        Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } => (None, model.status_message.clone()),
     };
     if let Some(message) = message.filter(|message| !message.is_empty()) {
         let lines = textwrap::wrap(&message, usize::from(layout.footer.width) - 1);
@@ -43,7 +43,7 @@ pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &m
     // The line scrolls to keep the cursor visible.
     let before: String = line.value().chars().take(line.cursor()).collect();
     writer.write(sign, theme::ACCENT);
-    writer.write(&truncate_start(&escape(&before), writer.remaining() - 1), theme::TEXT);
+    writer.write(&truncate_start(&escape(&before), writer.remaining_width() - 1), theme::TEXT);
     let cursor = writer.x;
     writer.write(&escape(line.value().get(before.len()..)?), theme::TEXT);
     Some(cursor)
@@ -61,7 +61,7 @@ fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
     let hint = |command: Command| {
         let binding = non_typing_binding(command)?;
         let label = match command {
-            Command::Close if browser.can_close() => "close",
+            Command::Close if browser.can_close_topmost() => "close",
             Command::Open => browser.enter_key_label(),
             _ => binding.footer_label,
         };

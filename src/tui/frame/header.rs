@@ -31,7 +31,7 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
     }
     // Drop a part rather than truncate it.
     for (index, (part, style)) in title_parts(&browser.ctx, now).iter().enumerate() {
-        if index > 0 && display_width(part) + 3 > writer.remaining() {
+        if index > 0 && display_width(part) + 3 > writer.remaining_width() {
             break;
         }
         writer.write(if index == 0 { " " } else { " · " }, theme::DIM);
@@ -63,7 +63,7 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     } else if parts.is_empty() {
         parts.push(("● no problem found".to_owned(), theme::GOOD));
     }
-    let progress = browser.history_percent().filter(|percent| *percent > 0);
+    let progress = browser.history_load_percent().filter(|percent| *percent > 0);
     parts.splice(..0, progress.map(|percent| (format!("events {percent}%"), theme::DIM)));
     parts
 }

@@ -92,7 +92,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
             let (visible_results, selected) = model.prompt_search.visible_results(&browser.ctx);
             draw_menu("Go to", visible_results, selected, above, buffer);
         }
-        Mode::Sort { columns, list } => {
+        Mode::SortMenu { columns, list } => {
             let lines = columns.iter().skip(list.top()).take(usize::from(model.size.1) / 2);
             let lines = lines.map(|name| (name.clone(), String::new())).collect();
             draw_menu("Sort by", lines, Some(list.cursor() - list.top()), Rect { width: 32, ..above }, buffer);

@@ -94,7 +94,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
     writer.write(&object, theme::CHANGED_BY_STEP);
     writer.write(&format!("  {message}"), theme::TEXT);
     if let Some(record) = log_position.record_type_name
-        && record.len() + 2 <= writer.remaining()
+        && record.len() + 2 <= writer.remaining_width()
     {
         writer.write_right(record, theme::DIM);
     }

@@ -207,7 +207,7 @@ fn following_resumes_after_log_returns() {
         // In a test nobody waits for news: this looks again.
         if let Some(browser) = &mut model.browser {
             let work = browser.ctx.executor.clone();
-            browser.time_travel.spawn_poll(&work);
+            browser.time_travel.spawn_log_poller(&work);
         }
         model.update(crate::tui::app::Action::TaskDone);
         model.status_message.take().unwrap_or_default()

@@ -107,7 +107,7 @@ pub(super) struct ListView {
     /// The indexes of the rows that match the filter.
     matching_rows: Vec<usize>,
     /// The path of the row to select once the rows are there.
-    pending_selection: Option<String>,
+    path_to_select: Option<String>,
     grid: Grid,
     width: usize,
     list: ListCursor,
@@ -132,7 +132,7 @@ impl ListView {
             requested_revision: None,
             matcher: Matcher::default(),
             matching_rows: Vec::new(),
-            pending_selection: None,
+            path_to_select: None,
             list: ListCursor::with_header(grid.header_height()),
             grid,
             width: usize::MAX,
@@ -226,7 +226,7 @@ impl View for ListView {
             self.grid.reset_widths();
             self.apply_filter(subject);
         }
-        if let Some(path) = self.pending_selection.take_if(|_| !self.is_stale) {
+        if let Some(path) = self.path_to_select.take_if(|_| !self.is_stale) {
             let is_wanted = |line: &usize| match self.row_at_line(*line).and_then(|row| row.detail_subject.as_ref()) {
                 Some(Selection::Custom(details)) => details.object_path == path,
                 _ => false,
@@ -280,7 +280,7 @@ impl View for ListView {
 
     fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
-            self.pending_selection = Some(ctx.tree().path(node));
+            self.path_to_select = Some(ctx.tree().path(node));
         }
     }
 

@@ -200,7 +200,7 @@ pub(crate) enum Target {
     /// The view in which a node is best seen.
     Node(Node),
     /// The same by its path or its notation (`broker:2`); it may not exist in this state.
-    TreePath(String),
+    PathOrSelector(String),
     NodeInTree(Node),
     /// The rows that meet a condition, as `--where` takes it. The title is raw.
     Table {
@@ -213,7 +213,7 @@ pub(crate) enum Target {
     /// The overview of the cluster after an offset, or at a time.
     OverviewAt(Destination),
     /// The differences between the states at two offsets.
-    Changes(Offset, Offset),
+    DiffBetween(Offset, Offset),
     /// The timeline, at the event that includes an offset.
     TimelineEvent(Offset),
     /// Another node's metadata directory.
@@ -228,7 +228,7 @@ impl Target {
                 Self::Table { kind: Kind::Partition, title: condition.to_owned(), condition: condition.to_owned() }
             }
             (_, Some(offset)) => Self::RecordAtOffset(Offset(offset)),
-            (None, None) => Self::TreePath(link.to_owned()),
+            (None, None) => Self::PathOrSelector(link.to_owned()),
         }
     }
 }

@@ -140,7 +140,7 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
             let since = match last_interval {
                 Some((BrokerPhase::Starting, _)) => return (Status::Warning, "starting".to_owned()),
                 Some((_, interval)) => Some((interval.start.time, interval.began_before_log)),
-                None => log.origin(broker.fencing_record).map(|origin| (origin.time, origin.in_snapshot)),
+                None => log.origin(broker.fenced_change_record).map(|origin| (origin.time, origin.in_snapshot)),
             };
             let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.log_position.time);
             let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));

@@ -50,18 +50,17 @@ impl<'a> LineWriter<'a> {
         Self { buffer, x: area.x, y: area.y, end_x: if area.is_empty() { area.x } else { area.right() } }
     }
 
-    /// Columns that are left.
-    pub(crate) fn remaining(&self) -> usize {
+    pub(crate) fn remaining_width(&self) -> usize {
         self.end_x.saturating_sub(self.x).into()
     }
 
     /// Writes what fits, with `…` where it is cut.
     pub(crate) fn write(&mut self, text: &str, style: Style) {
-        if self.remaining() == 0 || text.is_empty() {
+        if self.remaining_width() == 0 || text.is_empty() {
             return;
         }
-        let text = truncate_end(text, self.remaining());
-        let (x, _) = self.buffer.set_stringn(self.x, self.y, &text, self.remaining(), style);
+        let text = truncate_end(text, self.remaining_width());
+        let (x, _) = self.buffer.set_stringn(self.x, self.y, &text, self.remaining_width(), style);
         self.x = x;
     }
 
@@ -73,12 +72,12 @@ impl<'a> LineWriter<'a> {
     }
 
     pub(crate) fn skip(&mut self, columns: usize) {
-        self.x += columns.min(self.remaining()) as u16;
+        self.x += columns.min(self.remaining_width()) as u16;
     }
 
     /// Writes what fits at the right end, which is then taken.
     pub(crate) fn write_right(&mut self, text: &str, style: Style) {
-        let text = truncate_end(text, self.remaining());
+        let text = truncate_end(text, self.remaining_width());
         let width = u16::try_from(display_width(&text)).unwrap_or(0);
         let x = self.end_x.saturating_sub(width);
         if width > 0 && x >= self.x {

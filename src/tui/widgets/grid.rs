@@ -20,7 +20,7 @@ const COLUMN_GAP: usize = 2;
 /// Screen columns before the first cell, for the symbol of the status.
 const SYMBOL_WIDTH: usize = 3;
 /// The widest that a column gets while others wait for room.
-const MAX_TEXT_WIDTH: usize = 28;
+const PREFERRED_TEXT_WIDTH: usize = 28;
 /// A text column is dropped rather than cut to less than this.
 const MIN_TEXT_WIDTH: usize = 10;
 
@@ -30,7 +30,7 @@ enum ColumnKind {
     /// It is cut, also to leave room for later columns.
     Text,
     /// It is cut only by the edge of the pane.
-    FullText,
+    Untruncated,
     /// It is dropped, since a part would mislead.
     Bar,
     /// The same, and right-aligned.
@@ -51,7 +51,7 @@ impl Column {
     }
 
     pub(crate) fn untruncated(title: &str) -> Self {
-        Self { kind: ColumnKind::FullText, ..Self::text(title) }
+        Self { kind: ColumnKind::Untruncated, ..Self::text(title) }
     }
 
     /// A right-aligned column.
@@ -129,7 +129,7 @@ impl Grid {
                 (remaining.saturating_sub(COLUMN_GAP), display_width(&self.title_with_sort_arrow(index, column)));
             let wanted = column
                 .max_cell_width
-                .min(if column.kind == ColumnKind::Text { MAX_TEXT_WIDTH } else { usize::MAX })
+                .min(if column.kind == ColumnKind::Text { PREFERRED_TEXT_WIDTH } else { usize::MAX })
                 .max(title);
             if wanted > room
                 && index > 0

@@ -5,7 +5,7 @@ use regex::{Regex, RegexBuilder};
 use std::ops::Range;
 
 /// The limit on a compiled expression, in bytes.
-const MAX_REGEX_BYTES: usize = 1 << 20;
+const COMPILED_REGEX_LIMIT: usize = 1 << 20;
 
 /// Ignores case unless the text has an uppercase letter. The empty text matches everything.
 #[derive(Clone, Debug, Default)]
@@ -33,7 +33,7 @@ impl Matcher {
         let pattern = matcher.pattern();
         let compile = |regex: &str| {
             let any_case = !pattern.contains(char::is_uppercase);
-            RegexBuilder::new(regex).case_insensitive(any_case).size_limit(MAX_REGEX_BYTES).build().ok()
+            RegexBuilder::new(regex).case_insensitive(any_case).size_limit(COMPILED_REGEX_LIMIT).build().ok()
         };
         let is_regex = pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
         if !pattern.is_empty() {

@@ -400,7 +400,7 @@ fn broker_down_before_shutdown_is_found_in_snapshot() {
     let found = without(&files[..1]);
     assert_eq!((codes(&found), found.diagnosis.offline_partition_count()), (vec!["broker-down"], 1));
     let unknown = without(&files);
-    assert!(unknown.diagnosis.all_clear_caveat().is_some() && codes(&unknown).is_empty());
+    assert!(unknown.diagnosis.no_problem_caveat().is_some() && codes(&unknown).is_empty());
 }
 
 /// Broker 21 has the disk of another broker. In the near miss a broker is down, which does not stop this node.

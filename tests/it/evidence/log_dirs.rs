@@ -569,7 +569,7 @@ fn messages_of_deleted_topic_are_warning_unless_broker_runs() {
     deleted(&running.path("d1"), "messages");
     let answer = running.assess();
     assert_eq!(codes(&answer), ["info deleted-topic-data"]);
-    assert!(answer.diagnosis.all_clear_caveat().is_some());
+    assert!(answer.diagnosis.no_problem_caveat().is_some());
 }
 
 /// Broker 1 is stopped first in this copy, and has the only replica of a partition. The others follow seconds later.

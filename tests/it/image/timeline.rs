@@ -133,7 +133,7 @@ fn followed_log_reports_new_changes() {
     std::fs::write(&path, &bytes[..3000]).unwrap();
     let (mut timeline, _) = Timeline::open(dir.path(), LogOptions::default(), &()).unwrap();
     assert!(timeline.poll(&()).unwrap().is_none());
-    let begun = timeline.follow().unwrap();
+    let begun = timeline.reopen_following().unwrap();
     assert!(begun.is_end && timeline.is_following());
     assert!(timeline.poll(&()).unwrap().is_none());
     let (mut current, mut reported) = (begun.offset, 0);

@@ -44,7 +44,7 @@ fn summary(state: &State) -> String {
 fn assert_equals_fresh_read(followed: &LiveState, dir: &Path) {
     let options = LogOptions { follow: true, ..LogOptions::default() };
     let fresh = State::read(Arc::new(Log::open(dir, &options).unwrap()));
-    let state = followed.state();
+    let state = followed.to_state();
     assert_eq!(lines(&state), lines(&fresh));
     assert_eq!(summary(&state), summary(&fresh));
 }
@@ -76,7 +76,7 @@ fn appends_of_any_length_give_same_state() {
             grown += u32::from(update.is_some());
             assert!(!matches!(update, Some(LiveUpdate::Reopened(_))), "{update:?}");
             // A batch that is not whole yet is no damage.
-            assert_eq!(followed.state().defects().stored(), []);
+            assert_eq!(followed.to_state().defects().stored(), []);
         }
         assert!(grown > 3, "{grown} steps of {length} bytes");
         assert_eq!(poll_and_apply(&mut followed).unwrap(), None);

@@ -122,7 +122,7 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
     let state = read(temp.path(), TrustMode::AsKafka);
     assert_eq!(topics(&state), ["a"]);
     let truncation = state.image().log().startup_truncation().unwrap();
-    assert_eq!((truncation.location.offset, truncation.deleted_segments), (Some(Offset(1)), 1));
+    assert_eq!((truncation.location.offset, truncation.deleted_segment_count), (Some(Offset(1)), 1));
 }
 
 #[test]

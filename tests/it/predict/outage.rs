@@ -102,7 +102,7 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
     assert_eq!(impacts(&both), [(0, Impact::NoLeader)]);
     let candidates =
         both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
-    assert_eq!((candidates.electable, candidates.out_of_sync_live), (vec![], vec![3]));
+    assert_eq!((candidates.electable, candidates.out_of_sync_active), (vec![], vec![3]));
     assert_eq!(candidates.electable_once_active, [1, 2]);
     // Under it before, and no worse without the other.
     let one = small(&[isr(&[1])]);

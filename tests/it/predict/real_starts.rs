@@ -122,7 +122,7 @@ fn diagnosis_agrees_with_kafka() {
             cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoMetaProperties
         };
         let fault = if diagnosis.worst_severity().is_none()
-            && diagnosis.all_clear_caveat().is_none()
+            && diagnosis.no_problem_caveat().is_none()
             && !is_up
             && !diagnosis.has_code(Code::CONFLUENT_SERVER)
         {

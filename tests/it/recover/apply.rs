@@ -8,7 +8,7 @@ use std::process::Command;
 
 /// Takes the first `limit` steps, and stops as if killed. Returns how many there were.
 fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool, limit: usize) -> usize {
-    let repair = NodeRepair::open(plan, *id, dirs).unwrap();
+    let repair = NodeRepair::lock_and_check(plan, *id, dirs).unwrap();
     let mut steps = if undo { repair.undo_steps() } else { repair.remaining_steps() };
     steps.retain(|step| *step != Step::Sync);
     steps.iter().take(limit).for_each(|step| repair.execute(step).unwrap());
@@ -88,7 +88,7 @@ fn changed_directories_are_refused() {
         let plan = drill.recover(&none()).plan;
         change(&drill);
         assert_eq!(
-            NodeRepair::open(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason,
+            NodeRepair::lock_and_check(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason,
             Reason::DiskMismatch
         );
     }
@@ -107,9 +107,9 @@ fn wrong_directories_are_refused() {
         (1, &["controller-2/data"], Reason::DiskMismatch),
     ] {
         let dirs: Vec<_> = dirs.iter().map(|dir| drill.path(dir)).collect();
-        assert_eq!(NodeRepair::open(&plan, id, &dirs).unwrap_err().reason, reason, "{dirs:?}");
+        assert_eq!(NodeRepair::lock_and_check(&plan, id, &dirs).unwrap_err().reason, reason, "{dirs:?}");
     }
-    NodeRepair::open(&plan, 6, &[drill.path("broker-6/data2"), drill.path("broker-6/data")]).unwrap();
+    NodeRepair::lock_and_check(&plan, 6, &[drill.path("broker-6/data2"), drill.path("broker-6/data")]).unwrap();
 }
 
 #[test]
@@ -117,9 +117,12 @@ fn empty_disk_must_have_its_name_in_the_plan() {
     let drill = Drill::new("several-disks");
     let (plan, mount) = (drill.recover(&none()).plan, drill.path("controller-3/mount"));
     fs::rename(drill.path("controller-3/data"), &mount).unwrap();
-    assert_eq!(NodeRepair::open(&plan, 3, std::slice::from_ref(&mount)).unwrap_err().reason, Reason::DiskMismatch);
+    assert_eq!(
+        NodeRepair::lock_and_check(&plan, 3, std::slice::from_ref(&mount)).unwrap_err().reason,
+        Reason::DiskMismatch
+    );
     std::os::unix::fs::symlink(&mount, drill.path("controller-3/data")).unwrap();
-    NodeRepair::open(&plan, 3, &[drill.path("controller-3/data")]).unwrap();
+    NodeRepair::lock_and_check(&plan, 3, &[drill.path("controller-3/data")]).unwrap();
 }
 
 #[test]
@@ -131,12 +134,12 @@ fn unpacked_bundle_and_damaged_snapshot_are_refused() {
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
         assert!(unpacked.join("meta.properties").exists());
-        assert_eq!(NodeRepair::open(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
+        assert_eq!(NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
     }
     let (id, dirs) = &drill.nodes()[0];
     for snapshot in [b"junk", &plan.snapshot[..plan.snapshot.len() / 2]] {
         let damaged = RecoveryPlan { snapshot: snapshot.to_vec(), ..plan.clone() };
-        assert_eq!(NodeRepair::open(&damaged, *id, dirs).unwrap_err().reason, Reason::BadPlan);
+        assert_eq!(NodeRepair::lock_and_check(&damaged, *id, dirs).unwrap_err().reason, Reason::BadPlan);
     }
 }
 
@@ -147,7 +150,7 @@ fn undo_is_refused_once_kafka_has_started() {
     drill.apply(&plan);
     let dir = drill.path("controller-1/data");
     fs::write(dir.join(METADATA).join(writer::segment_name(Offset(plan.end_offset))), "").unwrap();
-    assert_eq!(NodeRepair::open(&plan, 1, &[dir]).unwrap_err().reason, Reason::AlreadyStarted);
+    assert_eq!(NodeRepair::lock_and_check(&plan, 1, &[dir]).unwrap_err().reason, Reason::AlreadyStarted);
 }
 
 #[test]

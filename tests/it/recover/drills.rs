@@ -63,7 +63,7 @@ fn check_row(row: &Value) {
     let about_files =
         after.diagnosis.actionable_causes().filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
     assert_eq!(about_files.map(|cause| &cause.problem.summary).collect::<Vec<_>>(), [""; 0], "{name}");
-    assert!(after.plan.safety == Safety::Safe && !after.needs_recovery(), "{name}: {:?}", after.plan);
+    assert!(after.plan.safety == Safety::Safe && !after.needs_new_metadata(), "{name}: {:?}", after.plan);
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn lost_segments_are_noticed_but_not_those_that_kafka_removed() {
     let dirs = subjects(&recovery, NoteCode::IncompleteReplica);
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
     assert!(dirs.len() == 3 && dirs.iter().zip(damaged).all(|(dir, name)| dir.ends_with(name)), "{dirs:?}");
-    assert!(!recovery.has_losses());
+    assert!(!recovery.may_have_losses());
 }
 
 #[test]

@@ -20,7 +20,7 @@ fn topic_config(state: &State, topic: &str, key: &str) -> Option<String> {
 fn intact_cluster_keeps_every_object() {
     let drill = Drill::healthy();
     let recovery = drill.recover(&none());
-    assert!(!recovery.has_losses());
+    assert!(!recovery.may_have_losses());
     let (evidence, after) = (drill.evidence(), repaired(&recovery));
     let before = evidence.clusters[0].best_node().state();
     for kind in [
@@ -92,7 +92,7 @@ fn outdated_metadata_lists_access_that_may_be_revoked() {
 #[test]
 fn both_sides_of_a_split_brain_are_compared() {
     let drill = Drill::new("split-brain");
-    assert!(!drill.recover(&none()).has_losses());
+    assert!(!drill.recover(&none()).may_have_losses());
     let changes = [acl(ALLOW, ("east", 3), ("User:eve", "*"), 3, 3), remove_scram("bob", 1)];
     drill.append("controller-1", &changes);
     let recovery = drill.recover(&none());
@@ -107,7 +107,7 @@ fn diverged_replica_is_announced_and_kept() {
     let drill = Drill::healthy();
     drill.append_message("broker-4/data/refunds-0", 10, 0);
     let only_longer = drill.recover(&none());
-    assert!(!only_longer.has_losses());
+    assert!(!only_longer.may_have_losses());
     assert_eq!(assignment(&repaired(&only_longer), "refunds", 0).1, [4]);
 
     drill.append_message("broker-5/data/refunds-0", 10, 1);
@@ -221,7 +221,7 @@ fn logs_that_end_before_the_high_watermark_are_announced() {
         fs::write(&path, &fs::read(&path).unwrap()[..1000]).unwrap();
     };
     (4..=5).for_each(cut);
-    assert!(!drill.recover(&none()).has_losses());
+    assert!(!drill.recover(&none()).may_have_losses());
     cut(6);
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::ShortLog), ["partition:orders-1"]);
 }
@@ -253,7 +253,7 @@ fn replica_without_a_middle_segment_is_copied_again() {
     let (replicas, _) = assignment(&repaired(&drill.recover(&none())), "orders", 1);
     let gap = remove(replicas[0], "orders-1");
     let recovery = drill.recover(&none());
-    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.has_losses()), (1, false));
+    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.may_have_losses()), (1, false));
     assert_eq!(assignment(&repaired(&recovery), "orders", 1), (replicas.clone(), replicas[1..].to_vec()));
 
     replicas[1..].iter().for_each(|broker| _ = remove(*broker, "orders-1"));
@@ -269,7 +269,7 @@ fn gaps_below_the_offset_of_the_log_cleaner_are_not_lost() {
     let gap = [4, 5, 6].map(|broker| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2))[0].clone();
     for (offset, is_lost) in [(gap.end.0, false), (gap.end.0 - 1, true)] {
         fs::write(drill.path("broker-5/data/cleaner-offset-checkpoint"), format!("0\n1\norders 1 {offset}\n")).unwrap();
-        assert_eq!(drill.recover(&none()).has_losses(), is_lost);
+        assert_eq!(drill.recover(&none()).may_have_losses(), is_lost);
         assert_eq!(drill.damaged_replicas().len(), if is_lost { 3 } else { 0 });
     }
 }
@@ -356,7 +356,7 @@ fn replica_that_retention_has_cut_leads_before_one_with_a_gap() {
     });
     (4..=5).for_each(|broker| _ = remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2));
     let recovery = drill.recover(&none());
-    assert_eq!((assignment(&repaired(&recovery), "orders", 1).1, recovery.has_losses()), (vec![6], false));
+    assert_eq!((assignment(&repaired(&recovery), "orders", 1).1, recovery.may_have_losses()), (vec![6], false));
 }
 
 #[test]
@@ -385,7 +385,7 @@ fn follower_with_a_corrupt_batch_is_set_aside_and_rules_out_a_plan_by_hand() {
         subjects(&recovery, NoteCode::IncompleteReplica),
         [drill.path("broker-4/data/orders-1").to_str().unwrap()]
     );
-    assert_eq!((recovery.has_losses(), recovery.simpler_repair(&drill.evidence())), (false, None));
+    assert_eq!((recovery.may_have_losses(), recovery.simpler_repair(&drill.evidence())), (false, None));
 }
 
 #[test]
@@ -413,7 +413,7 @@ fn replica_without_its_oldest_segment_is_copied_again() {
     let remove_start = |broker: i32| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 0).end;
     let start = remove_start(4);
     let recovery = drill.recover(&none());
-    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.has_losses()), (1, false));
+    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.may_have_losses()), (1, false));
     let (replicas, isr) = assignment(&repaired(&recovery), "orders", 1);
     assert!(replicas.contains(&4) && !isr.contains(&4), "{replicas:?} {isr:?}");
 

@@ -131,7 +131,7 @@ impl Drill {
 
     fn apply(&self, plan: &RecoveryPlan) {
         for (id, dirs) in self.nodes() {
-            let repair = NodeRepair::open(plan, id, &dirs).unwrap();
+            let repair = NodeRepair::lock_and_check(plan, id, &dirs).unwrap();
             repair.remaining_steps().iter().for_each(|step| repair.execute(step).unwrap());
         }
     }

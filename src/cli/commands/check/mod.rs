@@ -68,7 +68,7 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        global.leak_on_exit(self.assess(global)?).print(global, console)
+        global.leak_if_exiting(self.assess(global)?).print(global, console)
     }
 }
 
@@ -144,7 +144,7 @@ impl CheckReport<'_> {
     }
 
     /// The warnings and errors that the command leaves out, although the user has not dismissed them.
-    fn hidden_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
+    fn unrequested_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
         let filter = &self.request.filter;
         assessment.diagnosis.actionable_causes().filter(|cause| {
             !filter.selects(cause, &assessment.cluster) && !filter.is_suppressed(cause, &assessment.cluster)
@@ -192,7 +192,7 @@ impl CheckReport<'_> {
         let negative = are_different_clusters
             || self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
-        let mut hidden = self.clusters.iter().flat_map(|assessment| self.hidden_causes(assessment));
+        let mut hidden = self.clusters.iter().flat_map(|assessment| self.unrequested_causes(assessment));
         let hides_damage =
             hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
         Outcome {
@@ -232,7 +232,7 @@ pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'
 pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
-    let report = global.leak_on_exit(request.assess(global)?);
+    let report = global.leak_if_exiting(request.assess(global)?);
     args.save_baseline(&report)?;
     report.print(global, console)
 }
@@ -243,7 +243,7 @@ pub(crate) fn verify(args: &VerifyArgs, global: &GlobalArgs, console: &mut Conso
 
 pub(crate) fn compare(args: &CompareArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let request = CheckRequest::new(CheckCommand::Compare, &args.check_args);
-    let report = global.leak_on_exit(request.assess(global)?);
+    let report = global.leak_if_exiting(request.assess(global)?);
     if report.read_errors.is_empty()
         && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2
     {

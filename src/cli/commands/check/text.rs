@@ -73,7 +73,7 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
         page.blank_line();
         let command = |name: &[&str]| command_for_paths(report, name, global);
         // `recover` takes the nodes of one cluster.
-        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_recovery()) && global.at.is_none() {
+        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_new_metadata()) && global.at.is_none() {
             format!("plan a repair with `{}`", command(&["recover"]))
         } else {
             format!("browse with `{}`", command(&[]))
@@ -92,7 +92,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
     match report.request.command {
         _ if !report.read_errors.is_empty() => "No problem found in the files that could be read.".to_owned(),
         CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
-        CheckCommand::Verify if !is_empty && assessment.diagnosis.all_clear_caveat().is_none() => {
+        CheckCommand::Verify if !is_empty && assessment.diagnosis.no_problem_caveat().is_none() => {
             "No problem found in these files.".to_owned()
         }
         _ if !filter.only_codes.is_empty() => format!("{situation} It has none of these problems."),
@@ -127,7 +127,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
             Tone::Heading,
         );
     }
-    let hidden: Vec<&Cause> = report.hidden_causes(assessment).collect();
+    let hidden: Vec<&Cause> = report.unrequested_causes(assessment).collect();
     if let Some(worst) = hidden.first() {
         let count = counted(hidden.len(), "other problem", "other problems");
         let text = format!(
@@ -166,7 +166,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         );
         page.rows(plan);
     }
-    if assessment.needs_recovery() && global.at.is_none() {
+    if assessment.needs_new_metadata() && global.at.is_none() {
         page.blank_line();
         let recover = command_for_paths(report, &["recover"], global);
         page.line(
@@ -215,7 +215,7 @@ fn list_partitions_command(
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);
-    let has = |kind| problem.consequence(kind).is_some_and(|consequence| consequence.partition_count > 1);
+    let has = |kind| problem.find_consequence(kind).is_some_and(|consequence| consequence.partition_count > 1);
     let test = match partition_filter_for(problem.code) {
         Some(test) if is_many => test,
         _ if has(ConsequenceKind::Offline) => "offline",

@@ -128,10 +128,10 @@ impl FailOn {
 pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let selection = args.selection.parse()?;
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
-    let inputs = global.leak_on_exit(DiffInputs::load(args, is_exact, global)?);
+    let inputs = global.leak_if_exiting(DiffInputs::load(args, is_exact, global)?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
     let selection = Selection { include_volatile: args.exact, is_cross_cluster: inputs.compares_by_name, ..selection };
-    global.print_notes(console.err);
+    global.print_queued_messages(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
         args.selection.validate_only_for_diff(&selection, [before.image(), after.image()])?;
@@ -144,7 +144,9 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
     let mut outcome = Outcome::new(before.defects());
     outcome.defects.extend(after.defects().clone().without(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
-    outcome.defects.retain(|d| global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
+    outcome
+        .defects
+        .retain_stored(|d| global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
     outcome.is_negative_verdict = args.fail_on.is_met(&totals);
     // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look like a creation.
     let is_doubtful = !outcome.is_negative_verdict

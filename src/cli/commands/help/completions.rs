@@ -84,7 +84,7 @@ pub(crate) fn complete(args: &CompleteWordArgs, global: &GlobalArgs, console: &m
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
     };
-    for (_, candidate) in candidates(before, last, global).list {
+    for (_, candidate) in candidates(before, last, global).labels_and_replacements {
         writeln!(console.out, "{}", candidate.trim_end())?;
     }
     Ok(Outcome::default())

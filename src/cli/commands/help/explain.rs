@@ -5,7 +5,7 @@ use crate::base::text::{Thousands, distance_if_similar, shell_quote};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::explain::{Explanation, KnownMessage, find_known_messages};
-use crate::diagnosis::rule_runner::{all_codes, rule};
+use crate::diagnosis::rule_runner::{all_codes, find_rule};
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
@@ -64,7 +64,7 @@ struct ExplainDocument {
 impl ExplainDocument {
     fn new(is_selected: impl Fn(&Code) -> bool) -> Self {
         let (rules, file_problems): (Vec<Code>, Vec<Code>) =
-            all_codes().filter(is_selected).partition(|code| rule(*code).is_some());
+            all_codes().filter(is_selected).partition(|code| find_rule(*code).is_some());
         let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explanation::new).collect();
         Self { messages: None, rules: explain(rules), file_problems: explain(file_problems) }
     }

@@ -60,7 +60,7 @@ pub(super) fn run(
 fn is_mentioned_in_log(selector: &Selector, log: &Arc<Log>) -> bool {
     let history =
         ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
-    history.read(log, &()).is_some_and(|(_, history)| history.event_count() > 0)
+    history.read(log, &()).is_some_and(|(_, history)| history.seen_event_count() > 0)
 }
 
 /// Keeps printing events as the node writes them.
@@ -98,7 +98,7 @@ pub(super) fn follow(
             }
         }
     }
-    Ok(Outcome::new(following.live_state.state().defects()))
+    Ok(Outcome::new(following.live_state.to_state().defects()))
 }
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {

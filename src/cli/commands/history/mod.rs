@@ -73,7 +73,7 @@ pub(crate) fn run(args: &HistoryArgs, global: &GlobalArgs, console: &mut Console
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
     let options = args.options(global)?;
-    global.print_notes(console.err);
+    global.print_queued_messages(console.err);
     match (&args.object, args.follow) {
         (None, false) => cluster::run(args, options, global, console),
         (None, true) => cluster::follow(args, options, global, console),

@@ -43,7 +43,7 @@ pub(super) fn run(
     let Some((state, history)) = history.read(&log, &write_error) else {
         return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
-    let is_unknown = history.event_count() == 0;
+    let is_unknown = history.seen_event_count() == 0;
     let hints = if is_unknown { suggest_selectors(object, state.image(), history.topic_names()) } else { Vec::new() };
     drop(history);
     write_error.into_inner().map_or(Ok(()), Err)?;
@@ -105,7 +105,7 @@ pub(super) fn follow(
         if let Some(LiveUpdate::Reopened(diverged)) = &update {
             from = diverged.diverges_at;
             if diverged.has_truncation_or_gap() {
-                let event = ObjectEvent::log_event(ObjectEventKind::Truncated, from, describe_divergence(diverged));
+                let event = ObjectEvent::about_log(ObjectEventKind::Truncated, from, describe_divergence(diverged));
                 printer.print_if_selected(&event, console.out)?;
             }
         }
@@ -123,7 +123,7 @@ pub(super) fn follow(
             _ => history.emit_pre_snapshot_records(),
         });
         history.finish();
-        event_count = history.event_count();
+        event_count = history.seen_event_count();
         drop(history);
         written?;
         printer.flush_partition_run(console.out)?;
@@ -133,7 +133,7 @@ pub(super) fn follow(
         }
         update = if following.has_passed_offset(options.bounds.to) { None } else { following.next_update()? };
         if update.is_none() {
-            return Ok(Outcome::new(following.live_state.state().defects()));
+            return Ok(Outcome::new(following.live_state.to_state().defects()));
         }
     }
 }
@@ -157,7 +157,7 @@ struct EventPrinter<'a> {
 struct PartitionRun {
     kind: ObjectEventKind,
     /// The lines of the first events, which are used if there are no more.
-    first_lines: Vec<(Timestamp, String, Option<Tone>)>,
+    unfolded_lines: Vec<(Timestamp, String, Option<Tone>)>,
     start: Timestamp,
     end: Timestamp,
     event_count: u64,
@@ -172,8 +172,8 @@ impl PartitionRun {
     const MAX_UNFOLDED_EVENTS: usize = 3;
 
     fn into_lines(self) -> Vec<(Timestamp, String, Option<Tone>)> {
-        if self.event_count == self.first_lines.len() as u64 {
-            return self.first_lines;
+        if self.event_count == self.unfolded_lines.len() as u64 {
+            return self.unfolded_lines;
         }
         let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
         let mut line = format!("{partitions} {}", self.kind.label());
@@ -264,7 +264,7 @@ impl<'a> EventPrinter<'a> {
         }
         let run = self.partition_run.get_or_insert_with(|| PartitionRun {
             kind: event.kind,
-            first_lines: Vec::new(),
+            unfolded_lines: Vec::new(),
             start: time,
             end: time,
             event_count: 0,
@@ -272,8 +272,8 @@ impl<'a> EventPrinter<'a> {
             went_offline_count: 0,
         });
         (run.end, run.event_count) = (time, run.event_count + 1);
-        if run.first_lines.len() < PartitionRun::MAX_UNFOLDED_EVENTS {
-            run.first_lines.push((time, line(), event_tone(event)));
+        if run.unfolded_lines.len() < PartitionRun::MAX_UNFOLDED_EVENTS {
+            run.unfolded_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
         run.went_offline_count +=

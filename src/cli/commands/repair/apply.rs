@@ -47,7 +47,7 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
     let bytes = crate::source::Storage::Disk.head_and_size(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
     let progress = start_spinner("checking");
-    let repair = NodeRepair::open(&plan, args.node, &args.dirs)?;
+    let repair = NodeRepair::lock_and_check(&plan, args.node, &args.dirs)?;
     drop(progress);
     let steps = if args.undo { repair.undo_steps() } else { repair.remaining_steps() };
     if !steps.is_empty() {

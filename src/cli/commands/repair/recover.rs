@@ -121,7 +121,7 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     };
     let configs = read_all_server_properties(&args.server_properties)?;
     let progress = start_spinner("planning");
-    let evidence = global.leak_on_exit(collect(&args.paths, &configs, &global.log_options()));
+    let evidence = global.leak_if_exiting(collect(&args.paths, &configs, &global.log_options()));
     let mut backups = collect(&args.backup, &[], &global.log_options());
     backups.read_errors.append(&mut backups.ignored_input_errors);
     evidence.ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
@@ -154,7 +154,7 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
             json::print(&Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes }, console.out)?;
         }
     }
-    Ok(Outcome { is_negative_verdict: recovery.has_losses(), ..Outcome::default() })
+    Ok(Outcome { is_negative_verdict: recovery.may_have_losses(), ..Outcome::default() })
 }
 
 #[cfg(test)]

@@ -80,7 +80,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
         ));
     }
     let options = DiagnoseOptions::default();
-    let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
+    let assessed = global.leak_if_exiting(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     check_outside_kafka_files(&args.out, &assessed)?;
     if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
         return Err(usage_error("these are several clusters, but --cluster-id and --server-properties apply to one"));

@@ -59,7 +59,7 @@ pub(crate) struct ReportArgs {
 
 pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let options = DiagnoseOptions::default();
-    let assessed = global.leak_on_exit(assess_paths(&args.paths, &args.server_properties, &options, global)?);
+    let assessed = global.leak_if_exiting(assess_paths(&args.paths, &args.server_properties, &options, global)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered_if(true)) };
     let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());

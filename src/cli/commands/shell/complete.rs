@@ -13,8 +13,7 @@ pub(super) const MAX_CANDIDATES: usize = 1000;
 pub(crate) struct Candidates {
     /// The byte at which the replacement starts.
     pub(crate) replace_from: usize,
-    /// Display text and replacement.
-    pub(crate) list: Vec<(String, String)>,
+    pub(crate) labels_and_replacements: Vec<(String, String)>,
 }
 
 /// What is completed.
@@ -61,13 +60,13 @@ pub(super) fn file_candidates(line: &str) -> Candidates {
     let found = FilenameCompleter::new().complete_path(line, line.len());
     let (from, pairs) = found.unwrap_or_default();
     let text = |pair: Pair| (pair.display, pair.replacement);
-    Candidates { replace_from: from, list: pairs.into_iter().map(text).collect() }
+    Candidates { replace_from: from, labels_and_replacements: pairs.into_iter().map(text).collect() }
 }
 
 /// Completes a command name.
 pub(crate) fn name_candidates<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
     let names = names.filter(|name| name.starts_with(prefix));
-    Candidates { replace_from: from, list: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
+    Candidates { replace_from: from, labels_and_replacements: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
 }
 
 /// Completes a flag or its value.
@@ -107,12 +106,12 @@ pub(super) fn entry_candidates(matching: Completions, dir: &str, from: usize, ty
         let end = if matching.total == 1 && !is_directory { " " } else { slash };
         (format!("{}{slash}", quote(name)), format!("{dir}{}{end}", typed(name)))
     };
-    let mut list: Vec<_> = matching.first_matches.iter().map(candidate).collect();
+    let mut labels_and_replacements: Vec<_> = matching.first_matches.iter().map(candidate).collect();
     if omitted > 0 {
         let shown = format!("... and {omitted} more");
-        list.push((shown, format!("{dir}{}", matching.common_prefix)));
+        labels_and_replacements.push((shown, format!("{dir}{}", matching.common_prefix)));
     }
-    Candidates { replace_from: from, list }
+    Candidates { replace_from: from, labels_and_replacements }
 }
 
 /// A name as a component of a path at our prompt.
@@ -151,7 +150,7 @@ mod tests {
             ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
             ("cat a  ", 2, 7, ""),
         ] {
-            let (tokens, position, last) = split_last_token(&tokens::split_keeping_quotes(line), line);
+            let (tokens, position, last) = split_last_token(&tokens::split_keeping_double_quotes(line), line);
             assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
         }
     }
@@ -167,9 +166,9 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, from, last) = split_last_token(&tokens::split_keeping_quotes(line), line);
+            let (before, from, last) = split_last_token(&tokens::split_keeping_double_quotes(line), line);
             let found = argument_candidates(&program, &before, &last, from);
-            let found: Vec<&str> = found.list.iter().map(|(_, typed)| &**typed).collect();
+            let found: Vec<&str> = found.labels_and_replacements.iter().map(|(_, typed)| &**typed).collect();
             assert_eq!(found.join("|"), expected, "{line}");
         }
     }

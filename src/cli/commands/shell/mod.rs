@@ -96,7 +96,7 @@ fn run_shell(
         return Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
-    global.print_notes(console.err);
+    global.print_queued_messages(console.err);
     report_damage(state.defects(), console.err);
     console.out.flush()?;
     Ok(Outcome::unanswered_if(prompt::run(shell, &global.interrupted, console)?))

@@ -123,7 +123,7 @@ impl<'a> NativeShell<'a> {
         if line.global.schema.is_some() {
             return Err(usage_error("--schema can only be given when the shell starts"));
         }
-        let mut global = self.global.merge(&line.global);
+        let mut global = self.global.with_flags_from(&line.global);
         let at = line.command.as_ref().and_then(Command::at);
         let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
         global.at = at.or(self.global.at).filter(|_| cli::accepts_at_flag(name));
@@ -137,7 +137,7 @@ impl<'a> NativeShell<'a> {
             Some(command) => command.run(&global, console)?.is_unanswered,
             None => false,
         };
-        global.print_notes(console.err);
+        global.print_queued_messages(console.err);
         Ok(LineStatus::from_failed(failed))
     }
 }
@@ -180,7 +180,7 @@ impl Interpreter for NativeShell<'_> {
     }
 
     fn complete(&self, line: &str) -> Candidates {
-        let (before, from, last) = complete::split_last_token(&tokens::split_keeping_quotes(line), line);
+        let (before, from, last) = complete::split_last_token(&tokens::split_keeping_double_quotes(line), line);
         match complete::classify_next_token(&before) {
             CompletionTarget::Command => complete::name_candidates(self.command_names().into_iter(), &last, from),
             CompletionTarget::TreePath => {

@@ -147,7 +147,8 @@ impl Completer for PromptHelper<'_, '_> {
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
         let found = self.shell.borrow().complete(&line[..pos]);
-        let pairs = found.list.into_iter().map(|(display, replacement)| Pair { display, replacement });
+        let pairs =
+            found.labels_and_replacements.into_iter().map(|(display, replacement)| Pair { display, replacement });
         Ok((found.replace_from, pairs.collect()))
     }
 }

@@ -52,7 +52,7 @@ pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Optio
 
 /// Splits at spaces. Double quotes group words and are kept, because they mark a literal path component. Single quotes
 /// are removed, and so are double quotes around a whole absolute path.
-pub(super) fn split_keeping_quotes(line: &str) -> Vec<Token> {
+pub(super) fn split_keeping_double_quotes(line: &str) -> Vec<Token> {
     let mut tokens = Vec::new();
     let mut rest = line.char_indices().peekable();
     while let Some(&(start, first)) = rest.peek() {
@@ -115,9 +115,9 @@ pub(super) fn split_like_kafka_shell(line: &str) -> Vec<Token> {
 /// Commands that take tree paths, in which double quotes have a meaning.
 pub(crate) const TREE_PATH_COMMANDS: [&str; 5] = ["cat", "cd", "find", "ls", "tree"];
 
-/// Uses [`split_keeping_quotes`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, and else splits like a shell.
+/// Uses [`split_keeping_double_quotes`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, and else splits like a shell.
 pub(super) fn split_prompt_line(line: &str) -> Vec<String> {
-    let tokens = into_texts(split_keeping_quotes(line));
+    let tokens = into_texts(split_keeping_double_quotes(line));
     let takes_tree_paths = tokens.first().is_none_or(|name| TREE_PATH_COMMANDS.contains(&&**name));
     match shlex::split(line) {
         Some(split) if !takes_tree_paths => split,
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     fn split_keeping_quotes(line: &str) -> Vec<String> {
-        into_texts(super::split_keeping_quotes(line))
+        into_texts(super::split_keeping_double_quotes(line))
     }
 
     #[test]

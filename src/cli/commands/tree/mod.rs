@@ -46,7 +46,7 @@ impl TreeCommand {
     }
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        let state = global.leak_on_exit(global.read_state(&self.entry_args().path)?);
+        let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
         let Outcome { is_unanswered, .. } =
             self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
         Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) })

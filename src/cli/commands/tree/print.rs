@@ -280,12 +280,12 @@ fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Co
     if !node.is_directory() {
         let text = tree.metadata_shell_text(node).unwrap_or_default();
         for line in text.split('\n') {
-            console.write_kafka_text(&format!("{blanks}{line}"))?;
+            console.write_raw_if_piped(&format!("{blanks}{line}"))?;
         }
         return Ok(());
     }
     for child in tree.children(node) {
-        console.write_kafka_text(&format!("{blanks}{}:", child.name))?;
+        console.write_raw_if_piped(&format!("{blanks}{}:", child.name))?;
         write_kafka_tree(tree, &child.node, depth + 1, console)?;
     }
     Ok(())

@@ -25,7 +25,7 @@ const SESSION_TIMEOUT_MS: i64 = 9000;
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
     // Restarts are routine only as long as they leave a quorum.
-    let has_quorum = stopped_voter_majority(context.image()).is_none();
+    let has_quorum = stopped_voters_if_no_quorum(context.image()).is_none();
     let longest_up = longest_up_broker_by_epoch(context);
     let mut is_expected = true;
     let mut down = Vec::new();
@@ -36,7 +36,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         let starting = is_starting(context, broker);
         is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
-        down.push((broker, placement, describe_downtime(context, broker, starting)));
+        down.push((broker, placement, downtime_verb_and_phrase(context, broker, starting)));
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
@@ -45,7 +45,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (broker, placement, (verb, state)) in &down {
         violations.set_summary_and_hide_detail(format!("broker {} {verb}{state}{waits}", broker.id));
         let detail = format!("{state}; {}", describe_impact(placement));
-        violations.add(Id::Broker(broker.id), broker.fencing_record, detail);
+        violations.add(Id::Broker(broker.id), broker.fenced_change_record, detail);
     }
     let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_until_start);
     let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
@@ -62,8 +62,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
-        let origin = context.log().origin(broker.fencing_record);
-        origin.is_some_and(|o| o.in_snapshot && context.uptime_ms_since(broker.fencing_record) < RESTART_GRACE_MS)
+        let origin = context.log().origin(broker.fenced_change_record);
+        origin.is_some_and(|o| {
+            o.in_snapshot && context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
+        })
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
         let is_outage =
@@ -82,9 +84,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-/// Returns a leading verb, if needed, and a phrase saying since when the broker has been unavailable.
-fn describe_downtime(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
-    let fenced_by = broker.fencing_record;
+fn downtime_verb_and_phrase(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
+    let fenced_by = broker.fenced_change_record;
     // A newly registered broker is fenced until it has caught up.
     let has_registered = context.image().records().broker_record(fenced_by).is_some()
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
@@ -110,11 +111,12 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     }
     let brokers = join_with_noun("broker", ids);
     let start = Fix::new(format!("start {brokers} with {disks}; nothing needs to be reassigned"));
-    violations.add_fix(start.starting_brokers(ids.iter().map(|id| NodeId(*id))));
+    violations.add_fix(start.with_brokers_to_start(ids.iter().map(|id| NodeId(*id))));
     // The quorum outlived the brokers of most of its nodes, so their controllers still run.
     let voters = context.image().quorum().voter_ids();
     let has_lost_role = voters.iter().filter(|voter| ids.contains(&voter.0)).count() > voters.len() / 2;
-    if has_lost_role && voters.len() > 1 && offline.is_none() && stopped_voter_majority(context.image()).is_none() {
+    if has_lost_role && voters.len() > 1 && offline.is_none() && stopped_voters_if_no_quorum(context.image()).is_none()
+    {
         let action = "move their replicas to other brokers first, and only then unregister them";
         violations.add_fix_when("if they are only controllers now", action);
     }
@@ -144,8 +146,8 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
 fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = context.log().origin(broker.registration) else { return false };
     let is_still_fenced =
-        context.log().origin(broker.fencing_record).is_none_or(|fenced| fenced.offset <= registered.offset);
-    !registered.in_snapshot && context.uptime_ms_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
+        context.log().origin(broker.fenced_change_record).is_none_or(|fenced| fenced.offset <= registered.offset);
+    !registered.in_snapshot && context.cluster_uptime_ms_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
 }
 
 /// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
@@ -154,7 +156,7 @@ fn longest_up_broker_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoc
     let origin = |record| context.log().origin(record);
     let up =
         sorted_by_key(context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker), |broker| {
-            (context.is_recent(broker.fencing_record), origin(broker.fencing_record).map(|o| o.offset))
+            (context.is_recent(broker.fenced_change_record), origin(broker.fenced_change_record).map(|o| o.offset))
         });
     let mut first = BTreeMap::new();
     for broker in up {
@@ -180,10 +182,10 @@ fn is_restarting(
 
     // After a cold start its old session may expire when the others are already back.
     let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
-    let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fencing_record };
+    let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fenced_change_record };
     let all_restarted = !longest_up.is_empty()
         && longest_up.iter().all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
-    context.uptime_ms_since(broker.fencing_record) < RESTART_GRACE_MS
+    context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 

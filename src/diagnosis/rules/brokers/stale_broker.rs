@@ -19,9 +19,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         let placement = context.placement(broker.id);
         if is_stale_broker(context, broker, &placement) {
-            let detail =
-                format!("{}; fenced {}", describe_replicas(&placement), context.format_since(broker.fencing_record));
-            violations.add(Id::Broker(broker.id), broker.fencing_record, detail);
+            let detail = format!(
+                "{}; fenced {}",
+                describe_replicas(&placement),
+                context.format_since(broker.fenced_change_record)
+            );
+            violations.add(Id::Broker(broker.id), broker.fenced_change_record, detail);
             with_replicas.extend(placement.first_partition.map(|_| broker.id));
         } else {
             is_any_down |= broker.fenced;
@@ -44,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// Whether a broker has been down for a long time and no partition depends on it.
 pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPlacement<'_>) -> bool {
-    let downtime = || context.uptime_ms_since(broker.fencing_record);
+    let downtime = || context.cluster_uptime_ms_since(broker.fenced_change_record);
     broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
 }
 

@@ -15,7 +15,8 @@ pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
 /// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
 pub(super) fn ms_in_shutdown(context: &Context<'_>, broker: &Broker) -> Option<i64> {
-    (broker.in_controlled_shutdown && !broker.fenced).then(|| context.uptime_ms_since(broker.shutdown_record))
+    (broker.in_controlled_shutdown && !broker.fenced)
+        .then(|| context.cluster_uptime_ms_since(broker.shutdown_change_record))
 }
 
 pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
@@ -30,7 +31,7 @@ pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
 pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> bool {
     const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
-        && context.uptime_ms_since(broker.shutdown_record) >= MIN_OUTAGE_MS
+        && context.cluster_uptime_ms_since(broker.shutdown_change_record) >= MIN_OUTAGE_MS
         && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
 }
 
@@ -38,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         if ms_in_shutdown(context, broker).is_some_and(|ms_in_shutdown| ms_in_shutdown < STUCK_AFTER_MS) {
             let detail = describe_leaderships(&context.placement(broker.id));
-            violations.add(Id::Broker(broker.id), broker.shutdown_record, detail);
+            violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
         }
     }
     if !context.has_fenced_broker() {

@@ -23,9 +23,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             0 => String::new(),
             count => format!("; in sync with {}", counted(Thousands(count), "partition", "partitions")),
         };
-        let (since, leads) = (context.format_since(broker.shutdown_record), describe_leaderships(&placement));
+        let (since, leads) = (context.format_since(broker.shutdown_change_record), describe_leaderships(&placement));
         let detail = format!("{since}, for {}; {leads}{in_sync}", HumanDuration(duration));
-        violations.add(Id::Broker(broker.id), broker.shutdown_record, detail);
+        violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
     }
     if !context.has_fenced_broker() {
         violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);

@@ -14,7 +14,9 @@ pub(crate) const RULE: Rule = rule!("ip-quota-by-name", Severity::Warning, Check
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (entity, quotas) in context.image().quotas().iter() {
-        let Some(name) = entity.part("ip").flatten().filter(|name| name.parse::<IpAddr>().is_err()) else { continue };
+        let Some(name) = entity.part_name("ip").flatten().filter(|name| name.parse::<IpAddr>().is_err()) else {
+            continue;
+        };
         for (key, quota) in quotas.iter() {
             let detail = format!("{name} is not an address");
             violations.add(Id::Quota(entity.clone(), Arc::clone(key)), quota.record, detail);

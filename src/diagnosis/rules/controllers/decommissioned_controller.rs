@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     // A decommissioned voter is a separate error with different advice.
-    let voters = context.cluster_features().live_and_static_voters();
+    let voters = context.cluster_features().all_voters();
     for (id, decommission) in context.decommissions.current().filter(|(id, _)| !voters.contains(id)) {
         violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
     }

@@ -46,11 +46,11 @@ impl<'a> Acl<'a> {
             _ => "neither allows nor denies",
         };
         let operation = self.operation.display_name();
-        format!("{verb} {} {operation} on {}", self.describe_principal(), self.describe_resource())
+        format!("{verb} {} {operation} on {}", self.describe_principal_and_host(), self.describe_resource())
     }
 
     /// Describes the principal and host: "User:alice", "everyone from 10.0.0.1".
-    fn describe_principal(&self) -> String {
+    fn describe_principal_and_host(&self) -> String {
         let who = match self.principal.bytes() {
             WILDCARD_PRINCIPAL => "everyone".into(),
             _ => self.principal.to_str(),
@@ -170,10 +170,10 @@ impl<'a> Acls<'a> {
                         && (deny.host == acl.host || is_any(deny.host) || is_any(acl.host))
                 };
                 let exceptions: Vec<String> =
-                    denied.iter().filter(overlaps).map(|deny| deny.describe_principal()).collect();
+                    denied.iter().filter(overlaps).map(|deny| deny.describe_principal_and_host()).collect();
                 match exceptions.as_slice() {
-                    [] => acl.describe_principal(),
-                    exceptions => format!("{} but not {}", acl.describe_principal(), exceptions.join(" or ")),
+                    [] => acl.describe_principal_and_host(),
+                    exceptions => format!("{} but not {}", acl.describe_principal_and_host(), exceptions.join(" or ")),
                 }
             })
             .sorted()

@@ -213,20 +213,21 @@ impl<'a> Context<'a> {
     }
 
     /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
-    pub(crate) fn uptime_ms_since(&self, record: RecordRef) -> i64 {
+    pub(crate) fn cluster_uptime_ms_since(&self, record: RecordRef) -> i64 {
         self.log().origin(record).map_or(0, |origin| self.activity().uptime_ms(origin.time, self.now))
     }
 
     /// Whether a record is less than two minutes old, which is too early to know what follows from it.
     pub(crate) fn is_recent(&self, record: RecordRef) -> bool {
-        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot) && self.uptime_ms_since(record) < 120_000
+        self.log().origin(record).is_some_and(|origin| !origin.in_snapshot)
+            && self.cluster_uptime_ms_since(record) < 120_000
     }
 
     /// Whether the broker came up recently, and after `record` was written.
     pub(crate) fn was_just_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
         let recently_unfenced = self.recently_unfenced.get_or_init(|| {
-            let unfenced = self.registered_brokers().filter(|b| !b.fenced && self.is_recent(b.fencing_record));
-            unfenced.map(|b| (b.id, b.fencing_record)).collect()
+            let unfenced = self.registered_brokers().filter(|b| !b.fenced && self.is_recent(b.fenced_change_record));
+            unfenced.map(|b| (b.id, b.fenced_change_record)).collect()
         });
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
         recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))

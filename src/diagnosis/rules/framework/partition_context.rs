@@ -74,16 +74,16 @@ impl<'a> PartitionContext<'a> {
     }
 
     fn offline_cause(&self) -> MissingReplicaCause {
-        let LeaderCandidates { electable, electable_once_active, out_of_sync_live, last_known_leader } =
+        let LeaderCandidates { electable, electable_once_active, out_of_sync_active, last_known_leader } =
             self.leader_candidates();
         let is_stuck = electable.is_empty()
-            && !self.will_elect_unclean(&out_of_sync_live)
+            && !self.will_elect_unclean(&out_of_sync_active)
             && self.unclean_candidate_in_elr().is_none();
         let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
         let waits = if electable_once_active.is_empty() {
             // Kafka elects the last known leader when it returns.
             last_known_leader.is_some_and(is_away)
-                || out_of_sync_live.is_empty() && self.view.replicas.iter().any(is_away)
+                || out_of_sync_active.is_empty() && self.view.replicas.iter().any(is_away)
         } else {
             electable_once_active.into_iter().any(is_away)
         };
@@ -177,7 +177,7 @@ impl<'a> PartitionContext<'a> {
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
     pub(crate) fn unclean_candidate_in_elr(&self) -> Option<i32> {
-        let first = self.leader_candidates().out_of_sync_live.first().copied();
+        let first = self.leader_candidates().out_of_sync_active.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }
 

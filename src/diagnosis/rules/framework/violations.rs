@@ -105,7 +105,7 @@ impl<'a> Violations<'a> {
     /// baseline. Returns false if the baseline accepts it.
     pub(crate) fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
         let (image, mut id) = (self.image, None);
-        let is_counted = self.add_by_name_and_path(|| {
+        let is_counted = self.add_lazy_by_path(|| {
             let (object, record, detail) = describe();
             let topic = object.reachable_topic_name(image);
             let label = match object {
@@ -123,7 +123,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Like `add_lazy`, with a name and a tree path in place of an id. For what is not a state object.
-    pub(crate) fn add_by_name_and_path(
+    pub(crate) fn add_lazy_by_path(
         &mut self,
         describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
     ) -> bool {
@@ -148,7 +148,7 @@ impl<'a> Violations<'a> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut node = "/files".to_owned();
         crate::base::text::tree_path::push(&mut node, &name);
-        self.add_by_name_and_path(|| ((format!("file {name}"), node), record, detail));
+        self.add_lazy_by_path(|| ((format!("file {name}"), node), record, detail));
     }
 
     /// Counts objects whose details were not kept.

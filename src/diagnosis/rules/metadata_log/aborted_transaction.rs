@@ -22,6 +22,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             detail.push_str(&format!("; {reason}"));
         }
         let object = (format!("transaction {name}"), format!("/transactions/{n}"));
-        violations.add_by_name_and_path(|| (object, Some(transaction.begin_record), detail));
+        violations.add_lazy_by_path(|| (object, Some(transaction.begin_record), detail));
     }
 }

@@ -40,7 +40,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let restart = "restart it in KRaft mode: with process.roles=broker, and without \
                    zookeeper.metadata.migration.enable and zookeeper.connect";
-    violations.add_fix(Fix::new(restart).starting_brokers(left));
+    violations.add_fix(Fix::new(restart).with_brokers_to_start(left));
     violations.add_fix_when(IF_NODE_GONE, "move its replicas elsewhere with kafka-reassign-partitions.sh");
     violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
 }

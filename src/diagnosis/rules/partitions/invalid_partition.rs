@@ -13,11 +13,11 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !is_trivially_valid(partition) && evaluate_fault_checks(partition).iter().any(|(is_broken, _)| *is_broken)
+        !is_trivially_valid(partition) && fault_flags_and_messages(partition).iter().any(|(is_broken, _)| *is_broken)
     },
     describe: |partition| {
         let faults =
-            evaluate_fault_checks(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
+            fault_flags_and_messages(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
         (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
     },
     categories: &[],
@@ -36,7 +36,7 @@ fn is_trivially_valid(PartitionContext { state: partition, view, .. }: &Partitio
 
 /// Checks the replica lists. Returns each possible fault with whether it is present.
 #[inline(always)]
-fn evaluate_fault_checks(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
+fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
     let view = &partition.view;
     let leader = partition.state.leader().0;
     let (replicas, isr) = (view.replicas, view.isr);

@@ -36,7 +36,7 @@ impl ElectionPrediction {
             Self::CleanElection
         } else if partition.unclean_candidate_in_elr().is_some() {
             Self::ManualElectionFromElr
-        } else if partition.will_elect_unclean(&leader_candidates.out_of_sync_live) {
+        } else if partition.will_elect_unclean(&leader_candidates.out_of_sync_active) {
             Self::UncleanElection
         } else {
             Self::NoCompleteReplica
@@ -68,16 +68,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// The fix for the first partition with this prediction.
 fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { electable, last_known_leader, out_of_sync_live, .. } = partition.leader_candidates();
+    let LeaderCandidates { electable, last_known_leader, out_of_sync_active, .. } = partition.leader_candidates();
     let name = partition.name();
     let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
     let election = partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
         ElectionPrediction::CleanElection => electable.first().copied(),
         ElectionPrediction::ManualElectionFromElr => partition.unclean_candidate_in_elr(),
-        ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
-            last_known_leader.filter(|id| out_of_sync_live.contains(id)).or_else(|| out_of_sync_live.first().copied())
-        }
+        ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => last_known_leader
+            .filter(|id| out_of_sync_active.contains(id))
+            .or_else(|| out_of_sync_active.first().copied()),
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match prediction {
@@ -98,7 +98,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_prediction(partition: &PartitionContext<'_>) -> String {
-    let LeaderCandidates { electable, electable_once_active: awaited, last_known_leader, out_of_sync_live } =
+    let LeaderCandidates { electable, electable_once_active: awaited, last_known_leader, out_of_sync_active } =
         partition.leader_candidates();
     let describe_ids = |ids: &[i32]| partition.context.brokers.describe_ids(ids.iter().copied());
     let membership =
@@ -112,15 +112,16 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     if let Some(first) = partition.unclean_candidate_in_elr() {
         return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
-    if partition.will_elect_unclean(&out_of_sync_live) {
-        let (first, lost) = (out_of_sync_live[0], unless_none(format!(": records that only {complete} has are lost")));
+    if partition.will_elect_unclean(&out_of_sync_active) {
+        let (first, lost) =
+            (out_of_sync_active[0], unless_none(format!(": records that only {complete} has are lost")));
         return format!(
             "an active controller elects {first} although it lacks records, because unclean.leader.election.enable is \
              on{lost}"
         );
     }
-    let alive = match (out_of_sync_live.is_empty(), partition.state.replica_count()) {
-        (false, _) => format!("up, but out of sync: {}", describe_ids(&out_of_sync_live)),
+    let alive = match (out_of_sync_active.is_empty(), partition.state.replica_count()) {
+        (false, _) => format!("up, but out of sync: {}", describe_ids(&out_of_sync_active)),
         (true, 1) => "there is no other replica".to_owned(),
         (true, _) => "no other replica is up".to_owned(),
     };

@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::S
 /// One or two starts may be a node that is being set up.
 const MIN_FAILED_STARTS: usize = 3;
 /// A process that ran longer did not give up on its registration: 5 minutes, in milliseconds.
-const MAX_FAILED_RUN_MS: i64 = 300_000;
+const MAX_FAILED_START_MS: i64 = 300_000;
 
 /// The elections of the starts that this rule reports; empty if there are too few.
 pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
@@ -25,7 +25,7 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
     let registered = brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
     let has_failed = |start: &LeaderElection| {
         Some(start.offset) > registered
-            && start.active_until.is_none_or(|end| end.millis_since(start.time) < MAX_FAILED_RUN_MS)
+            && start.active_until.is_none_or(|end| end.millis_since(start.time) < MAX_FAILED_START_MS)
     };
     let failed_start_elections = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {

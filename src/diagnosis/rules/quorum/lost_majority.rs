@@ -19,17 +19,19 @@ pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::Sta
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (Some(down), Some(file), Some((own, _))) =
-        (stopped_voter_majority(context.image()), context.quorum_state(), context.node_and_directory_id)
+        (stopped_voters_if_no_quorum(context.image()), context.quorum_state(), context.node_and_directory_id)
     else {
         return;
     };
     let brokers = down.iter().filter_map(|id| context.image().cluster().brokers().get(id));
-    let Some(last) = brokers.map(|broker| broker.fencing_record).min_by_key(|r| context.uptime_ms_since(*r)) else {
+    let Some(last) =
+        brokers.map(|broker| broker.fenced_change_record).min_by_key(|r| context.cluster_uptime_ms_since(*r))
+    else {
         return;
     };
     // From 4.0 on a follower keeps its last leader in quorum-state while it asks for pre-votes.
     let has_no_leader = file.leader_id.0 < 0
-        || down.contains(&file.leader_id.0) && context.uptime_ms_since(last) <= Shutdown::MAX_NODE_STOP_MS;
+        || down.contains(&file.leader_id.0) && context.cluster_uptime_ms_since(last) <= Shutdown::MAX_NODE_STOP_MS;
     if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
         let (nodes, time) = (join_with_noun("node", &down), context.format_at(last));
         violations.set_summary_if_one(format!(
@@ -38,6 +40,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
         let start = Fix::new(format!("start {nodes}; nothing needs to be repaired"));
-        violations.add_fix(start.starting_brokers(down.iter().map(|id| NodeId(*id))));
+        violations.add_fix(start.with_brokers_to_start(down.iter().map(|id| NodeId(*id))));
     }
 }

@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         check_log_dir_count(context, file).filter(|_| knows_dirs),
         check_missing_static_voters(context, file).or_else(|| check_required_keys(file)),
         check_voter_listener(context, file).filter(|_| knows_listeners),
-        check_address_owners(context, file),
+        check_quorum_addresses(context, file),
         check_voter_hosts_in_file(context, file)
             .filter(|_| knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY])),
         check_scram_login(context, file).filter(|_| knows(&["listener.security.protocol.map"])),
@@ -298,7 +298,7 @@ fn check_voter_listener(context: &Context<'_>, file: &ServerProperties) -> Optio
 }
 
 /// An address of the quorum at which a broker is registered, or a different controller.
-fn check_address_owners(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (cluster, records) = (context.image().cluster(), context.image().records());
     let brokers = cluster.brokers().values().map(|node| (node.registration, "broker", node.id));
     let controllers = cluster.controllers().values().map(|node| (node.registration, "controller", node.id));

@@ -6,8 +6,7 @@ use crate::base::text::parse_time;
 use crate::model::{Field, FieldType, Value, reserved_directory_name};
 use std::ops::Range;
 
-/// The type that a field has in filters.
-pub(super) fn filter_type(field: &Field) -> FieldType {
+pub(super) fn type_in_filters(field: &Field) -> FieldType {
     match field.value_type {
         FieldType::LevelRange | FieldType::Fields => FieldType::Text,
         FieldType::Endpoints | FieldType::FeatureRanges => FieldType::Texts,

@@ -2,7 +2,7 @@
 
 use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
-use super::literal::{canonical_enum_value, describe_type, filter_type, is_null_literal, parse_literal};
+use super::literal::{canonical_enum_value, describe_type, is_null_literal, parse_literal, type_in_filters};
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
 use crate::base::text::GlobPattern;
 use crate::model::{Field, FieldType, Kind, Value};
@@ -45,7 +45,7 @@ impl Term {
     /// `None` for a literal, which takes the type of the other side.
     fn value_type(&self) -> Option<FieldType> {
         match self.kind {
-            TermKind::Field(field) => Some(filter_type(field)),
+            TermKind::Field(field) => Some(type_in_filters(field)),
             TermKind::Length(_) => Some(FieldType::Number),
             TermKind::Word(_) | TermKind::Quoted(_) => None,
         }
@@ -248,7 +248,10 @@ impl Parser {
 
     fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
         let (field, operator) = (self.expect_field(left)?, self.next());
-        if !matches!(field.value_type.element_type().unwrap_or(filter_type(field)), FieldType::Text | FieldType::Uuid) {
+        if !matches!(
+            field.value_type.element_type().unwrap_or(type_in_filters(field)),
+            FieldType::Text | FieldType::Uuid
+        ) {
             return Err(wrong_type_error(field, &operator.span, ", but patterns match only text"));
         }
         let Token { kind, span } = self.next();
@@ -418,5 +421,5 @@ fn expected_here_error(span: &Range<usize>, what: &str) -> FilterError {
 
 /// `leader is a number`, followed by `complaint`.
 fn wrong_type_error(field: &Field, span: &Range<usize>, complaint: &str) -> FilterError {
-    FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(filter_type(field))))
+    FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(type_in_filters(field))))
 }

@@ -181,7 +181,7 @@ impl RecordJson<'_, '_, '_> {
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
-            if let Some(tags) = template.write(frame.body, out.add(",\"data\":")) {
+            if let Some(tags) = template.try_write(frame.body, out.add(",\"data\":")) {
                 let write =
                     |out: &mut String| write_absent_fields(&template.schema.layout, template.version, tags, out);
                 return out.push_str(

@@ -10,7 +10,7 @@ use crate::base::sort::sort_by_key;
 use crate::log::{Batch, Log, LogFile, Record};
 use crate::model::TopicNames;
 use crate::record::TopicRecord;
-use crate::render::formats::parallel::{CHUNK_BYTES, chunk_buffer, format_chunks_in_parallel};
+use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
 use std::io::{self, Write};
@@ -284,7 +284,7 @@ impl<'l> FormatContext<'_, 'l> {
         rows: Range<usize>,
     ) -> (Chunk, usize) {
         let pending = &all[rows.clone()];
-        let mut chunk = Chunk { spare_buffer: chunk_buffer(&rows), ..Chunk::default() };
+        let mut chunk = Chunk { spare_buffer: new_chunk_buffer(&rows), ..Chunk::default() };
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
         for (row, (_, transaction)) in rows.clone().zip(pending) {

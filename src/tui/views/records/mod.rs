@@ -50,7 +50,7 @@ struct RecordsView {
     pre_filter_position: Option<RecordPosition>,
     width: usize,
     /// The moment that the view was last opened at, and the offset of the selected record since.
-    opened_at_offset: Option<Offset>,
+    last_state_offset: Option<Offset>,
     selected_offset: Option<Offset>,
 }
 
@@ -80,7 +80,7 @@ impl RecordsView {
     }
 
     /// Reads more rows where there may soon be too few. Returns whether there was anything to do.
-    fn try_read_more(&mut self, ctx: &Context, height: usize) -> bool {
+    fn try_read_ahead(&mut self, ctx: &Context, height: usize) -> bool {
         let wanted = height.max(1) * READ_AHEAD_SCREENS;
         let cursor = self.list.cursor();
         let behind = self.rows.len().saturating_sub(cursor);
@@ -247,7 +247,7 @@ impl View for RecordsView {
             if let Some(chunk) = take_if_finished(&mut self.task) {
                 self.add_chunk(chunk);
             }
-            if self.task.is_some() || !self.try_read_more(ctx, height) {
+            if self.task.is_some() || !self.try_read_ahead(ctx, height) {
                 break;
             }
         }
@@ -340,7 +340,7 @@ impl View for RecordsView {
         let log = log(ctx);
         (self.filter.secrets, self.last_seen_batch_count) = (ctx.secrets, log.batch_count());
         let here = Some(ctx.log_position.offset);
-        let has_moved = std::mem::replace(&mut self.opened_at_offset, here) != here;
+        let has_moved = std::mem::replace(&mut self.last_state_offset, here) != here;
         let wanted = if has_moved { here.filter(|_| !ctx.log_position.is_end) } else { self.selected_offset };
         let record_ref = wanted.and_then(|offset| record_at_or_after(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));

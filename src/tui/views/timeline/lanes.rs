@@ -316,7 +316,7 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
         let label = format!("╷{}", UtcNoSuffix(Timestamp(time)).to_string().get(part).unwrap_or_default());
         let mut writer = canvas.line_writer(line);
         writer.skip(LABEL_WIDTH + window.column_at(time));
-        if label.chars().count() <= writer.remaining() {
+        if label.chars().count() <= writer.remaining_width() {
             writer.write(&label, theme::DIM);
         }
     }

@@ -269,7 +269,7 @@ impl View for TimelineView {
             }
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAt(Destination::Offset(last))),
             (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::Screen(super::ScreenId::Changes)),
-            (Command::Diff, _, Some((first, last))) => return Response::Go(Target::Changes(first.plus(-1), last)),
+            (Command::Diff, _, Some((first, last))) => return Response::Go(Target::DiffBetween(first.plus(-1), last)),
             (Command::ToggleFold, ..) => drop(self.toggle_fold()),
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize + 1)),
@@ -301,7 +301,7 @@ impl View for TimelineView {
                 self.offset_to_select.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
             (self.history, self.fold_toggled_rows, self.details, self.listed_rows) =
                 (ctx.event_history.clone(), HashSet::new(), None, Vec::new());
-            self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level().count());
+            self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level_events().count());
             self.rebuild_listed_rows();
         }
         if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
@@ -337,8 +337,8 @@ impl View for TimelineView {
             lanes::draw(history, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
             let mut writer = canvas.line_writer(usize::from(upper - 1));
             let legend = " ━ up  · stopped  × down  ? unknown ─";
-            writer.write_right(if writer.remaining() > 60 { legend } else { "" }, theme::DIM);
-            writer.write(&"─".repeat(writer.remaining()), theme::DIM);
+            writer.write_right(if writer.remaining_width() > 60 { legend } else { "" }, theme::DIM);
+            writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);
         }
         let area = Rect { y: area.y + upper, height: area.height - upper, ..area };
         let mut lower = Canvas { buffer: canvas.buffer, area, focus };

@@ -18,7 +18,7 @@ const MAX_EVENTS: usize = 100;
 pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
     let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
     ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
-        let events = ctx.event_history.iter().flat_map(|log| log.top_level().rev());
+        let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
         let events = events.filter(|event| {
             kinds.is_empty() || event.object_kind.is_some_and(|object_kind| kinds.contains(&object_kind))
         });
@@ -75,7 +75,7 @@ impl View for TimelineStrip {
         let event = ctx.event_history.as_ref().and_then(|log| {
             let time = TimeWindow::new(log.log_range?, 0, 0, self.width)
                 .column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
-            log.top_level().rfind(|event| event.start.time.0 <= time)
+            log.top_level_events().rfind(|event| event.start.time.0 <= time)
         });
         event.map_or(Response::Handled, |event| Response::Go(Target::TimelineEvent(event.start.offset)))
     }
