@@ -36,7 +36,6 @@ fn mask_list(list: &str) -> String {
         _ if index > plain_count => REDACTED.to_owned(),
         // The remark breaks the value, and the checks need to see that.
         Some((value, _)) if is_token(value.trim()) => format!("{value}#"),
-        _ if entry.trim().starts_with('/') => redact_free_text(entry.trim()),
         _ => REDACTED.to_owned(),
     };
     list.split(',').enumerate().map(mask).join(",")
@@ -105,7 +104,7 @@ mod tests {
             }
         }
         assert_eq!(mask_property("listeners", "A://:1,B://:2 # x9").unwrap(), "A://:1,B://:2 #");
-        assert_eq!(mask_property("log.dirs", "/a,/my disk,/c").unwrap(), "/a,/my[redacted],[redacted]");
+        assert_eq!(mask_property("log.dirs", "/a,/my disk,/c").unwrap(), "/a,[redacted],[redacted]");
         assert_eq!(mask_property("ssl.key.pasword", "123456").unwrap(), REDACTED);
         assert_eq!(mask_property("zookeeper.connect", "u:x9@host").unwrap(), REDACTED);
         assert_eq!(mask_property("Summer.leak", "2024"), None);

@@ -57,11 +57,15 @@ impl ServerProperties {
 
     /// `metadata.log.dir` if it is set, then the other `log.dirs`.
     pub(crate) fn all_dirs(&self) -> Vec<&Path> {
-        let lists = [self.get("metadata.log.dir"), self.get("log.dirs").or_else(|| self.get("log.dir"))];
-        let dirs = lists.into_iter().flatten().flat_map(|list| list.split(',')).map(str::trim);
-        let mut dirs = dirs.filter(|dir| !dir.is_empty()).map(Path::new);
-        let first = dirs.next();
-        first.into_iter().chain(dirs.filter(|dir| Some(*dir) != first)).collect()
+        let list = self.get("log.dirs").or_else(|| self.get("log.dir")).unwrap_or_default();
+        let mut dirs: Vec<_> = list.split(',').map(str::trim).filter(|dir| !dir.is_empty()).map(Path::new).collect();
+        if let Some(first) = self.get("metadata.log.dir").map(|dir| Path::new(dir.trim())) {
+            if let Some(index) = dirs.iter().position(|dir| *dir == first) {
+                dirs.remove(index);
+            }
+            dirs.insert(0, first);
+        }
+        dirs
     }
 
     /// Its keys and values, in order.

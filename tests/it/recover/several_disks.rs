@@ -88,7 +88,8 @@ fn disks_are_counted_also_if_their_paths_are_unknown() {
     drill.edit("broker-6/server.properties", |text| text + only_first);
     let (broker, bundle) = (drill.path("broker-6"), drill.path("b.tgz"));
     assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
-    for path in [broker, bundle] {
-        assert_eq!(codes(&only_cluster(&["audit", arg(&path)])), ["absent-directory"], "{path:?}");
-    }
+    assert_eq!(codes(&only_cluster(&["audit", arg(&broker)])), ["server-properties", "absent-directory"]);
+    let packed = only_cluster(&["audit", arg(&bundle)]);
+    assert_eq!(codes(&packed), ["absent-directory"]);
+    assert!(packed["notSeen"].to_string().contains("log.dirs"));
 }
