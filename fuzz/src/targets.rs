@@ -587,7 +587,8 @@ fn named_files(choice: u8, rest: &[u8]) -> Vec<(String, Vec<u8>)> {
         .collect()
 }
 
-/// Files as in [`directory`]. Their bundle matches its manifest and has the same logs, and no part of it passes for all.
+/// Files as in [`directory`], and the same bytes as a `server.properties`. Their bundle matches its manifest and has the
+/// same logs, and no part of it passes for all.
 pub fn bundle(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -612,7 +613,11 @@ pub fn bundle(data: &[u8]) {
         named_files(choice, rest).into_iter().map(|(name, bytes)| (format!("node/__cluster_metadata-0/{name}"), bytes));
     with_files(&files.filter(|(name, _)| name.matches('/').count() == 2).collect::<Vec<_>>(), |dir| {
         let (node, path, mut bytes) = (dir.join("node"), dir.join("b.tar.gz"), Vec::new());
-        let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &[], &log) else { return };
+        let config = dir.join("server.properties");
+        let key = ["log.dirs=", "listeners=", "super.users=", ""][usize::from(choice >> 1 & 3)];
+        std::fs::write(&config, [key.as_bytes(), rest].concat()).expect("a temporary file");
+        let configs = Vec::from_iter(kraftlens::ServerProperties::read_from_disk(&config));
+        let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &configs, &log) else { return };
         if write_bundle(&contents, &options, &mut bytes, &()).is_err() {
             return;
         }
