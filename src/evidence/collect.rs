@@ -9,7 +9,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_START_MARKER, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
+    BUNDLE_MANIFEST, BUNDLE_TOP_FILES, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
     ServerProperties, discover,
 };
 use crate::source::Storage;
@@ -114,8 +114,7 @@ impl Collector<'_> {
         };
         // The path may be a part of a bundle.
         let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
-        let top = parents
-            .find(|dir| [BUNDLE_MANIFEST, BUNDLE_START_MARKER].iter().any(|name| files.is_file(&dir.join(name))));
+        let top = parents.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))));
         self.discovery.manifests.extend(top.map(|dir| dir.join(BUNDLE_MANIFEST)));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.server_properties_files.push(path.to_owned());
@@ -383,11 +382,7 @@ impl Collector<'_> {
             if is_in_place && path.is_absolute() && is_unformatted && node.meta_properties().is_some()
                 || self.is_blank_disk(&path)
             {
-                // What does not exist may be a remark, and the path goes into bundles and reports.
-                let known = path.ancestors().find(|dir| files.is_dir(dir)).map_or(0, |dir| dir.as_os_str().len());
-                let text = path.to_string_lossy();
-                let (known, rest) = text.split_at_checked(known).unwrap_or((&text, ""));
-                self.add_unformatted_disk(node, Path::new(&format!("{known}{}", redact_free_text(rest))));
+                self.add_unformatted_disk(node, &redact_missing_part(&files, &path));
             }
         }
     }
@@ -409,6 +404,13 @@ impl Collector<'_> {
             nodes.push(node);
         }
     }
+}
+
+/// The part of a configured path that does not exist may be a remark, and the path goes into bundles and reports.
+fn redact_missing_part(files: &Storage, path: &Path) -> PathBuf {
+    let existing = path.ancestors().find(|dir| files.is_dir(dir)).unwrap_or(Path::new(""));
+    let missing = path.strip_prefix(existing).unwrap_or(path).to_string_lossy();
+    if missing.is_empty() { path.to_owned() } else { existing.join(redact_free_text(&missing)) }
 }
 
 /// Whether a path failed to open only because it is something else, which a directory search would skip too.

@@ -32,8 +32,8 @@ pub use damage::kafka_log_loader::simulate_dir_recovery;
 pub(crate) use damage::kafka_truncation::Truncation;
 pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{
-    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths,
-    LOG_DIR_ONLY_FILES, discover, is_discovery_marker,
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE,
+    DiscoveredPaths, LOG_DIR_ONLY_FILES, discover, is_discovery_marker,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;

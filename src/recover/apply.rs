@@ -15,7 +15,7 @@ use crate::base::bytes::crc32c;
 use crate::evidence::log_dirs::LogDir;
 use crate::kafka::levels;
 use crate::log::{
-    BACKUP_DIR_PREFIX, BUNDLE_MANIFEST, BUNDLED_PARTITIONS_DIR, Log, LogOptions, METADATA_DIR, ServerProperties,
+    BACKUP_DIR_PREFIX, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, Log, LogOptions, METADATA_DIR, ServerProperties,
     file_name,
 };
 use itertools::Itertools as _;
@@ -112,8 +112,10 @@ fn copy_owner_and_mode(file: &File, dir: &Path, template: &Path, mask: u32) -> i
 /// An unpacked bundle has the checksums of its node, so the plan would seem applied while the node is untouched.
 fn check_not_bundled(dir: &Path) -> Result<(), Refusal> {
     let absolute = dir.canonicalize().unwrap_or_default();
-    let mut signs =
-        absolute.ancestors().map(|parent| parent.join(BUNDLE_MANIFEST)).chain([dir.join(BUNDLED_PARTITIONS_DIR)]);
+    let mut signs = absolute
+        .ancestors()
+        .flat_map(|parent| BUNDLE_TOP_FILES.map(|name| parent.join(name)))
+        .chain([dir.join(BUNDLED_PARTITIONS_DIR)]);
     let Some(sign) = signs.find(|path| exists(path)) else { return Ok(()) };
     let message = format!("{} is in an unpacked bundle, as {} shows", dir.display(), sign.display());
     Err(Reason::DiskMismatch.refuse(message, "run this on the node itself, on the directories that log.dirs names"))

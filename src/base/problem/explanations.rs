@@ -335,8 +335,8 @@ impl Code {
             Self::NoMetaProperties => help(
                 "The disk is not mounted, or is new. Or meta.properties was deleted, or left out of the copy.",
                 REFUSES_TO_START,
-                "Mount the disk. If the data is there and only the file is gone, write it again with version=1 and the \
-                 node.id, cluster.id and directory.id of the registration. Do not format such a directory.",
+                "If the directory has data, do not format it: write the file again with version=1 and the node.id, \
+                 cluster.id and directory.id of the registration. If it is empty, check that its disk is mounted.",
             ),
             Self::NoDirectoryId => help(
                 "A release before 3.7 formatted the directory.",

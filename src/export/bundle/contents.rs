@@ -4,10 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_START_MARKER, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover,
-    may_be_log_file,
-};
+use crate::log::{BUNDLE_TOP_FILES, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover, may_be_log_file};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -140,7 +137,7 @@ impl BundleContents {
         let first = parents.next().unwrap_or(Path::new(""));
         let common =
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
-        let reserved = [BUNDLE_MANIFEST, BUNDLE_START_MARKER].map(|name| common.join(name));
+        let reserved = BUNDLE_TOP_FILES.map(|name| common.join(name));
         let is_taken =
             self.source_path_by_part.keys().any(|(_, path)| reserved.iter().any(|own| path.starts_with(own)));
         common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()

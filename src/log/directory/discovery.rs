@@ -27,6 +27,8 @@ pub(crate) const LOG_DIR_ONLY_FILES: [&str; 7] = [
 pub(crate) const BUNDLE_MANIFEST: &str = "kraftlens-manifest.json";
 /// An empty file beside it. It is packed first and the manifest last, so a bundle that was cut short has only this.
 pub(crate) const BUNDLE_START_MARKER: &str = "kraftlens-manifest.required";
+/// A directory with either is the top of a bundle.
+pub(crate) const BUNDLE_TOP_FILES: [&str; 2] = [BUNDLE_MANIFEST, BUNDLE_START_MARKER];
 
 /// What a bundle has in a log directory in place of its partitions: a directory, and the file in it. Kafka cannot parse
 /// that name as a partition, so a broker refuses to start on an unpacked bundle, instead of serving it as an empty disk.
@@ -151,7 +153,7 @@ impl DiscoveredPaths {
             let name = file_name(&entry.path);
             if name == "server.properties" {
                 self.server_properties_files.push(entry.path);
-            } else if name == BUNDLE_MANIFEST || name == BUNDLE_START_MARKER {
+            } else if BUNDLE_TOP_FILES.contains(&&*name) {
                 self.manifests.push(dir.join(BUNDLE_MANIFEST));
             } else if !is_log_dir
                 && name.ends_with(".checkpoint")

@@ -120,7 +120,7 @@ fn spans(record: &Struct<'_>, found: &mut RecordedSpans) {
 }
 
 /// What a typed record says of itself, without what only its types say.
-fn pattern(record: &impl std::fmt::Debug) -> String {
+fn typed_text(record: &impl std::fmt::Debug) -> String {
     static NAMES: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\w+\()?\w+ \{|Present|Some|[()]").unwrap());
     let plain = |found: &regex::Captures<'_>| if found[0].ends_with('{') { "{" } else { "" };
     NAMES.replace_all(&format!("{record:?}"), plain).into_owned()
@@ -163,7 +163,7 @@ fn dynamic_text(record: &Struct<'_>) -> String {
         record.for_each_unknown_tag(&mut |tag, span| tags.push(format!("{tag}: {:?}", record.bytes(span))));
         format!("{{ {}unknown_tags: {{{}}} }}", fields.collect::<String>(), tags.join(", "))
     }
-    pattern(&Raw(struct_text(record)))
+    typed_text(&Raw(struct_text(record)))
 }
 
 /// Reads a value by both decoders, which must agree in everything; gives the fields when it is whole.
@@ -179,7 +179,7 @@ fn decode_with_both(value: &[u8]) -> Option<Fields> {
     };
     let dynamic = dynamic.unwrap();
     assert_eq!(dynamic.leftover, rest, "{value:x?}");
-    assert_eq!(pattern(&record), dynamic_text(&dynamic.data), "{value:x?}");
+    assert_eq!(typed_text(&record), dynamic_text(&dynamic.data), "{value:x?}");
     let mut wanted = RecordedSpans::default();
     spans(&dynamic.data, &mut wanted);
     // A tagged field that comes twice is told twice while it is decoded, and the last one counts.
@@ -332,11 +332,11 @@ fn decoders_agree_on_control_records() {
                 let dynamic = dynamic::decode_control(schemas, &key, &value).unwrap().unwrap();
                 assert_eq!((typed.schema_version, typed.leftover), (version, dynamic.leftover));
                 let typed = match &typed.record {
-                    ControlRecord::LeaderChange(r) => pattern(r),
-                    ControlRecord::SnapshotHeader(r) => pattern(r),
-                    ControlRecord::SnapshotFooter(r) => pattern(r),
-                    ControlRecord::KRaftVersion(r) => pattern(r),
-                    ControlRecord::Voters(r) => pattern(r),
+                    ControlRecord::LeaderChange(r) => typed_text(r),
+                    ControlRecord::SnapshotHeader(r) => typed_text(r),
+                    ControlRecord::SnapshotFooter(r) => typed_text(r),
+                    ControlRecord::KRaftVersion(r) => typed_text(r),
+                    ControlRecord::Voters(r) => typed_text(r),
                     other => panic!("{other:?} has no schema"),
                 };
                 assert_eq!(typed, dynamic_text(&dynamic.data));

@@ -137,6 +137,12 @@ fn unpacked_bundle_and_damaged_snapshot_are_refused() {
         assert_eq!(NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
     }
     let (id, dirs) = &drill.nodes()[0];
+    // A bundle that was cut short has no manifest, and that of a controller has no partitions.
+    fs::remove_file(temp.path().join("all/kraftlens-manifest.json")).unwrap();
+    for (id, dirs) in drill.nodes() {
+        let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
+        assert_eq!(NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
+    }
     for snapshot in [b"junk", &plan.snapshot[..plan.snapshot.len() / 2]] {
         let damaged = RecoveryPlan { snapshot: snapshot.to_vec(), ..plan.clone() };
         assert_eq!(NodeRepair::lock_and_check(&damaged, *id, dirs).unwrap_err().reason, Reason::BadPlan);

@@ -3,6 +3,7 @@
 use super::*;
 use crate::cli::{arg, codes, kraftlens, only_cluster};
 use serde_json::Value;
+use std::os::unix::ffi::OsStrExt as _;
 
 /// Broker 6 has its metadata in `broker-6/data`, and its second disk in `mnt/data2`.
 fn two_mounts() -> Drill {
@@ -92,4 +93,14 @@ fn disks_are_counted_also_if_their_paths_are_unknown() {
     let packed = only_cluster(&["audit", arg(&bundle)]);
     assert_eq!(codes(&packed), ["absent-directory"]);
     assert!(packed["notSeen"].to_string().contains("log.dirs"));
+}
+
+#[test]
+fn blank_disk_is_found_below_a_name_that_is_not_utf8() {
+    let drill = Drill::new("several-disks");
+    let broker = drill.root().join(std::ffi::OsStr::from_bytes(b"broker-\xff"));
+    fs::rename(drill.path("broker-5"), &broker).unwrap();
+    let evidence = collect(std::slice::from_ref(&broker), &[], &LogOptions::default());
+    let dirs = evidence.clusters[0].nodes[0].log_dirs.iter().map(|dir| (dir.path.to_path_buf(), dir.exists));
+    assert_eq!(dirs.collect::<Vec<_>>(), [(broker.join("data"), true), (broker.join("data2"), true)]);
 }
