@@ -2,7 +2,7 @@
 
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::commands::shell::complete::{self, Candidates};
+use crate::cli::commands::shell::complete;
 use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, find_operands};
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::exit_status::{CommandResult, Outcome};
@@ -10,6 +10,7 @@ use crate::cli::output::console::Console;
 use crate::diagnosis::rule_runner::all_codes;
 use crate::query::tree::Tree;
 use clap::{Args, ValueEnum};
+use rustyline::completion::Pair;
 use std::path::{Path, PathBuf};
 
 /// Print completions for bash, zsh or fish
@@ -84,18 +85,18 @@ pub(crate) fn complete(args: &CompleteWordArgs, global: &GlobalArgs, console: &m
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
     };
-    for (_, candidate) in candidates(before, last, global).labels_and_replacements {
-        writeln!(console.out, "{}", candidate.trim_end())?;
+    for candidate in candidates(before, last, global) {
+        writeln!(console.out, "{}", candidate.replacement.trim_end())?;
     }
     Ok(Outcome::default())
 }
 
 /// Empty for file arguments, which the shell completes itself.
-fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates {
+fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Vec<Pair> {
     let program = crate::cli::command();
     let Some(name) = before.first() else {
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
-        return complete::name_candidates(visible.map(clap::Command::get_name), last, 0);
+        return complete::name_candidates(visible.map(clap::Command::get_name), last);
     };
     let operand_indexes = find_operands(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
@@ -103,13 +104,13 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Candidates 
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
             match global.read_state(Path::new(path)) {
                 Ok(state) => {
-                    complete::tree_path_candidates(WorkingDir::root(Tree::new(&state, global.secrets_mode())), last, 0)
+                    complete::tree_path_candidates(WorkingDir::root(Tree::new(&state, global.secrets_mode())), last)
                 }
-                Err(_) => Candidates::default(),
+                Err(_) => Vec::new(),
             }
         }
-        None if name == "explain" => complete::name_candidates(all_codes().map(Code::as_str), last, 0),
-        _ => complete::argument_candidates(&program, before, last, 0),
+        None if name == "explain" => complete::name_candidates(all_codes().map(Code::as_str), last),
+        _ => complete::argument_candidates(&program, before, last),
     }
 }
 

@@ -3,7 +3,7 @@
 //! What it would print on stdout goes to stdout here too, its messages included. Where it stops with an exception
 //! (names that it lists and cannot look up) we continue.
 
-use super::complete::{self, Candidates, CompletionTarget};
+use super::complete::{self, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::escape;
 use crate::cli::exit_status::{Failure, usage_error};
@@ -11,6 +11,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, NameFormat, write_listing};
 use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};
 use itertools::Itertools as _;
+use rustyline::completion::Pair;
 use std::io;
 
 /// A command of Kafka's shell (`Commands`).
@@ -189,22 +190,23 @@ impl Interpreter for KafkaShell<'_> {
         Ok(LineStatus::Done)
     }
 
-    fn complete(&self, line: &str) -> Candidates {
+    fn complete(&self, line: &str) -> (usize, Vec<Pair>) {
         let (before, from, last) = complete::split_last_token(&tokens::split_like_kafka_shell(line), line);
-        match complete::classify_next_token(&before) {
-            CompletionTarget::Command => complete::name_candidates(COMMANDS.iter().map(|c| c.name), &last, from),
+        let candidates = match complete::classify_next_token(&before) {
+            CompletionTarget::Command => complete::name_candidates(COMMANDS.iter().map(|c| c.name), &last),
             CompletionTarget::TreePath => {
                 let (dir, name) = last.split_at(last.rfind('/').map_or(0, |slash| slash + 1));
                 let node = match self.tree.find(&self.cwd, dir).into_iter().exactly_one() {
                     Ok(entry) if self.tree.is_directory(&entry.node) => entry.node,
-                    _ => return Candidates::default(),
+                    _ => return (from, Vec::new()),
                 };
                 let matching = self.tree.complete(&node, name, complete::MAX_CANDIDATES);
                 let dir = complete::escape_for_kafka_shell(dir);
-                complete::entry_candidates(matching, &dir, from, complete::escape_for_kafka_shell)
+                complete::entry_candidates(matching, &dir, complete::escape_for_kafka_shell)
             }
-            CompletionTarget::File | CompletionTarget::Other => Candidates::default(),
-        }
+            CompletionTarget::File | CompletionTarget::Other => Vec::new(),
+        };
+        (from, candidates)
     }
 }
 

@@ -3,18 +3,10 @@
 use super::tokens::{self, Token};
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::query::tree::{Completions, quote, split_partial_path};
-use rustyline::completion::{FilenameCompleter, Pair};
+use rustyline::completion::Pair;
 
 /// Further names are only counted.
 pub(super) const MAX_CANDIDATES: usize = 1000;
-
-/// Possible replacements for the end of a line.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Candidates {
-    /// The byte at which the replacement starts.
-    pub(crate) replace_from: usize,
-    pub(crate) labels_and_replacements: Vec<(String, String)>,
-}
 
 /// What is completed.
 pub(super) enum CompletionTarget {
@@ -55,24 +47,16 @@ pub(super) fn classify_next_token(before: &[String]) -> CompletionTarget {
     }
 }
 
-/// Completes a file name.
-pub(super) fn file_candidates(line: &str) -> Candidates {
-    let found = FilenameCompleter::new().complete_path(line, line.len());
-    let (from, pairs) = found.unwrap_or_default();
-    let text = |pair: Pair| (pair.display, pair.replacement);
-    Candidates { replace_from: from, labels_and_replacements: pairs.into_iter().map(text).collect() }
-}
-
 /// Completes a command name.
-pub(crate) fn name_candidates<'n>(names: impl Iterator<Item = &'n str>, prefix: &str, from: usize) -> Candidates {
+pub(crate) fn name_candidates<'n>(names: impl Iterator<Item = &'n str>, prefix: &str) -> Vec<Pair> {
     let names = names.filter(|name| name.starts_with(prefix));
-    Candidates { replace_from: from, labels_and_replacements: names.map(|n| (n.to_owned(), format!("{n} "))).collect() }
+    names.map(|name| Pair { display: name.to_owned(), replacement: format!("{name} ") }).collect()
 }
 
 /// Completes a flag or its value.
-pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], last: &str, from: usize) -> Candidates {
+pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], last: &str) -> Vec<Pair> {
     let Some(command) = before.first().and_then(|name| program.find_subcommand(name)) else {
-        return Candidates::default();
+        return Vec::new();
     };
     let (operands, pending_flag) = tokens::find_operands(program, before);
     let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
@@ -84,34 +68,34 @@ pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], la
         let values = pending_flag.or(positional).into_iter().flat_map(clap::Arg::get_possible_values);
         values.map(|value| value.get_name().to_owned()).collect()
     };
-    name_candidates(names.iter().map(String::as_str), last, from)
+    name_candidates(names.iter().map(String::as_str), last)
 }
 
 /// Completes a tree path.
-pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str, from: usize) -> Candidates {
+pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str) -> Vec<Pair> {
     let (dir, name) = split_partial_path(path);
     let mut nodes = cwd.tree.find(&cwd.absolute_path(dir));
     let node = match (nodes.pop(), nodes.pop()) {
         (Some(node), None) if node.is_directory() => node,
-        _ => return Candidates::default(),
+        _ => return Vec::new(),
     };
-    entry_candidates(cwd.tree.complete(&node, &name, MAX_CANDIDATES), dir, from, quote_component)
+    entry_candidates(cwd.tree.complete(&node, &name, MAX_CANDIDATES), dir, quote_component)
 }
 
 /// The names in the typed directory that have this prefix.
-pub(super) fn entry_candidates(matching: Completions, dir: &str, from: usize, typed: fn(&str) -> String) -> Candidates {
+pub(super) fn entry_candidates(matching: Completions, dir: &str, typed: fn(&str) -> String) -> Vec<Pair> {
     let omitted = matching.total - matching.first_matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
         let end = if matching.total == 1 && !is_directory { " " } else { slash };
-        (format!("{}{slash}", quote(name)), format!("{dir}{}{end}", typed(name)))
+        Pair { display: format!("{}{slash}", quote(name)), replacement: format!("{dir}{}{end}", typed(name)) }
     };
-    let mut labels_and_replacements: Vec<_> = matching.first_matches.iter().map(candidate).collect();
+    let mut candidates: Vec<_> = matching.first_matches.iter().map(candidate).collect();
     if omitted > 0 {
-        let shown = format!("... and {omitted} more");
-        labels_and_replacements.push((shown, format!("{dir}{}", matching.common_prefix)));
+        let display = format!("... and {omitted} more");
+        candidates.push(Pair { display, replacement: format!("{dir}{}", matching.common_prefix) });
     }
-    Candidates { replace_from: from, labels_and_replacements }
+    candidates
 }
 
 /// A name as a component of a path at our prompt.
@@ -166,9 +150,9 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, from, last) = split_last_token(&tokens::split_keeping_double_quotes(line), line);
-            let found = argument_candidates(&program, &before, &last, from);
-            let found: Vec<&str> = found.labels_and_replacements.iter().map(|(_, typed)| &**typed).collect();
+            let (before, _, last) = split_last_token(&tokens::split_keeping_double_quotes(line), line);
+            let found = argument_candidates(&program, &before, &last);
+            let found: Vec<&str> = found.iter().map(|pair| &*pair.replacement).collect();
             assert_eq!(found.join("|"), expected, "{line}");
         }
     }

@@ -15,8 +15,8 @@ use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};
 use crate::source::STDIN;
 use clap::Args;
 use compat::KafkaShell;
-use complete::Candidates;
 use native::NativeShell;
+use rustyline::completion::Pair;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -127,6 +127,6 @@ trait Interpreter {
     /// Runs a command. `lines` is what was typed so far, this line included.
     fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult;
 
-    /// Completes a partly typed line.
-    fn complete(&self, line: &str) -> Candidates;
+    /// Completes a partly typed line. Returns the byte from which it is replaced, and the candidates.
+    fn complete(&self, line: &str) -> (usize, Vec<Pair>);
 }

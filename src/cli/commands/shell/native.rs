@@ -1,6 +1,6 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
-use super::complete::{self, Candidates, CompletionTarget};
+use super::complete::{self, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
@@ -14,6 +14,7 @@ use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
 use clap::error::ErrorKind;
 use itertools::Itertools as _;
+use rustyline::completion::{FilenameCompleter, Pair};
 use std::ffi::OsString;
 use std::path::PathBuf;
 
@@ -179,15 +180,18 @@ impl Interpreter for NativeShell<'_> {
         Ok(LineStatus::Done)
     }
 
-    fn complete(&self, line: &str) -> Candidates {
+    fn complete(&self, line: &str) -> (usize, Vec<Pair>) {
         let (before, from, last) = complete::split_last_token(&tokens::split_keeping_double_quotes(line), line);
-        match complete::classify_next_token(&before) {
-            CompletionTarget::Command => complete::name_candidates(self.command_names().into_iter(), &last, from),
+        let candidates = match complete::classify_next_token(&before) {
+            CompletionTarget::Command => complete::name_candidates(self.command_names().into_iter(), &last),
             CompletionTarget::TreePath => {
-                complete::tree_path_candidates(WorkingDir { tree: self.tree(), path: &self.cwd }, &last, from)
+                complete::tree_path_candidates(WorkingDir { tree: self.tree(), path: &self.cwd }, &last)
             }
-            CompletionTarget::File => complete::file_candidates(line),
-            CompletionTarget::Other => complete::argument_candidates(&self.command, &before, &last, from),
-        }
+            CompletionTarget::File => {
+                return FilenameCompleter::new().complete_path(line, line.len()).unwrap_or_default();
+            }
+            CompletionTarget::Other => complete::argument_candidates(&self.command, &before, &last),
+        };
+        (from, candidates)
     }
 }

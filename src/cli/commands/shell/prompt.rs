@@ -146,10 +146,7 @@ impl Completer for PromptHelper<'_, '_> {
     type Candidate = Pair;
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
-        let found = self.shell.borrow().complete(&line[..pos]);
-        let pairs =
-            found.labels_and_replacements.into_iter().map(|(display, replacement)| Pair { display, replacement });
-        Ok((found.replace_from, pairs.collect()))
+        Ok(self.shell.borrow().complete(&line[..pos]))
     }
 }
 
