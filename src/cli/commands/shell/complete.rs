@@ -21,18 +21,12 @@ pub(super) enum CompletionTarget {
 pub(super) fn split_last_token(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
     let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
     match tokens.last() {
-        Some(token) if token.reaches_line_end && !is_ended_by_space(line, token) => {
+        Some(token) if token.reaches_line_end => {
             before.pop();
             (before, token.start, token.text.clone())
         }
         _ => (before, line.len(), String::new()),
     }
-}
-
-// A space after a word ends it, unless the word holds it in quotes.
-fn is_ended_by_space(line: &str, token: &Token) -> bool {
-    let typed = &line[token.start..];
-    typed.ends_with(char::is_whitespace) && !token.text.ends_with(char::is_whitespace)
 }
 
 /// What the word after these tokens is.
