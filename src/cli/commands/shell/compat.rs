@@ -13,14 +13,13 @@ use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};
 use itertools::Itertools as _;
 use rustyline::completion::Pair;
 use std::io;
+use std::ops::RangeInclusive;
 
 /// A command of Kafka's shell (`Commands`).
 struct KafkaCommand {
     name: &'static str,
     is_prompt_only: bool,
-    min_args: usize,
-    /// None for no limit.
-    max_args: Option<usize>,
+    arg_count: RangeInclusive<usize>,
     argument_syntax: &'static str,
     about: &'static str,
 }
@@ -28,26 +27,25 @@ struct KafkaCommand {
 const fn command(
     name: &'static str,
     is_prompt_only: bool,
-    min_args: usize,
-    max_args: Option<usize>,
+    arg_count: RangeInclusive<usize>,
     arguments: &'static str,
     about: &'static str,
 ) -> KafkaCommand {
-    KafkaCommand { name, is_prompt_only, min_args, max_args, argument_syntax: arguments, about }
+    KafkaCommand { name, is_prompt_only, arg_count, argument_syntax: arguments, about }
 }
 
 // These descriptions are ours, not copied from Kafka.
 static COMMANDS: [KafkaCommand; 10] = [
-    command("cat", false, 1, None, "NODE...", "print an entry in Kafka's format"),
-    command("cd", true, 0, Some(1), "[NODE]", "change directory (default: the root)"),
-    command("exit", true, 0, Some(0), "", "exit the shell, like Ctrl-D"),
-    command("find", false, 0, None, "[NODE...]", "list paths recursively"),
-    command("help", true, 0, Some(0), "", "this list"),
-    command("history", true, 0, Some(1), "[COUNT]", "the lines typed so far, or the last COUNT"),
-    command("ls", false, 0, None, "[NODE...]", "list a directory"),
-    command("man", true, 1, Some(1), "COMMAND", "what one command does"),
-    command("pwd", true, 0, Some(0), "", "print the current directory"),
-    command("tree", false, 1, None, "NODE...", "print entries and their contents recursively"),
+    command("cat", false, 1..=usize::MAX, "NODE...", "print an entry in Kafka's format"),
+    command("cd", true, 0..=1, "[NODE]", "change directory (default: the root)"),
+    command("exit", true, 0..=0, "", "exit the shell, like Ctrl-D"),
+    command("find", false, 0..=usize::MAX, "[NODE...]", "list paths recursively"),
+    command("help", true, 0..=0, "", "this list"),
+    command("history", true, 0..=1, "[COUNT]", "the lines typed so far, or the last COUNT"),
+    command("ls", false, 0..=usize::MAX, "[NODE...]", "list a directory"),
+    command("man", true, 1..=1, "COMMAND", "what one command does"),
+    command("pwd", true, 0..=0, "", "print the current directory"),
+    command("tree", false, 1..=usize::MAX, "NODE...", "print entries and their contents recursively"),
 ];
 
 /// Kafka's shell over one file.
@@ -234,10 +232,10 @@ fn parse_command(typed: &str, arguments: &[String], is_interactive: bool) -> Res
     match arguments.iter().map(String::as_str).find(|token| is_option(token)) {
         Some("-h" | "--help") => return Ok(command),
         Some(option) => return Err(format!("unrecognized arguments: '{option}'")),
-        None if arguments.len() < command.min_args => return Err("too few arguments".to_owned()),
+        None if arguments.len() < *command.arg_count.start() => return Err("too few arguments".to_owned()),
         None => {}
     }
-    if let Some(extra) = command.max_args.and_then(|max_args| arguments.get(max_args)) {
+    if let Some(extra) = arguments.get(*command.arg_count.end()) {
         return Err(format!("unrecognized arguments: '{extra}'"));
     }
     if let Some(count) = arguments.first().filter(|count| command.name == "history" && count.parse::<i32>().is_err()) {
