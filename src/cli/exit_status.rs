@@ -72,12 +72,6 @@ impl From<Refusal> for Failure {
     }
 }
 
-impl From<serde_json::Error> for Failure {
-    fn from(error: serde_json::Error) -> Self {
-        Self::Write(error.into())
-    }
-}
-
 pub(crate) type CommandResult = Result<Outcome, Failure>;
 
 pub(crate) fn usage_error(message: impl Into<String>) -> Failure {

@@ -99,9 +99,6 @@ pub enum ErrorKind {
     /// A record schema is invalid or unsupported.
     #[error("record schema: {0}")]
     InvalidSchema(String),
-    /// A path does not exist in the tree.
-    #[error("no such entry: {0}")]
-    NoSuchTreeNode(String),
     /// Invalid or conflicting command-line arguments.
     #[error("{0}")]
     Usage(String),

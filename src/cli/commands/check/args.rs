@@ -185,7 +185,7 @@ impl AuditArgs {
         if Storage::Disk.size(path).is_some() && (!Storage::Disk.is_file(path) || read_baseline(path).is_err()) {
             return Err(usage_error(format!("{} exists and is not a baseline: choose another name", path.display())));
         }
-        let text = to_baseline(report.all_selected_causes()).to_json()?;
+        let text = to_baseline(report.all_selected_causes()).to_json().map_err(io::Error::from)?;
         let mut file = OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;
         writeln!(file, "{text}").map_err(|error| file.error_with_path(error))?;
         Ok(file.commit()?)

@@ -1,15 +1,12 @@
 //! Suggestions for a tree path that does not exist.
 
-use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::text::shell_quote;
-use crate::cli::exit_status::print_error;
+use crate::base::text::{Escaped, shell_quote};
 use crate::query::tree::{Component, Node, Tree, push_component};
 use std::io::Write;
 
 /// Reports a missing entry, with a suggestion.
 pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
-    let error = Error::new(ErrorKind::NoSuchTreeNode(path.to_owned()), Location::default());
-    print_error(&error, err);
+    let _ = writeln!(err, "kraftlens: no such entry: {}", Escaped(path));
     if let Some((pattern, found)) = search_by_name(tree, path) {
         let _ = match found.as_slice() {
             [one] => writeln!(err, "hint: did you mean {}", tree.path(one)),
