@@ -26,7 +26,7 @@ use exit_status::{CommandResult, Failure, Outcome};
 use output::console::Console;
 use output::messages::WarningWriter;
 use output::pager::Pager;
-use output::pipe::{DiscardingWriter, ignore_broken_pipe};
+use output::pipe::DiscardingWriter;
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::Path;
@@ -116,8 +116,10 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
         Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
         Err(error) => Err(error),
     };
-    let ended = ignore_broken_pipe(pager.finish());
-    let answer = answer.and_then(|outcome| Ok(ended.map(|()| outcome)?));
+    let answer = match pager.finish() {
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => answer.and(Err(Failure::Write(error))),
+        _ => answer,
+    };
     let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
     global.print_queued_messages(console.err);
@@ -192,8 +194,7 @@ fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Comm
     if !is_text {
         return dispatch(cli, console);
     }
-    let mut out =
-        WarningWriter { out: &mut *console.out, warnings: cli.global.warnings.clone(), has_output_started: false };
+    let mut out = WarningWriter { out: &mut *console.out, warnings: Some(cli.global.warnings.clone()) };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = dispatch(cli, &mut inner);
     out.print_warnings()?;

@@ -34,19 +34,15 @@ impl MessageQueue {
 /// A writer that prints the warnings before the first line of output.
 pub(crate) struct WarningWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
-    pub(crate) warnings: MessageQueue,
-    pub(crate) has_output_started: bool,
+    /// None once output has begun.
+    pub(crate) warnings: Option<MessageQueue>,
 }
 
 impl WarningWriter<'_> {
     /// Prints the pending warnings, unless output has already begun.
     pub(crate) fn print_warnings(&mut self) -> io::Result<()> {
-        if !std::mem::replace(&mut self.has_output_started, true) {
-            for line in self.warnings.take_new() {
-                writeln!(self.out, "{}", Escaped(&line))?;
-            }
-        }
-        Ok(())
+        let lines = self.warnings.take().map(|warnings| warnings.take_new()).unwrap_or_default();
+        lines.iter().try_for_each(|line| writeln!(self.out, "{}", Escaped(line)))
     }
 }
 

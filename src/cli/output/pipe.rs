@@ -3,10 +3,6 @@
 use std::io::{self, ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-pub(crate) fn ignore_broken_pipe(result: io::Result<()>) -> io::Result<()> {
-    result.or_else(|error| if error.kind() == ErrorKind::BrokenPipe { Ok(()) } else { Err(error) })
-}
-
 /// A writer that discards everything once `is_discarded` is set.
 pub(crate) struct DiscardingWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
