@@ -89,12 +89,13 @@ impl GlobalArgs {
         }
     }
 
-    /// Damage in the newest snapshot, if this log was opened from an earlier one.
-    pub(crate) fn newest_snapshot_damage(&self, log: &Log) -> Result<Defects> {
-        if !log.has_other_snapshots() {
-            return Ok(Defects::default());
+    /// The defects of a state, and those of the newest snapshot if `log` was opened from an earlier one.
+    pub(crate) fn defects_with_newest_snapshot(&self, log: &Log, state: &State) -> Result<Defects> {
+        let mut defects = state.defects().clone();
+        if log.has_other_snapshots() {
+            defects.extend(self.open_log(log.path())?.defects().clone().without(state.defects()));
         }
-        Ok(self.open_log(log.path())?.defects().clone())
+        Ok(defects)
     }
 }
 

@@ -51,9 +51,7 @@ pub(super) fn run(
     } else if history.events.is_empty() && !args.intervals {
         writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
     }
-    let mut outcome = Outcome::new(state.defects());
-    outcome.defects.extend(global.newest_snapshot_damage(&log)?.without(state.defects()));
-    Ok(outcome)
+    Ok(Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?))
 }
 
 /// Whether any record is about the object, which may have been deleted since.

@@ -9,7 +9,7 @@ use crate::base::text::UtcNoSuffix;
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{CommandResult, Failure, usage_error};
+use crate::cli::exit_status::{CommandResult, usage_error};
 use crate::cli::output::console::Console;
 use crate::history::HistoryOptions;
 use crate::model::Selector;
@@ -60,19 +60,13 @@ pub(crate) struct HistoryArgs {
     format: RowFormat,
 }
 
-impl HistoryArgs {
-    fn options(&self, global: &GlobalArgs) -> Result<HistoryOptions, Failure> {
-        let selection = self.selection.parse()?;
-        let bounds = self.bounds.resolve(&self.path, global)?;
-        Ok(HistoryOptions { bounds, selection, reveals_secrets: global.reveal })
-    }
-}
-
 pub(crate) fn run(args: &HistoryArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     if args.follow && args.format == RowFormat::Json {
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
-    let options = args.options(global)?;
+    let selection = args.selection.parse()?;
+    let bounds = args.bounds.resolve(&args.path, global)?;
+    let options = HistoryOptions { bounds, selection, reveals_secrets: global.reveal };
     global.print_queued_messages(console.err);
     match (&args.object, args.follow) {
         (None, false) => cluster::run(args, options, global, console),

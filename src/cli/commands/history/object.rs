@@ -66,8 +66,7 @@ pub(super) fn run(
     printer.end(&mut out)?;
     out.flush()?;
     drop(out);
-    let mut outcome = Outcome::new(state.defects());
-    outcome.defects.extend(global.newest_snapshot_damage(&log)?.without(state.defects()));
+    let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     if is_unknown {
         writeln!(console.err, "kraftlens: no record mentions this object")?;
         for hint in hints {
