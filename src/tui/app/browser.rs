@@ -377,15 +377,6 @@ impl Browser {
         self.focus == Focus::Detail || !self.main_screen_id().has_tab() || self.stack().screens.len() > 1
     }
 
-    /// Closes the details, or a screen that was opened from another one. Returns whether there was anything.
-    pub(crate) fn try_close_topmost(&mut self) -> bool {
-        if self.focus == Focus::Detail {
-            self.close_details();
-            return true;
-        }
-        self.can_close_topmost() && self.try_go_back()
-    }
-
     pub(crate) fn close_details(&mut self) {
         (self.focus, self.are_details_expanded, self.detail_section) = (Focus::View, false, Section::Summary);
     }
@@ -450,11 +441,6 @@ impl Browser {
             (false, _) => (self.detail_section, self.are_details_expanded, self.focus) = (section, true, Focus::Detail),
         }
         None
-    }
-
-    /// What Enter does now.
-    pub(crate) fn enter_key_label(&self) -> &'static str {
-        if self.focus == Focus::View { self.active_view().enter_key_label() } else { "open" }
     }
 
     /// The commands available now, most useful first, except movement.

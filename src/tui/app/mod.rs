@@ -370,8 +370,9 @@ impl Model {
                 browser.show_main_screen(ScreenId::Changes)
             }
             Command::Back | Command::Close if browser.time_travel.try_cancel_travel() => {}
-            Command::Close => return (!browser.try_close_topmost()).then_some(Effect::Quit),
-            Command::Back if in_details => browser.close_details(),
+            Command::Back | Command::Close if in_details => browser.close_details(),
+            Command::Close if browser.can_close_topmost() && browser.try_go_back() => {}
+            Command::Close => return Some(Effect::Quit),
             Command::Back if browser.active_view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
                 // The selected row stays selected.
                 let (view, _) = browser.active_view_mut();
@@ -491,7 +492,7 @@ impl Model {
         } else {
             let (views, _) = browser.views_mut();
             let (view, area) = views.zip(layout.panel_slots()).find(|(_, area)| area.contains(position))?;
-            view.scroll(by, content_size(area).1);
+            view.list_mut().scroll(by, content_size(area).1);
         }
         Some(())
     }

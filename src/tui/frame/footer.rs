@@ -3,7 +3,7 @@
 use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
 use crate::tui::app::keymap::{Command, non_typing_binding};
-use crate::tui::app::{Mode, Model};
+use crate::tui::app::{Focus, Mode, Model};
 use crate::tui::frame::layout::Layout;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
@@ -62,7 +62,7 @@ fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
         let binding = non_typing_binding(command)?;
         let label = match command {
             Command::Close if browser.can_close_topmost() => "close",
-            Command::Open => browser.enter_key_label(),
+            Command::Open if browser.focus == Focus::View => browser.active_view().enter_key_label(),
             _ => binding.footer_label,
         };
         Some((command, binding.keys.first()?.to_string(), label))

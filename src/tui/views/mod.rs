@@ -318,11 +318,6 @@ pub(super) trait View {
         }
     }
 
-    /// Moves the window over the lines.
-    fn scroll(&mut self, by: isize, height: usize) {
-        self.list_mut().scroll(by, height);
-    }
-
     /// The current filter; None if the view cannot be filtered.
     fn filter(&self) -> Option<&Matcher> {
         None
