@@ -120,7 +120,7 @@ impl HeadlessApp {
     /// When a background task does.
     pub fn wait_for_screen(&mut self) -> String {
         while self.model.is_busy() {
-            assert!(matches!(self.events.recv(), Ok(Event::TaskDone)), "a background task failed");
+            assert!(matches!(self.events.recv(), Ok(Event::Action(Action::TaskDone))), "a background task failed");
             self.model.update(Action::TaskDone);
         }
         self.press("").screen.backend().to_string()

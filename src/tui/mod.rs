@@ -29,7 +29,7 @@ use crate::query::tree::Secrets;
 use app::keymap::{Command, Key};
 use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use task::{Executor, TaskProgress};
@@ -71,8 +71,6 @@ pub(crate) enum Event {
     Key(Key),
     Action(Action),
     Loaded(Result<Box<LoadedState>, Error>),
-    /// A task is done.
-    TaskDone,
     /// A thread in the background panicked.
     Panicked,
     /// Text that came at once, not key by key.
@@ -131,7 +129,6 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                 Event::Loaded(result) => {
                     model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(describe_error))))
                 }
-                Event::TaskDone => model.update(Action::TaskDone),
                 Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panic_text())),
                 Event::Suspend => Some(Effect::Suspend),
                 Event::Resume => model.update(screen.resume()?),
@@ -191,9 +188,4 @@ fn spawn_load(loading: LoadingState, copy: Option<PathBuf>, options: ReadOptions
     task::spawn_thread(events, move || {
         Event::Loaded(LoadedState::open(&loading.paths, copy.as_deref(), &options, &loading.progress).map(Box::new))
     });
-}
-
-fn file_name(path: &Path) -> String {
-    let name = path.file_name().unwrap_or(path.as_os_str());
-    name.to_string_lossy().into_owned()
 }

@@ -3,6 +3,7 @@
 //! A view starts a [`Task`] and polls it in `update`, so hidden views cost nothing. Dropping the task cancels the work.
 
 use super::Event;
+use super::app::Action;
 use crate::image::Progress;
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -40,7 +41,7 @@ impl Executor {
             if let (result, Ok(mut slot)) = (work(&progress), slot.lock()) {
                 *slot = result;
             }
-            Event::TaskDone
+            Event::Action(Action::TaskDone)
         };
         match self {
             Self::Background(events) => spawn_thread(events.clone(), run),
@@ -135,7 +136,7 @@ mod tests {
             progress.set_total(4);
             progress.advance(1).then_some(7)
         }));
-        assert!(matches!(events.recv().unwrap(), Event::TaskDone));
+        assert!(matches!(events.recv().unwrap(), Event::Action(Action::TaskDone)));
         assert_eq!(task.as_ref().unwrap().percent(), 25);
         assert_eq!((take_if_finished(&mut task), task.is_none()), (Some(7), true));
 
@@ -147,7 +148,7 @@ mod tests {
         });
         drop(task);
         go.send(()).unwrap();
-        assert!(matches!(events.recv().unwrap(), Event::TaskDone));
+        assert!(matches!(events.recv().unwrap(), Event::Action(Action::TaskDone)));
 
         let _task = work.spawn(|_| -> Option<()> { panic!("on purpose") });
         assert!(matches!(events.recv().unwrap(), Event::Panicked));

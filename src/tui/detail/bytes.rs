@@ -12,15 +12,16 @@
 
 use crate::base::text::{counted, display_width, escape, truncate_start};
 use crate::image::State;
+use crate::log::file_name;
 use crate::model::{Fields, Value};
 use crate::query::tree::Secrets;
 use crate::render::records::byte_fields::{ByteField, record_fields};
 use crate::render::records::redaction::REDACTED;
 use crate::source::RecordRef;
 use crate::tui::app::keymap::{Command, line_delta};
+use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
-use crate::tui::{file_name, theme};
 use ratatui::style::Modifier;
 use std::ops::Range;
 
@@ -55,7 +56,6 @@ struct DecodedField {
 
 #[derive(Clone, Debug)]
 pub(super) struct HexView {
-    pub(super) record_ref: RecordRef,
     /// How many there are and where, escaped.
     location_text: String,
     /// The byte of the file, or of the decompressed records, that it begins with.
@@ -107,7 +107,6 @@ impl HexView {
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
         let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
         let mut view = Self {
-            record_ref,
             location_text: location,
             record_position: start,
             bytes,

@@ -205,7 +205,7 @@ impl DetailPane {
     /// Handles a command; None if it does not apply.
     pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match &mut self.hex_view {
-            Some(bytes) if command == Command::Open => Some(Response::Go(Target::Record(bytes.record_ref))),
+            Some(_) if command == Command::Open => Some(Response::Go(Target::Record(self.origin_record?))),
             Some(bytes) => bytes.try_handle(command, height).then_some(Response::Handled),
             None if matches!(command, Command::Open | Command::Right) => {
                 Some(Response::Go(Target::from_link(self.page_view.link(self.page_view.list.cursor())?)))

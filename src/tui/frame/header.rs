@@ -11,7 +11,6 @@ use crate::base::text::{UtcNoSuffix, counted, display_width, escape};
 use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
-use crate::tui::file_name;
 use crate::tui::frame::layout::Layout;
 use crate::tui::theme::{self, Status};
 use crate::tui::views::{SCREENS, ScreenId, TAB_COUNT, round_duration};
@@ -77,7 +76,8 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         TrustMode::AllReadable => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
         TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
-    parts.push((file_name(ctx.input.paths.first().map_or(log.path(), |path| path)), theme::TITLE));
+    let path = ctx.input.paths.first().map_or(log.path(), |path| path.as_path());
+    parts.push((path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned(), theme::TITLE));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         parts.push((
             format!("{} UTC", UtcNoSuffix(time)),
