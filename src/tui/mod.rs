@@ -34,7 +34,6 @@ use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use task::{Executor, TaskProgress};
 
-#[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
     pub secrets: Secrets,

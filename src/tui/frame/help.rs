@@ -68,9 +68,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
     for (index, command) in commands.iter().enumerate() {
-        if let Some(binding) =
-            non_typing_binding(*command).filter(|_| !commands.iter().take(index).any(|seen| seen == command))
-        {
+        if let Some(binding) = non_typing_binding(*command).filter(|_| !commands[..index].contains(command)) {
             add(&names(binding.keys), binding.help, theme::ACCENT);
         }
     }

@@ -17,9 +17,9 @@ use crossterm::{cursor, execute, style};
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Frame, Terminal};
 use std::io::{self, Stdout, Write as _};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::Sender;
-use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
 /// Lines that one turn of the wheel scrolls.
@@ -84,19 +84,16 @@ static BACKGROUND_PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 /// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panic_text`],
 /// because they cannot write to the screen.
 pub(super) fn install_panic_hook() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| {
-        let owner = std::thread::current().id();
-        let default_hook = std::panic::take_hook();
-        std::panic::set_hook(Box::new(move |panic| {
-            if std::thread::current().id() == owner {
-                flush_and_restore();
-                default_hook(panic);
-            } else if let Ok(mut messages) = BACKGROUND_PANICS.lock() {
-                messages.push(panic.to_string());
-            }
-        }));
-    });
+    let owner = std::thread::current().id();
+    let default_hook = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        if std::thread::current().id() == owner {
+            flush_and_restore();
+            default_hook(panic);
+        } else if let Ok(mut messages) = BACKGROUND_PANICS.lock() {
+            messages.push(panic.to_string());
+        }
+    }));
 }
 
 pub(super) fn background_panic_text() -> String {

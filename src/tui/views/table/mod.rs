@@ -275,8 +275,6 @@ impl View for TableView {
             self.set_result(result, ctx);
         }
         self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
-        self.last_unfiltered_count =
-            self.result.as_ref().map_or(self.last_unfiltered_count, |result| result.unfiltered_count);
         self.grid.sort_order = self
             .sort_order
             .and_then(|(by, descending)| Some((self.column_fields.iter().position(|field| *field == by)?, descending)));

@@ -94,6 +94,7 @@ impl TableView {
             Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.line_of_node(node)),
             None => before.and_then(|row| result.line_of_row(row)),
         };
+        self.last_unfiltered_count = result.unfiltered_count;
         self.result = Some(result);
         self.list.resize(self.len(), 0);
         self.list.select(found.or(self.saved_selection.as_ref().map(|saved| saved.fallback_line)).unwrap_or(0));
