@@ -4,58 +4,40 @@ use super::transactions::TransactionSpan;
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
-use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
+use crate::image::DecodedRecord;
 use crate::log::{Batch, Log, Record};
 use crate::model::{Id, RecordSubject, Selector, TopicNames};
-use crate::record::{
-    self, ControlRecord, ControlRecordError, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord,
-};
+use crate::record::{self, ControlRecord, ControlRecordError, MetadataRecord, ParsedControlRecord};
 use crate::source::RecordRef;
 
 /// The result of decoding a record.
 #[derive(Clone, Debug)]
 pub(crate) enum RecordContent<'l> {
     /// A metadata record, or its decoding error.
-    Metadata(Result<ParsedRecord<'l>, ParseError<'l>>),
-    /// A metadata record decoded with a user-supplied schema or a layout assumed to be compatible.
-    SuppliedSchema(DecodedRecord<'l>),
+    Metadata(DecodedRecord<'l>),
     /// A control record, or its decoding error.
     Control(Result<ParsedControlRecord<'l>, ControlRecordError>),
 }
 
 impl<'l> RecordContent<'l> {
     pub(crate) fn decode(batch: &Batch<'l>, record: &Record<'l>) -> Self {
-        let value = record.value.unwrap_or_default();
         if batch.header.is_control() {
-            let key = record.key.unwrap_or_default();
+            let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
             Self::Control(record::read_control_with_spans(key, value, &mut ()))
-        } else if batch.log.uses_only_typed_readers() {
-            Self::Metadata(record::read(value))
         } else {
-            match DecodedRecord::decode(batch.log, record) {
-                DecodedRecord::Builtin(parsed) => Self::Metadata(Ok(parsed)),
-                DecodedRecord::Undecodable(error) => Self::Metadata(Err(error)),
-                external => Self::SuppliedSchema(external),
-            }
+            Self::Metadata(DecodedRecord::decode(batch.log, record))
         }
     }
 
     pub(crate) fn metadata_record(&self) -> Option<&MetadataRecord<'l>> {
-        match self {
-            Self::Metadata(Ok(parsed)) => Some(&parsed.record),
-            Self::SuppliedSchema(external) => external.record_ignoring_trailing_bytes(),
-            _ => None,
-        }
+        let Self::Metadata(decoded) = self else { return None };
+        decoded.parsed().map(|parsed| &parsed.record)
     }
 
     /// The defect with this record, if any.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         match self {
-            Self::Metadata(Ok(parsed)) if parsed.unknown_tag_count > 0 => {
-                Some(unknown_tags_defect(location(), type_name(parsed.frame.api_key), parsed.unknown_tag_count))
-            }
-            Self::Metadata(Err(error)) => Some(parse_error_defect(location(), error)),
-            Self::SuppliedSchema(external) => external.defect(location),
+            Self::Metadata(decoded) => decoded.defect(location),
             Self::Control(Err(error)) => Some(Defect::new(Code::BadControlRecord, location(), error.to_string())),
             Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
                 let summary = format!("control record of type {type_id}, which no release writes");
@@ -91,15 +73,14 @@ impl<'l> RecordContext<'_, 'l> {
 
     pub(crate) fn subject(&self) -> RecordSubject<'l> {
         match self.content {
-            RecordContent::Metadata(Err(ParseError::TrailingBytes(_, record, _))) => {
-                self.topic_names.record_subject(record)
+            RecordContent::Metadata(decoded) => {
+                let record = decoded.record_ignoring_trailing_bytes();
+                record.map(|record| self.topic_names.record_subject(record)).unwrap_or_default()
             }
             RecordContent::Control(Ok(control)) => {
                 self.topic_names.control_subject(&control.record, self.batch.header.epoch)
             }
-            content => {
-                content.metadata_record().map(|record| self.topic_names.record_subject(record)).unwrap_or_default()
-            }
+            RecordContent::Control(Err(_)) => RecordSubject::default(),
         }
     }
 

@@ -33,8 +33,9 @@ pub(crate) struct RecordLine<'s, 'w, 'l> {
 impl Display for RecordLine<'_, '_, '_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
-            RecordContent::Metadata(content) => self.write_metadata(f, content)?,
-            RecordContent::SuppliedSchema(external) => self.write_supplied_schema_record(f, external)?,
+            RecordContent::Metadata(DecodedRecord::Builtin(parsed)) => self.write_metadata(f, Ok(parsed))?,
+            RecordContent::Metadata(DecodedRecord::Undecodable(error)) => self.write_metadata(f, Err(error))?,
+            RecordContent::Metadata(external) => self.write_supplied_schema_record(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
             RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
         }
@@ -69,7 +70,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
     fn write_metadata(
         &self,
         f: &mut fmt::Formatter<'_>,
-        content: &Result<ParsedRecord<'l>, ParseError<'l>>,
+        content: Result<&ParsedRecord<'l>, &ParseError<'l>>,
     ) -> fmt::Result {
         let value = self.context.record.value.unwrap_or_default();
         let key = self.context.record.api_key();

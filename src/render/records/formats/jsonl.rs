@@ -146,10 +146,10 @@ impl RecordJson<'_, '_, '_> {
         let trusted = batch.has_valid_crc();
         let hidden = !self.reveal
             && match content {
-                RecordContent::Metadata(_) => redaction::redacts_entire_value(trusted, key, value),
-                RecordContent::SuppliedSchema(external) => {
-                    external.dynamic().is_none_or(|decoded| redaction::redacts_supplied_schema_value(trusted, decoded))
-                }
+                RecordContent::Metadata(decoded) => match decoded.dynamic() {
+                    Some(supplied) => redaction::redacts_supplied_schema_value(trusted, supplied),
+                    None => redaction::redacts_entire_value(trusted, key, value),
+                },
                 RecordContent::Control(_) => false,
             };
         out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
@@ -177,7 +177,7 @@ impl RecordJson<'_, '_, '_> {
             out.add(",\"state\":\"").add(transaction.outcome.name()).add("\"}");
         }
         self.write_key_and_headers(out, is_control);
-        if let RecordContent::Metadata(Ok(ParsedRecord { frame, .. })) = content
+        if let RecordContent::Metadata(DecodedRecord::Builtin(ParsedRecord { frame, .. })) = content
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
@@ -192,7 +192,6 @@ impl RecordJson<'_, '_, '_> {
         }
         match content {
             RecordContent::Metadata(content) => self.write_metadata(out, content, hidden),
-            RecordContent::SuppliedSchema(record) => self.write_with_given_schema(out, record, hidden),
             RecordContent::Control(Ok(parsed)) => self.write_control(out, parsed, value),
             RecordContent::Control(Err(fault)) => {
                 add_string(out.add(",\"fault\":"), &fault.to_string());
@@ -220,7 +219,7 @@ impl RecordJson<'_, '_, '_> {
         add_bool(out, ",\"trusted\":", batch.is_trusted());
         add_bool(out, ",\"applied\":", batch.may_be_applied());
         let (name, code, number) = match content {
-            RecordContent::Metadata(_) | RecordContent::SuppliedSchema(_) => {
+            RecordContent::Metadata(_) => {
                 let schema = key.and_then(|key| batch.log.schemas().metadata(key));
                 (schema.map(|schema| schema.upper_snake_name()), ",\"apiKey\":", key)
             }
@@ -276,63 +275,47 @@ impl RecordJson<'_, '_, '_> {
         out.push(']');
     }
 
-    fn write_metadata(&self, out: &mut String, content: &Result<ParsedRecord<'_>, ParseError<'_>>, hidden: bool) {
+    fn write_metadata(&self, out: &mut String, content: &DecodedRecord<'_>, hidden: bool) {
+        use DecodedRecord as D;
+        let mut write_leftover = |left: &[u8]| {
+            add_bytes(out.add(",\"leftover\":"), left, self.redacts_unparsed_bytes());
+            format!("{} bytes left over", left.len())
+        };
         let fault = match content {
-            Ok(_) => None,
-            Err(ParseError::TrailingBytes(_, _, left)) => {
-                add_bytes(out.add(",\"leftover\":"), left, self.redacts_unparsed_bytes());
-                Some(format!("{} bytes left over", left.len()))
+            D::Builtin(_) | D::SuppliedSchema(..) | D::SuppliedOnlyType(_) => None,
+            D::AssumedCompatible(_, decoded, _) => {
+                Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
             }
-            Err(ParseError::Frame(fault)) => Some(fault.to_string()),
-            Err(ParseError::UnknownType(_)) => Some("unknown type".to_owned()),
-            Err(ParseError::UnknownVersion(_)) => Some("unknown version".to_owned()),
-            Err(ParseError::MalformedBody(_, fault)) => {
-                Some(format!("{fault}, at byte {} of the value", fault.position))
-            }
+            D::SuppliedIncompatible(_, fault) => Some(format!("not applied: {fault}")),
+            D::SuppliedTrailingBytes(decoded) => Some(write_leftover(decoded.leftover)),
+            D::Undecodable(error) => Some(match error {
+                ParseError::TrailingBytes(_, _, left) => write_leftover(left),
+                ParseError::Frame(fault) => fault.to_string(),
+                ParseError::UnknownType(_) => "unknown type".to_owned(),
+                ParseError::UnknownVersion(_) => "unknown version".to_owned(),
+                ParseError::MalformedBody(_, fault) => format!("{fault}, at byte {} of the value", fault.position),
+            }),
         };
         if let Some(fault) = &fault {
             add_string(out.add(",\"fault\":"), fault);
         }
-        if hidden && matches!(content, Ok(_) | Err(ParseError::TrailingBytes(..))) {
+        let has_fields = content.dynamic().is_some() || content.record_ignoring_trailing_bytes().is_some();
+        if hidden && has_fields {
             return add_redacted(out.add(",\"data\":"));
+        }
+        if let Some(supplied) = content.dynamic() {
+            return self.write_fields(out, &supplied.data);
         }
         match dynamic::decode(Schemas::builtin(), self.context.record.value.unwrap_or_default()) {
             Ok(record) => {
                 let hide = redaction::redactor(self.reveal, record.frame.api_key);
                 JsonWriter { is_lossless: true, redact: hide }.write_fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
-                if !matches!(content, Ok(parsed) if parsed.unknown_tag_count == 0) {
+                if !matches!(content, D::Builtin(parsed) if parsed.unknown_tag_count == 0) {
                     write_unknown_tags(&record.data, self.redacts_unparsed_bytes(), out);
                 }
             }
             Err(_) => self.write_raw_value(out),
-        }
-    }
-
-    /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_with_given_schema(&self, out: &mut String, record: &DecodedRecord<'_>, hidden: bool) {
-        let Some(decoded) = record.dynamic() else {
-            return;
-        };
-        let fault = match record {
-            DecodedRecord::AssumedCompatible(..) => {
-                Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
-            }
-            DecodedRecord::SuppliedIncompatible(_, fault) => Some(format!("not applied: {fault}")),
-            DecodedRecord::SuppliedTrailingBytes(_) => {
-                let left = decoded.leftover;
-                add_bytes(out.add(",\"leftover\":"), left, self.redacts_unparsed_bytes());
-                Some(format!("{} bytes left over", left.len()))
-            }
-            _ => None,
-        };
-        if let Some(fault) = &fault {
-            add_string(out.add(",\"fault\":"), fault);
-        }
-        if hidden {
-            add_redacted(out.add(",\"data\":"));
-        } else {
-            self.write_fields(out, &decoded.data);
         }
     }
 

@@ -5,6 +5,7 @@ use super::hex_dump;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
+use crate::image::DecodedRecord;
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType, file_name};
 use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
@@ -155,10 +156,8 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn is_folded(&self, context: &RecordContext<'_, '_>) -> bool {
-        let is_noop = matches!(
-            context.content,
-            RecordContent::Metadata(Ok(ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. }))
-        );
+        let RecordContent::Metadata(DecodedRecord::Builtin(parsed)) = context.content else { return false };
+        let is_noop = matches!(parsed, ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. });
         is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && has_only_value(context)
     }
 

@@ -1,7 +1,7 @@
 //! Reads the log forward or backward until a screen is filled.
 
 use crate::base::text::{UtcNoSuffix, escape};
-use crate::image::{Progress as _, State};
+use crate::image::{DecodedRecord, Progress as _, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
@@ -234,7 +234,10 @@ pub(super) fn status_and_cells(ctx: &Context, names: Option<&AllTopicNames>, row
     let current = TopicNames::from_image(ctx.state.image());
     let listed = row.record_ref.and_then(|record_ref| {
         with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |record| {
-            let is_read = !matches!(record.content, RecordContent::Metadata(Err(_)) | RecordContent::Control(Err(_)));
+            let is_read = !matches!(
+                record.content,
+                RecordContent::Metadata(DecodedRecord::Undecodable(_)) | RecordContent::Control(Err(_))
+            );
             let status = match (record.batch.is_trusted() && is_read, record.batch.may_be_applied()) {
                 (false, _) => Status::Error,
                 // Kafka would truncate it.
