@@ -13,6 +13,7 @@ use crate::record::TopicRecord;
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
+use itertools::Itertools as _;
 use std::io::{self, Write};
 use std::ops::Range;
 use std::path::Path;
@@ -121,14 +122,10 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             let is_before_batch = |defect: &&Defect| {
                 defect.location.file.as_ref() == Some(&file.path) && defect.location.position <= Some(batch.position())
             };
-            while let Some(defect) = defects.next_if(is_before_batch) {
-                self.print_defect_if_unfiltered(defect)?;
-            }
+            self.print_defects_if_unfiltered(defects.peeking_take_while(is_before_batch))?;
             self.walk_batch(&batch)?;
         }
-        for defect in defects {
-            self.print_defect_if_unfiltered(defect)?;
-        }
+        self.print_defects_if_unfiltered(defects)?;
         Ok(self.summary)
     }
 
@@ -137,20 +134,19 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         sort_by_key(&mut defects, |defect| defect.location.position);
         let mut defects = defects.into_iter().peekable();
         for batch in log.file_batches(file) {
-            while let Some(defect) = defects.next_if(|defect| defect.location.position <= Some(batch.position())) {
-                self.print_defect_if_unfiltered(defect)?;
-            }
+            let is_before_batch = |defect: &&Defect| defect.location.position <= Some(batch.position());
+            self.print_defects_if_unfiltered(defects.peeking_take_while(is_before_batch))?;
             self.walk_batch(&batch)?;
         }
-        for defect in defects {
-            self.print_defect_if_unfiltered(defect)?;
-        }
+        self.print_defects_if_unfiltered(defects)?;
         self.printer.emit(|formatter, out| formatter.end_file(file, bytes_after_last_batch(log, file), out))
     }
 
-    fn print_defect_if_unfiltered(&mut self, defect: &Defect) -> io::Result<()> {
+    fn print_defects_if_unfiltered<'d>(&mut self, defects: impl Iterator<Item = &'d Defect>) -> io::Result<()> {
         if self.filter.matches_everything() {
-            self.printer.emit(|formatter, out| formatter.write_defect(defect, out))?;
+            for defect in defects {
+                self.printer.emit(|formatter, out| formatter.write_defect(defect, out))?;
+            }
         }
         Ok(())
     }
