@@ -84,14 +84,14 @@ named! {
     /// What a broker is doing.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum BrokerPhase {
-        Up = "up",
-        ShuttingDown = "shutting down",
+        Up = "broker-up" => "up",
+        ShuttingDown = "broker-shutting-down" => "shutting down",
         /// Fenced after a controlled shutdown.
-        Stopped = "shut down",
+        Stopped = "broker-stopped" => "shut down",
         /// Fenced without a controlled shutdown.
-        Down = "down",
+        Down = "broker-down" => "down",
         /// Registered, and not unfenced yet.
-        Starting = "starting",
+        Starting = "broker-starting" => "starting",
     }
 }
 
@@ -105,13 +105,7 @@ impl Interval {
         match self.kind {
             IntervalKind::QuorumLeader { .. } => "leader",
             IntervalKind::NoQuorumLeader => "no-leader",
-            IntervalKind::Broker { state, .. } => match state {
-                BrokerPhase::Up => "broker-up",
-                BrokerPhase::ShuttingDown => "broker-shutting-down",
-                BrokerPhase::Stopped => "broker-stopped",
-                BrokerPhase::Down => "broker-down",
-                BrokerPhase::Starting => "broker-starting",
-            },
+            IntervalKind::Broker { state, .. } => state.name(),
             IntervalKind::Offline { .. } => "offline",
             IntervalKind::OutOfSync { .. } => "out-of-sync",
             IntervalKind::Unknown => "unknown",

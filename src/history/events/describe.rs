@@ -5,10 +5,9 @@ use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
 use crate::history::{
-    BrokerChange, ClusterEvent, ClusterEventKind as Kind, ControllerChange, Elapsed, Interval, IntervalKind,
-    PartitionEffects, ReleaseChange, TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval, IntervalKind, PartitionEffects,
+    ReleaseChange, TopicChange,
 };
-use crate::model::nodes::FeatureRangeForm;
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -51,24 +50,6 @@ fn format_names_or_count(names: &[String], count: u64) -> String {
 fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
     let ids: BTreeSet<i64> = events.into_iter().filter_map(node_id).map(i64::from).collect();
     format_ids(role, &Vec::from_iter(ids))
-}
-
-impl ControllerChange {
-    fn phrase(self) -> &'static str {
-        match self {
-            Self::Registered => "registered",
-            Self::Restarted => "restarted",
-            Self::VoterAdded => "added to the voters",
-            Self::VoterRemoved => "removed from the voters",
-            Self::Decommissioned(FeatureRangeForm::Kept) => "decommissioned (marked, feature ranges kept)",
-            Self::Decommissioned(FeatureRangeForm::Missing) => "decommissioned (marked, without feature ranges)",
-            Self::DecommissionedUnmarked => "decommissioned (permissive ranges, not marked)",
-            Self::Decommissioned(FeatureRangeForm::Permissive) => "decommissioned (marked, with permissive ranges)",
-            Self::Recommissioned => "back in service after being decommissioned",
-            Self::Unregistered => "unregistered",
-            Self::UnknownIdUnregistered => "unregistered, but had no registration",
-        }
-    }
 }
 
 impl ClusterEvent {
@@ -119,7 +100,7 @@ impl ClusterEvent {
     fn node_title(&self, members: &[Self]) -> String {
         let (role, phrase) = match self.kind {
             Kind::Broker(_, change) => ("broker", change.label()),
-            Kind::Controller(_, change) => ("controller", change.phrase()),
+            Kind::Controller(_, change) => ("controller", change.label()),
             _ => ("broker", "restarted with different static configs"),
         };
         format!("{} {phrase}", describe_nodes(role, members))
@@ -278,7 +259,7 @@ impl Interval {
             IntervalKind::QuorumLeader { id: Some(id), epoch } => format!("controller {id} leads (epoch {epoch})"),
             IntervalKind::QuorumLeader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
             IntervalKind::NoQuorumLeader => "no leader".to_owned(),
-            IntervalKind::Broker { id, state } => format!("broker {id} {state}"),
+            IntervalKind::Broker { id, state } => format!("broker {id} {}", state.label()),
             IntervalKind::Offline { partitions, names } => {
                 format!("{} offline", format_names_or_count(names, *partitions))
             }

@@ -4,7 +4,6 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Action;
-use crate::model::nodes::FeatureRangeForm;
 use crate::model::{Id, ObjectKey, Value};
 use ClusterEventKind as K;
 use std::sync::Arc;
@@ -121,24 +120,28 @@ named! {
     }
 }
 
-/// A step in the life of a controller.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ControllerChange {
-    /// It registered under an id that had no registration.
-    Registered,
-    /// A new process registered.
-    Restarted,
-    VoterAdded,
-    VoterRemoved,
-    /// Patched Kafka marked it with the entry `__decommissioned_controller`, and left it these feature ranges.
-    Decommissioned(FeatureRangeForm),
-    /// Patched Kafka gave it permissive feature ranges, without that entry.
-    DecommissionedUnmarked,
-    /// It registered normally after it had been decommissioned.
-    Recommissioned,
-    Unregistered,
-    /// The record names an id that had no registration.
-    UnknownIdUnregistered,
+named! {
+    /// A step in the life of a controller.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum ControllerChange {
+        /// It registered under an id that had no registration.
+        Registered = "controller-registered" => "registered",
+        /// A new process registered.
+        Restarted = "controller-restarted" => "restarted",
+        VoterAdded = "voter-added" => "added to the voters",
+        VoterRemoved = "voter-removed" => "removed from the voters",
+        /// Patched Kafka marked it with the entry `__decommissioned_controller`, as in the next two.
+        Decommissioned = "controller-decommissioned" => "decommissioned (marked, feature ranges kept)",
+        DecommissionedWithoutRanges = "controller-decommissioned" => "decommissioned (marked, without feature ranges)",
+        DecommissionedPermissive = "controller-decommissioned" => "decommissioned (marked, with permissive ranges)",
+        /// Patched Kafka gave it permissive feature ranges, without that entry.
+        DecommissionedUnmarked = "controller-decommissioned" => "decommissioned (permissive ranges, not marked)",
+        /// It registered normally after it had been decommissioned.
+        Recommissioned = "controller-returned" => "back in service after being decommissioned",
+        Unregistered = "controller-unregistered" => "unregistered",
+        /// The record names an id that had no registration.
+        UnknownIdUnregistered = "controller-unregistered-unknown" => "unregistered, but had no registration",
+    }
 }
 
 /// The Kafka releases of a node before and after it restarted, inferred from the levels that it supports.
@@ -245,18 +248,7 @@ impl ClusterEvent {
         let name = match &self.kind {
             K::Election { .. } => "election",
             K::Broker(_, change) => change.name(),
-            K::Controller(_, change) => match change {
-                ControllerChange::Registered => "controller-registered",
-                ControllerChange::Restarted => "controller-restarted",
-                ControllerChange::VoterAdded => "voter-added",
-                ControllerChange::VoterRemoved => "voter-removed",
-                ControllerChange::Decommissioned(_) | ControllerChange::DecommissionedUnmarked => {
-                    "controller-decommissioned"
-                }
-                ControllerChange::Recommissioned => "controller-returned",
-                ControllerChange::Unregistered => "controller-unregistered",
-                ControllerChange::UnknownIdUnregistered => "controller-unregistered-unknown",
-            },
+            K::Controller(_, change) => change.name(),
             K::StaticConfigChange { .. } => "broker-reconfigured",
             K::Topic { change, .. } => change.name(),
             K::OtherPartitionChanges => "partitions-changed",

@@ -158,11 +158,14 @@ impl HistoryRecorder {
 
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
-        let ranges = FeatureRangeForm::from_registration(
-            &self.empty_image.records().controller_record(controller.registration)?,
-        );
-        let unmarked = (ranges == FeatureRangeForm::Permissive).then_some(ControllerChange::DecommissionedUnmarked);
-        if controller.decommission.is_some() { Some(ControllerChange::Decommissioned(ranges)) } else { unmarked }
+        let registration = self.empty_image.records().controller_record(controller.registration)?;
+        match (controller.decommission.is_some(), FeatureRangeForm::from_registration(&registration)) {
+            (true, FeatureRangeForm::Kept) => Some(ControllerChange::Decommissioned),
+            (true, FeatureRangeForm::Missing) => Some(ControllerChange::DecommissionedWithoutRanges),
+            (true, FeatureRangeForm::Permissive) => Some(ControllerChange::DecommissionedPermissive),
+            (false, FeatureRangeForm::Permissive) => Some(ControllerChange::DecommissionedUnmarked),
+            (false, _) => None,
+        }
     }
 
     pub(super) fn controller_changed(
