@@ -340,17 +340,6 @@ pub(crate) fn format_version_range(min: i16, max: i16) -> String {
     }
 }
 
-/// A line of readable text.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TextLine {
-    /// The nesting depth.
-    pub depth: usize,
-    /// The unescaped name; empty for a list element.
-    pub label: String,
-    /// The unescaped value; empty if it follows on nested lines.
-    pub value: String,
-}
-
 impl Fields {
     pub(crate) fn new() -> Self {
         Self::default()
@@ -384,30 +373,22 @@ impl Fields {
         self.0.is_empty()
     }
 
-    /// Lines of readable text: each name with its value, nested fields indented below theirs.
-    pub fn lines(&self) -> Vec<TextLine> {
+    /// Lines of unescaped text: each name with its value, nested fields indented below theirs. An element of a list has
+    /// no name.
+    pub fn lines(&self) -> Vec<(String, String)> {
         let mut lines = Vec::new();
-        self.append_lines(0, &mut lines);
-        lines
-    }
-
-    fn append_lines(&self, depth: usize, lines: &mut Vec<TextLine>) {
-        let child_depth = depth + 1;
         for NamedValue { name, value } in &self.0 {
-            let label = name.clone().into_owned();
-            match value {
-                Value::Fields(fields) if !fields.is_empty() => {
-                    lines.push(TextLine { depth, label, value: String::new() });
-                    fields.append_lines(child_depth, lines);
-                }
+            let nested = match value {
+                Value::Fields(fields) => fields.lines(),
                 Value::List(rows) if matches!(rows.first(), Some(Value::Fields(_))) => {
-                    lines.push(TextLine { depth, label, value: String::new() });
-                    let row = |row: &Value| TextLine { depth: child_depth, label: String::new(), value: row.to_line() };
-                    lines.extend(rows.iter().map(row));
+                    rows.iter().map(|row| (String::new(), row.to_line())).collect()
                 }
-                value => lines.push(TextLine { depth, label, value: value.to_line() }),
-            }
+                _ => Vec::new(),
+            };
+            lines.push((name.to_string(), if nested.is_empty() { value.to_line() } else { String::new() }));
+            lines.extend(nested.into_iter().map(|(label, text)| (format!("  {label}"), text)));
         }
+        lines
     }
 }
 
@@ -478,19 +459,19 @@ mod tests {
             .with("incarnationId", Uuid::ZERO)
             .with("endpoints", Fields::new().with("TLS", Value::Endpoint("::1".into(), 9093, Some(1))))
             .with("features", Fields::new().with("x", Value::LevelRange(0, i16::MAX)));
-        let text: Vec<_> = fields.lines().iter().map(|l| format!("{}|{}|{}", l.depth, l.label, l.value)).collect();
+        let text: Vec<_> = fields.lines().iter().map(|(label, value)| format!("{label}|{value}")).collect();
         assert_eq!(
             text,
             [
-                "0|leaderEpoch|7",
-                "0|rack|none",
-                "0|records|12,345",
-                "0|directories|LOST, MIGRATING",
-                "0|incarnationId|AAAAAAAAAAAAAAAAAAAAAA",
-                "0|endpoints|",
-                "1|TLS|[::1]:9093 SSL",
-                "0|features|",
-                "1|x|0+",
+                "leaderEpoch|7",
+                "rack|none",
+                "records|12,345",
+                "directories|LOST, MIGRATING",
+                "incarnationId|AAAAAAAAAAAAAAAAAAAAAA",
+                "endpoints|",
+                "  TLS|[::1]:9093 SSL",
+                "features|",
+                "  x|0+",
             ]
         );
         let collection = Value::from(fields);

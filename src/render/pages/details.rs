@@ -36,8 +36,7 @@ pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>
         verbose || field.is_none_or(|field| is_shown_by_default(field, value))
     };
     let shown: Fields = fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
-    let lines = shown.lines().into_iter();
-    let mut rows: Vec<Row> = lines.map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect();
+    let mut rows: Vec<Row> = shown.lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
         let since = derived.record_time(&object, |object| object.origin_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));

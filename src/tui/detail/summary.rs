@@ -29,9 +29,7 @@ pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Cont
         fields.add("position", origin);
     }
     let mut page = Page::default();
-    page.rows(
-        fields.lines().into_iter().map(|line| Row::new("  ".repeat(line.depth) + &line.label, line.value)).collect(),
-    );
+    page.rows(fields.lines().into_iter().map(|(label, text)| Row::new(label, text)).collect());
     page
 }
 
