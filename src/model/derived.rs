@@ -1,7 +1,6 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::lookup::{config_difference_ids, effective_config_ids, ids};
-use super::{Id, Kind, Object, ObjectData};
+use super::{Id, Object, ObjectData};
 use crate::base::ids::Uuid;
 use crate::image::State;
 use crate::kafka::codes::{AclPatternType, AclResourceType};
@@ -100,15 +99,6 @@ impl<'a> DerivedState<'a> {
             named.filter(move |(_, is_prefix)| *is_prefix == as_prefix).map(|(id, _)| *id)
         };
         literal.into_iter().chain(prefixes).flat_map(acls).collect()
-    }
-
-    /// The ids of all objects of a kind, in order.
-    pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
-        match kind {
-            Kind::EffectiveConfig => effective_config_ids(self.state.image(), self.broker_configs()),
-            Kind::ConfigDifference => config_difference_ids(self.broker_configs()),
-            _ => ids(self.state, kind),
-        }
     }
 
     pub(crate) fn state(&self) -> &'a State {

@@ -1,7 +1,7 @@
 //! Finds objects in a state: one by its id, or all ids of a kind.
 
-use super::effective_configs::{BrokerConfigs, ConfigAgreement};
-use super::{Id, Kind, Object, ObjectData, SideFile};
+use super::effective_configs::ConfigAgreement;
+use super::{DerivedState, Id, Kind, Object, ObjectData, SideFile};
 use crate::base::ids::NodeId;
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use itertools::Itertools;
@@ -9,26 +9,23 @@ use itertools::Itertools;
 impl<'a> Object<'a> {
     /// Looks up an object in `state`.
     pub fn find(state: &'a State, id: Id) -> Option<Self> {
-        let data = find_data(state, &id)?;
-        Some(Self::new(state.image().log(), id, data))
+        let image = state.image();
+        let data = match &id {
+            Id::Transaction(n) => ObjectData::Transaction(state.transactions().get(*n)?),
+            Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
+            Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
+            Id::SideFile(_) => ObjectData::Derived,
+            Id::Problem(n) => {
+                ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed_problems().get(*n))
+            }
+            Id::Voter(id) if image.quorum().voters().is_none() => {
+                let leader_change = image.quorum().leader_history().last().map(|leader| leader.record);
+                image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?
+            }
+            id => find_data_in_image(image, id)?,
+        };
+        Some(Self::new(image.log(), id, data))
     }
-}
-
-/// Looks up an object's data in `state`.
-pub(crate) fn find_data<'a>(state: &'a State, id: &Id) -> Option<ObjectData<'a>> {
-    let image = state.image();
-    Some(match id {
-        Id::Transaction(n) => ObjectData::Transaction(state.transactions().get(*n)?),
-        Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
-        Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
-        Id::SideFile(_) => ObjectData::Derived,
-        Id::Problem(n) => ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed_problems().get(*n)),
-        Id::Voter(id) if image.quorum().voters().is_none() => {
-            let leader_change = image.quorum().leader_history().last().map(|leader| leader.record);
-            image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?
-        }
-        _ => return find_data_in_image(image, id),
-    })
 }
 
 /// Looks up a cluster object's data in `image`.
@@ -81,23 +78,38 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
 
 /// The ids of all objects of a kind, in order.
 pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
-    let image = state.image();
-    match kind {
-        Kind::Transaction => (0..state.transactions().len()).map(Id::Transaction).collect(),
-        Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),
-        Kind::File => {
-            let read = (0..image.log().files().len()).map(Id::File);
-            let side = SideFile::ALL.into_iter().filter(|file| file.fields(image.log().side_files()).is_some());
-            let ignored = (0..image.log().ignored_files().len()).map(Id::IgnoredFile);
-            read.chain(ignored).chain(side.map(Id::SideFile)).collect()
+    DerivedState::new(state).ids(kind)
+}
+
+impl DerivedState<'_> {
+    /// Like [`ids`], with the configs of any `server.properties` files.
+    pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
+        let (state, image) = (self.state(), self.state().image());
+        match kind {
+            Kind::Transaction => (0..state.transactions().len()).map(Id::Transaction).collect(),
+            Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),
+            Kind::File => {
+                let read = (0..image.log().files().len()).map(Id::File);
+                let side = SideFile::ALL.into_iter().filter(|file| file.fields(image.log().side_files()).is_some());
+                let ignored = (0..image.log().ignored_files().len()).map(Id::IgnoredFile);
+                read.chain(ignored).chain(side.map(Id::SideFile)).collect()
+            }
+            Kind::EffectiveConfig => {
+                let configs = self.broker_configs();
+                let ids = |&id: &i32| configs.keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key));
+                image.cluster().brokers().keys().flat_map(ids).collect()
+            }
+            Kind::ConfigDifference => {
+                let keys = self.broker_configs().compare_all().into_iter();
+                let differing = keys.filter(|key| key.agreement <= ConfigAgreement::Overridden);
+                differing.map(|key| Id::ConfigDifference(key.key)).collect()
+            }
+            // Snapshots do not name static voters, so these are left out of diffs.
+            Kind::Voter if image.quorum().voters().is_none() => {
+                image.quorum().voter_ids().into_iter().map(|id| Id::Voter(id.0)).sorted().dedup().collect()
+            }
+            _ => ids_in_image(image, kind),
         }
-        Kind::EffectiveConfig => effective_config_ids(image, &BrokerConfigs::new(image, &[])),
-        Kind::ConfigDifference => config_difference_ids(&BrokerConfigs::new(image, &[])),
-        // Snapshots do not name static voters, so these are left out of diffs.
-        Kind::Voter if image.quorum().voters().is_none() => {
-            image.quorum().voter_ids().into_iter().map(|id| Id::Voter(id.0)).sorted().dedup().collect()
-        }
-        _ => ids_in_image(image, kind),
     }
 }
 
@@ -146,14 +158,4 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
 pub(crate) fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
     let configs = image.cluster().brokers().get(&broker).and_then(|broker| image.records().static_configs(broker));
     configs.iter().flat_map(|all| all.iter()).map(|(key, _)| Id::StaticConfig(broker, key.into())).collect()
-}
-
-pub(super) fn effective_config_ids(image: &Image, configs: &BrokerConfigs<'_>) -> Vec<Id> {
-    let ids = |&broker: &i32| configs.keys(broker).into_iter().map(move |key| Id::EffectiveConfig(broker, key));
-    image.cluster().brokers().keys().flat_map(ids).collect()
-}
-
-pub(super) fn config_difference_ids(configs: &BrokerConfigs<'_>) -> Vec<Id> {
-    let differing = configs.compare_all().into_iter().filter(|key| key.agreement <= ConfigAgreement::Overridden);
-    differing.map(|key| Id::ConfigDifference(key.key)).collect()
 }

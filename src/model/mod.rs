@@ -29,7 +29,7 @@ pub use id::Id;
 pub(crate) use id::{mechanism_dir_name, quota_entity_name};
 pub use kind::Kind;
 pub use lookup::ids;
-pub(crate) use lookup::{find_data, find_data_in_image, ids_in_image, static_config_ids};
+pub(crate) use lookup::{find_data_in_image, ids_in_image, static_config_ids};
 pub use object::Object;
 pub(crate) use object::ObjectData;
 pub use selector::Selector;

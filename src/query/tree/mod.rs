@@ -24,9 +24,7 @@ pub use node::{Node, TopicsBy};
 use crate::base::ids::Uuid;
 use crate::base::text::{decimal_sort_key, java_cmp};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
-use crate::model::{
-    DerivedState, Fields, Id, Kind, NamedValue, Object, find_data, ids, mechanism_dir_name, static_config_ids,
-};
+use crate::model::{DerivedState, Fields, Id, Kind, NamedValue, Object, ids, mechanism_dir_name, static_config_ids};
 use crate::source::RecordRef;
 use itertools::Itertools;
 use std::borrow::Cow;
@@ -203,7 +201,7 @@ impl<'a> Tree<'a> {
             }
             _ => return self.child_nodes(node).into_iter().find(|child| self.name(child) == name),
         };
-        find_data(self.state, &object).is_some().then_some(N::Object(object))
+        Object::find(self.state, object.clone()).is_some().then_some(N::Object(object))
     }
 
     /// The last component of a node's path, unescaped.
