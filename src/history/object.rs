@@ -194,8 +194,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     fn change_subject(&self, change: &ObjectChange<'_>) -> RecordSubject<'a> {
         let named = self.topic_names.subject(change.id.clone());
         match (&change.id, change.after.or(change.before)) {
-            (Id::EpochLeader(_), Some(ObjectData::EpochLeader(leader))) => {
-                RecordSubject { principal_or_leader: Some(leader.leader.to_string().into()), ..named }
+            (Id::EpochLeader(epoch), Some(ObjectData::EpochLeader(leader))) => {
+                RecordSubject::from_epoch_leader(*epoch, Some(leader.leader))
             }
             (Id::Acl(_) | Id::Token(_), Some(ObjectData::SingleRecord(record_ref))) => {
                 RecordResolver::from_log(self.log)

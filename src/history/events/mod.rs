@@ -139,7 +139,9 @@ impl HistoryRecorder {
     fn selects_interval(&self, interval: &Interval) -> bool {
         let selection = &self.options.selection;
         let is_selected = match interval.kind {
-            IntervalKind::QuorumLeader { id, epoch } => selection.selects_object(&nodes::leader_subject(id, epoch)),
+            IntervalKind::QuorumLeader { id, epoch } => {
+                selection.selects_object(&RecordSubject::from_epoch_leader(epoch, id))
+            }
             IntervalKind::NoQuorumLeader => selection.can_select(Kind::EpochLeader),
             IntervalKind::Broker { id, .. } => self.selects(Id::Broker(id)),
             IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),

@@ -1,7 +1,7 @@
 //! The events and intervals of brokers, controllers and the quorum.
 
 use super::HistoryRecorder;
-use crate::base::ids::{Epoch, NodeId};
+use crate::base::ids::NodeId;
 use crate::history::log_activity::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, LogPoint, ReleaseChange,
@@ -9,7 +9,7 @@ use crate::history::{
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
 use crate::model::nodes::FeatureRangeForm;
-use crate::model::{Id, Object, ObjectData, RecordSubject, TopicNames};
+use crate::model::{Id, Object, ObjectData, RecordSubject};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,13 +41,6 @@ struct Leadership {
     id: Option<NodeId>,
     interval_index: usize,
     election_event_index: Option<usize>,
-}
-
-pub(super) fn leader_subject(id: Option<NodeId>, epoch: Epoch) -> RecordSubject<'static> {
-    RecordSubject {
-        principal_or_leader: id.map(|id| id.to_string().into()),
-        ..TopicNames::default().subject(Id::EpochLeader(epoch))
-    }
 }
 
 impl HistoryRecorder {
@@ -241,7 +234,8 @@ impl HistoryRecorder {
         }
         let election = (!self.is_before_history).then(|| {
             let silence_ms = silent_since.map(|last| start.millis_since(last));
-            let is_selected = self.options.selection.selects_object(&leader_subject(Some(leader), epoch));
+            let subject = RecordSubject::from_epoch_leader(epoch, Some(leader));
+            let is_selected = self.options.selection.selects_object(&subject);
             self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
         });
         let interval_index = self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);

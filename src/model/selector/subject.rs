@@ -1,6 +1,6 @@
 //! Identifies the object that a record refers to.
 
-use crate::base::ids::{Epoch, Uuid};
+use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::text::Append as _;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
@@ -110,6 +110,12 @@ impl Id {
 }
 
 impl RecordSubject<'_> {
+    /// The leader of an epoch, with its id if that is known.
+    pub(crate) fn from_epoch_leader(epoch: Epoch, leader: Option<NodeId>) -> Self {
+        let principal_or_leader = leader.map(|id| id.to_string().into());
+        Self { kind: Some(Kind::EpochLeader), id: Some(Id::EpochLeader(epoch)), principal_or_leader, ..Self::default() }
+    }
+
     /// The subject in selector syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
     pub(crate) fn selector_text(&self) -> String {
         let Some(kind) = self.kind else { return String::new() };
@@ -151,10 +157,7 @@ impl Object<'_> {
     /// Describes the object for a selector to match, under `id`, which is its current or former id.
     pub(crate) fn subject_with_id(&self, id: Id) -> RecordSubject<'_> {
         let RecordSubject { principal_or_leader, acl_pattern, .. } = match (self.data(), &id) {
-            (ObjectData::EpochLeader(leader), _) => RecordSubject {
-                principal_or_leader: Some(leader.leader.to_string().into()),
-                ..RecordSubject::default()
-            },
+            (ObjectData::EpochLeader(leader), _) => RecordSubject::from_epoch_leader(leader.epoch, Some(leader.leader)),
             (_, Id::Acl(_) | Id::Token(_)) => {
                 self.record().map(|record| TopicNames::default().record_subject(record)).unwrap_or_default()
             }
@@ -219,10 +222,9 @@ impl<'l> TopicNames<'l> {
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub(crate) fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> RecordSubject<'l> {
         match record {
-            ControlRecord::LeaderChange(change) => RecordSubject {
-                principal_or_leader: Some(change.leader_id.to_string().into()),
-                ..self.subject(Id::EpochLeader(epoch))
-            },
+            ControlRecord::LeaderChange(change) => {
+                RecordSubject::from_epoch_leader(epoch, Some(NodeId(change.leader_id)))
+            }
             ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
             ControlRecord::Voters(_) => RecordSubject { kind: Some(Kind::Voter), ..RecordSubject::default() },
             ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => RecordSubject::default(),
