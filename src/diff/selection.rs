@@ -4,9 +4,7 @@ use super::cross_cluster::{is_comparable_field, is_comparable_kind};
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::Image;
-use crate::model::{
-    FieldChange, Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image,
-};
+use crate::model::{Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image};
 use std::str::FromStr;
 
 /// One term of a selection.
@@ -95,12 +93,12 @@ impl SelectionTerm {
     }
 
     /// Whether the term covers a field of an object. `covers_object` is the result of [`Self::covers_object`].
-    fn covers_field(&self, kind: Kind, field: &FieldChange, covers_object: bool) -> bool {
+    fn covers_field(&self, kind: Kind, field: &str, covers_object: bool) -> bool {
         match self {
-            Self::Field(name) => is_within_field(&field.name, name),
+            Self::Field(name) => is_within_field(field, name),
             // The controller decides the rest.
             Self::AdminSettings if kind == Kind::Partition => {
-                matches!(&*field.name, "replicas" | "addingReplicas" | "removingReplicas")
+                matches!(field, "replicas" | "addingReplicas" | "removingReplicas")
             }
             _ => covers_object,
         }
@@ -200,7 +198,7 @@ impl Selection {
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
     /// its `leader`.
-    pub(crate) fn selects_field(&self, subject: &RecordSubject<'_>, field: &FieldChange) -> bool {
+    pub(crate) fn selects_field(&self, subject: &RecordSubject<'_>, field: &str) -> bool {
         let covers = |term: &SelectionTerm| {
             subject.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers_object(subject)))
         };
@@ -229,7 +227,7 @@ impl Selection {
             return None;
         }
         difference.fields.retain(|field| {
-            let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, field, *covers);
+            let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, &field.name, *covers);
             let is_named = || {
                 only.iter()
                     .any(|(term, _)| matches!(term, SelectionTerm::Field(name) if is_within_field(&field.name, name)))

@@ -10,7 +10,7 @@ use crate::base::sort::sort_by_key;
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint, TopicChange};
 use crate::image::{Change, Partition, Topic};
-use crate::model::{FieldChange, Id, Kind, RecordSubject};
+use crate::model::{Id, Kind, RecordSubject};
 use crate::record::Text;
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -120,10 +120,8 @@ impl HistoryRecorder {
             return SelectedFields { leader: true, isr: true, replicas: true };
         }
         let subject = self.subject(Id::Partition(topic, partition));
-        let [leader, isr, replicas] = ["leader", "isr", "replicas"].map(|name| {
-            let field = FieldChange { name: name.into(), before: None, after: None, is_volatile: false };
-            selection.selects_field(&subject, &field)
-        });
+        let [leader, isr, replicas] =
+            ["leader", "isr", "replicas"].map(|field| selection.selects_field(&subject, field));
         SelectedFields { leader, isr, replicas }
     }
 

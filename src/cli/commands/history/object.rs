@@ -225,7 +225,7 @@ impl<'a> EventPrinter<'a> {
             return self.write(event, out);
         }
         let mut selected = event.clone();
-        selected.field_changes.retain(|field| selection.selects_field(&event.subject, field));
+        selected.field_changes.retain(|field| selection.selects_field(&event.subject, &field.name));
         let has_field = selected.field_changes.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
         let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects_object(&event.subject);
         if has_field || is_lifecycle_event { self.write(&selected, out) } else { Ok(()) }
