@@ -47,9 +47,7 @@ impl Describer<'_> {
     /// What to say instead of each key, if a broker reports its static configs in only one of the images.
     pub(super) fn describe_static_config_reporting(self, broker: i32) -> Option<&'static str> {
         let reports = |image: &Image| {
-            let registration = image.cluster().brokers().get(&broker).map(|broker| broker.registration);
-            let record = registration.and_then(|registration| image.records().broker_record(registration));
-            record.is_some_and(|record| record.static_configs.present().is_some())
+            image.cluster().brokers().get(&broker).and_then(|broker| image.records().static_configs(broker)).is_some()
         };
         match (reports(self.before), reports(self.after), self.is_cross_cluster) {
             (false, true, false) => Some("static configs are now reported; the earlier values are unknown"),

@@ -171,6 +171,10 @@ impl Field {
         Self::new(name, FieldType::Time, "", description)
     }
 
+    const fn broker_list(name: &'static str, list: BrokerList, description: &'static str) -> Self {
+        Self { getter: Getter::Brokers(list), ..Self::new(name, FieldType::Numbers, "broker ids", description) }
+    }
+
     const fn default_column(self) -> Self {
         Self { is_default_column: true, ..self }
     }
@@ -202,10 +206,6 @@ impl Field {
 
     const fn count_from_partition(self, get: fn(&Partition) -> usize) -> Self {
         Self { getter: Getter::CountFromPartition(get), is_derived_from_own_fields: true, ..self }
-    }
-
-    const fn broker_list(self, list: BrokerList) -> Self {
-        Self { getter: Getter::Brokers(list), ..self }
     }
 
     const fn directory_list(self) -> Self {

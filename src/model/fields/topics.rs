@@ -63,17 +63,12 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("leader", "broker id", "its leader; null when it is offline")
         .default_column()
         .number_from_partition(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
-    Field::new("replicas", T::Numbers, "broker ids", "its replicas, the preferred leader first")
-        .default_column()
-        .broker_list(BrokerList::Replicas),
-    Field::new("isr", T::Numbers, "broker ids", "its in-sync replicas").default_column().broker_list(BrokerList::Isr),
-    Field::new("addingReplicas", T::Numbers, "broker ids", "replicas that a reassignment adds")
-        .broker_list(BrokerList::Adding),
-    Field::new("removingReplicas", T::Numbers, "broker ids", "replicas that a reassignment removes")
-        .broker_list(BrokerList::Removing),
-    Field::new("elr", T::Numbers, "broker ids", "eligible leader replicas").broker_list(BrokerList::Elr),
-    Field::new("lastKnownElr", T::Numbers, "broker ids", "last known eligible leader replicas")
-        .broker_list(BrokerList::LastKnownElr),
+    Field::broker_list("replicas", BrokerList::Replicas, "its replicas, the preferred leader first").default_column(),
+    Field::broker_list("isr", BrokerList::Isr, "its in-sync replicas").default_column(),
+    Field::broker_list("addingReplicas", BrokerList::Adding, "replicas that a reassignment adds"),
+    Field::broker_list("removingReplicas", BrokerList::Removing, "replicas that a reassignment removes"),
+    Field::broker_list("elr", BrokerList::Elr, "eligible leader replicas"),
+    Field::broker_list("lastKnownElr", BrokerList::LastKnownElr, "last known eligible leader replicas"),
     Field::new("directories", T::Uuids, "", "log directory of each replica").directory_list(),
     Field::text("leaderRecoveryState", "RECOVERED, or RECOVERING after an unclean election")
         .one_of(|| vec!["RECOVERED", "RECOVERING"])

@@ -4,6 +4,7 @@ use crate::base::problem::Severity;
 use crate::base::text::{Thousands, UtcNoSuffix, capitalize, escape_keeping_commands};
 use crate::model::{DerivedState, Field, Kind, Value, ValueFormat};
 use crate::query::table::Table;
+use crate::record::schema::snake_case;
 use crate::render::{Block, Page, Row, Tone};
 use maud::{Markup, html};
 
@@ -94,6 +95,5 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
 
 /// `replicaCount` becomes `Replica count`.
 fn column_heading(field: &str) -> String {
-    let spaced = field.chars().flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain(c.to_lowercase()));
-    capitalize(&spaced.collect::<String>())
+    capitalize(&snake_case(field).replace('_', " "))
 }
