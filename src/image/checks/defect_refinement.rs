@@ -29,7 +29,7 @@ fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
             return None;
         }
         let record = record_at(log, &defect.location)?;
-        match required_object(MissingPrerequisite::Topic, &record)? {
+        match required_object(defect.code, &record)? {
             ObjectKey::Topic(id) => Some(id),
             _ => None,
         }
@@ -153,7 +153,7 @@ fn update_loads_if_record_skipped(defects: &mut Defects, image: &Image) {
 
 /// Codes of records at which a controller may stop.
 fn may_stop_controller(code: Code) -> bool {
-    MissingPrerequisite::from_code(code).is_some() || code.is_undecodable_record()
+    !prerequisite_api_keys(code).is_empty() || code.is_undecodable_record()
 }
 
 /// Whether later records depend on this rejected record, as when the second topic with a name has partitions.
@@ -168,46 +168,18 @@ fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     image.topics().by_id(topic.topic_id).is_none_or(|topic| !topic.partitions().is_empty())
 }
 
-/// The kind of object that a record found missing or in an unexpected state.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum MissingPrerequisite {
-    Topic,
-    Partition,
-    Broker,
-    Controller,
-    Acl,
-    TopicRemoval,
-    Transaction,
-    RemovalTarget,
-}
-
-impl MissingPrerequisite {
-    fn from_code(code: Code) -> Option<Self> {
-        Some(match code {
-            Code::UnknownTopic => Self::Topic,
-            Code::UnknownPartition => Self::Partition,
-            Code::UnknownBroker | Code::BrokerEpochMismatch => Self::Broker,
-            Code::UnknownController => Self::Controller,
-            Code::UnknownAcl => Self::Acl,
-            Code::DuplicateTopicName | Code::DuplicateTopicId => Self::TopicRemoval,
-            Code::BadTransaction => Self::Transaction,
-            Code::RemovesAbsentObject => Self::RemovalTarget,
-            _ => return None,
-        })
-    }
-
-    /// Whether a lost record of this type could explain it.
-    fn is_explained_by_lost_type(self, api_key: i16) -> bool {
-        match self {
-            Self::Topic => api_key == 2,
-            Self::Partition => matches!(api_key, 2 | 3),
-            Self::Broker => api_key == 0,
-            Self::Controller => api_key == 27,
-            Self::Acl => api_key == 18,
-            Self::TopicRemoval => api_key == 9,
-            Self::Transaction => matches!(api_key, 23..=25),
-            Self::RemovalTarget => matches!(api_key, 0 | 11 | 27),
-        }
+/// The record types whose loss could explain a conflict. Empty for a code that does not mean a missing prerequisite.
+fn prerequisite_api_keys(code: Code) -> &'static [i16] {
+    match code {
+        Code::UnknownTopic => &[2],
+        Code::UnknownPartition => &[2, 3],
+        Code::UnknownBroker | Code::BrokerEpochMismatch => &[0],
+        Code::UnknownController => &[27],
+        Code::UnknownAcl => &[18],
+        Code::DuplicateTopicName | Code::DuplicateTopicId => &[9],
+        Code::BadTransaction => &[23, 24, 25],
+        Code::RemovesAbsentObject => &[0, 11, 27],
+        _ => &[],
     }
 }
 
@@ -234,24 +206,25 @@ fn created_object(record: &MetadataRecord<'_>) -> Option<ObjectKey> {
     })
 }
 
-/// The object that a record depends on, given what it found missing.
-fn required_object(missing: MissingPrerequisite, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
+/// The object that a record depends on, given the code of its conflict.
+fn required_object(code: Code, record: &MetadataRecord<'_>) -> Option<ObjectKey> {
+    use Code::{BrokerEpochMismatch, RemovesAbsentObject, UnknownBroker};
     use MetadataRecord as R;
-    Some(match (missing, record) {
-        (MissingPrerequisite::Topic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
-        (MissingPrerequisite::Topic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
-        (MissingPrerequisite::Topic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
-        (MissingPrerequisite::Partition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
-        (MissingPrerequisite::Broker, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
-        (MissingPrerequisite::Broker, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
-        (MissingPrerequisite::Broker, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
-        (MissingPrerequisite::Broker | MissingPrerequisite::RemovalTarget, R::UnregisterBroker(r)) => {
+    Some(match (code, record) {
+        (Code::UnknownTopic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
+        (Code::UnknownTopic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
+        (Code::UnknownTopic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
+        (Code::UnknownPartition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
+        (UnknownBroker | BrokerEpochMismatch, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
+        (UnknownBroker | BrokerEpochMismatch, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
+        (UnknownBroker | BrokerEpochMismatch, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
+        (UnknownBroker | BrokerEpochMismatch | RemovesAbsentObject, R::UnregisterBroker(r)) => {
             ObjectKey::Broker(r.broker_id)
         }
-        (MissingPrerequisite::Controller | MissingPrerequisite::RemovalTarget, R::UnregisterController(r)) => {
+        (Code::UnknownController | RemovesAbsentObject, R::UnregisterController(r)) => {
             ObjectKey::Controller(r.controller_id)
         }
-        (MissingPrerequisite::Acl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
+        (Code::UnknownAcl, R::RemoveAccessControlEntry(r)) => ObjectKey::Acl(r.id),
         _ => return None,
     })
 }
@@ -270,10 +243,9 @@ const MAX_LINKED_DEFECTS: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
-    let missing_object = |defect: &Defect| {
-        MissingPrerequisite::from_code(defect.code).filter(|_| defect.loads_if_record_skipped.is_some())
-    };
-    if defects.stored().iter().find_map(missing_object).is_none() {
+    let lacks_prerequisite =
+        |defect: &Defect| !prerequisite_api_keys(defect.code).is_empty() && defect.loads_if_record_skipped.is_some();
+    if !defects.stored().iter().any(lacks_prerequisite) {
         return;
     }
     let mut skipped: Vec<SkippedRange> =
@@ -285,16 +257,13 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
     let objects_in_skipped_batches = objects_in_skipped_batches(log);
     let mut left = MAX_LINKED_DEFECTS;
     defects.update_each(|defect| {
-        let Some(missing) = missing_object(defect) else { return };
-        let Some(here) = read_position(log, &defect.location) else {
-            return;
-        };
-        if left == 0 {
+        if left == 0 || !lacks_prerequisite(defect) {
             return;
         }
+        let Some(here) = read_position(log, &defect.location) else { return };
         left -= 1;
         let exact = record_at(log, &defect.location)
-            .and_then(|record| required_object(missing, &record))
+            .and_then(|record| required_object(defect.code, &record))
             .and_then(|key| objects_in_skipped_batches.get(&key))
             .filter(|found| found.0 < here);
         let because = match exact {
@@ -304,7 +273,7 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
             None => {
                 let before = skipped.partition_point(|range| range.position < here);
                 let may_explain = |range: &&SkippedRange| {
-                    range.sole_record_api_key.is_none_or(|key| missing.is_explained_by_lost_type(key))
+                    range.sole_record_api_key.is_none_or(|key| prerequisite_api_keys(defect.code).contains(&key))
                 };
                 skipped[..before].iter().rfind(may_explain).map(|range| (range.location.clone(), range.message.clone()))
             }
