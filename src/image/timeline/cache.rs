@@ -7,6 +7,8 @@ use crate::image::replay::state::{PausedPass, State, next_progress_chunk, total_
 use crate::image::{Change, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Images are cached this many batches before the last requested moment.
@@ -24,14 +26,8 @@ pub(super) struct ReplayCache {
     first_offset: Option<Offset>,
     /// The last offset before any missing records; `None` for the end of the log.
     last_offset: Option<Offset>,
-    cached: Vec<CachedPass>,
-}
-
-#[derive(Debug)]
-struct CachedPass {
-    /// The batch that comes next.
-    next_batch: usize,
-    paused: PausedPass,
+    /// By the index of the batch that comes next.
+    cached: BTreeMap<usize, PausedPass>,
 }
 
 impl ReplayCache {
@@ -51,7 +47,7 @@ impl ReplayCache {
             let ranges = log.available_offsets();
             ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
         });
-        Self { log, base_state_offset: base, first_offset: first, last_offset: last, cached: Vec::new() }
+        Self { log, base_state_offset: base, first_offset: first, last_offset: last, cached: BTreeMap::new() }
     }
 
     pub(super) fn log(&self) -> &Arc<Log> {
@@ -105,9 +101,8 @@ impl ReplayCache {
 
     /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
     fn replay_up_to_batch(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
-        let nearest = self.cached.iter().rfind(|cached| cached.next_batch <= to);
-        let (mut position, mut paused) = match nearest {
-            Some(cached) => (cached.next_batch, cached.paused.clone()),
+        let (mut position, mut paused) = match self.cached.range(..=to).next_back() {
+            Some((&next, paused)) => (next, paused.clone()),
             None => (0, PausedPass::new(&self.log, |_| true)),
         };
         // Always cache the base image, to avoid reading the snapshot again.
@@ -137,22 +132,16 @@ impl ReplayCache {
     /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense near the last
     /// requested moment and get sparser with distance.
     fn insert_pass(&mut self, next: usize, paused: &PausedPass, requested: usize) {
-        let index = self.cached.partition_point(|cached| cached.next_batch < next);
-        if self.cached.get(index).is_some_and(|cached| cached.next_batch == next) {
-            return;
-        }
-        let paused = paused.clone();
-        self.cached.insert(index, CachedPass { next_batch: next, paused });
+        self.cached.entry(next).or_insert_with(|| paused.clone());
         if self.cached.len() <= MAX_CACHED_PASSES {
             return;
         }
-        let usefulness = |&index: &usize| {
-            let after = self.cached.get(index + 1).map_or(self.log.batch_count(), |cached| cached.next_batch);
-            let gap = after.saturating_sub(self.cached[index - 1].next_batch);
-            gap * 16 / (self.cached[index].next_batch.abs_diff(requested) + 1)
+        let usefulness = |&(before, own, after): &(usize, usize, usize)| {
+            after.saturating_sub(before) * 16 / (own.abs_diff(requested) + 1)
         };
-        if let Some(least) = (1..self.cached.len()).min_by_key(usefulness) {
-            self.cached.remove(least);
+        let positions = self.cached.keys().copied().chain([self.log.batch_count()]);
+        if let Some((_, least, _)) = positions.tuple_windows::<(_, _, _)>().min_by_key(usefulness) {
+            self.cached.remove(&least);
         }
     }
 }
