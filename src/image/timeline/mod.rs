@@ -24,7 +24,7 @@ use std::sync::{Arc, OnceLock};
 pub struct Timeline {
     path: PathBuf,
     options: LogOptions,
-    /// The open parts of the log, each starting at a different snapshot, in the order they were opened.
+    /// The open parts of the log, each starting at a different snapshot, in the order they were opened. Never empty.
     caches: Vec<ReplayCache>,
     available_ranges: OnceLock<Vec<OffsetRange>>,
     follower: Option<LogFollower>,
@@ -113,14 +113,14 @@ impl Timeline {
     }
 
     /// The log as it was when opened or last [polled](Self::poll).
-    pub(crate) fn log(&self) -> Option<&Arc<Log>> {
-        self.caches.first().map(ReplayCache::log)
+    pub(crate) fn log(&self) -> &Arc<Log> {
+        self.caches[0].log()
     }
 
     /// The offset ranges for which a state is available.
     pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
         self.available_ranges.get_or_init(|| {
-            let mut ranges = self.log().map_or_else(Vec::new, |log| log.available_offsets());
+            let mut ranges = self.log().available_offsets();
             let older = self.reopen_with_deleted_files().and_then(|log| log.available_offsets().first().copied());
             if let Some((first, older)) = ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first) {
                 (first.first, first.first_time) = (first.first, first.first_time).min((older.first, older.first_time));
@@ -131,13 +131,13 @@ impl Timeline {
 
     /// The log with its `*.deleted` files, if it has any.
     fn reopen_with_deleted_files(&self) -> Option<Log> {
-        let log = self.log().filter(|log| log.has_unread_deleted_files())?;
-        log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok()
+        let log = self.log();
+        log.has_unread_deleted_files().then(|| log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok())?
     }
 
     /// The last moment.
     pub(crate) fn last_offset(&self) -> Option<Offset> {
-        self.log()?.end_offset().map(|end| end.plus(-1))
+        self.log().end_offset().map(|end| end.plus(-1))
     }
 
     /// Resolves a moment to an available offset, clamped to the end of the log.
@@ -151,7 +151,7 @@ impl Timeline {
         let offset = match moment {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
-                let in_log = self.log().and_then(|log| log.last_offset_at(moment));
+                let in_log = self.log().last_offset_at(moment);
                 let in_log = in_log.or_else(|| self.reopen_with_deleted_files()?.last_offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
                 let snapshot = ranges.iter().rev();
@@ -207,7 +207,10 @@ impl Timeline {
         step_size: StepSize,
         progress: &dyn Progress,
     ) -> Result<Option<TimelinePoint>> {
-        let start = self.log().map_or(offset, |log| steps::step_start(log, offset, step_size));
+        let start = match (step_size, self.log().trusted_batch_at(offset)) {
+            (StepSize::Batch, Some(batch)) => batch.header.base_offset,
+            _ => offset,
+        };
         self.state_with_changes_since(offset, start.plus(-1), progress)
     }
 
@@ -225,7 +228,7 @@ impl Timeline {
                 let end = Some(offset) == self.last_offset();
                 let at = (!end).then_some(Moment::Offset(offset));
                 let log = self.open_at(at)?;
-                if self.log().is_some_and(|before| !log.is_continuation_of(before)) {
+                if !log.is_continuation_of(self.log()) {
                     return Err(Error::new(ErrorKind::LogReplaced, Location::file(&*self.path)));
                 }
                 self.add_cache(log, at.and(Some(offset)));
@@ -263,9 +266,8 @@ impl Timeline {
     /// # Errors
     /// Those of [`LogFollower::poll`].
     pub fn poll(&mut self, progress: &dyn Progress) -> Result<Option<(TimelinePoint, Option<Divergence>)>> {
-        let (Some(follower), Some(cache)) = (&mut self.follower, self.caches.first_mut()) else {
-            return Ok(None);
-        };
+        let Some(follower) = &mut self.follower else { return Ok(None) };
+        let cache = &mut self.caches[0];
         match follower.poll(cache.log())? {
             None => {}
             Some(log::LogUpdate::Appended(log)) => {

@@ -3,7 +3,8 @@
 use super::Timeline;
 use crate::base::ids::Offset;
 use crate::image::Progress;
-use crate::log::{Batch, Log, Record};
+use crate::log::{Batch, Record};
+use itertools::Either;
 
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,12 +18,29 @@ pub enum StepSize {
 impl Timeline {
     /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
     pub fn step(&self, from: Offset, step_size: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
-        let log = self.log()?;
+        let log = self.log();
+        let (start, end) = (log.segments().first().map(|file| file.batch_indexes.start), log.batch_count());
+        let (beyond, _) = log.split_batches_at(from);
+        let indexes = if forward {
+            Either::Left(beyond..end)
+        } else {
+            Either::Right((start.unwrap_or(end)..end.min(beyond + 1)).rev())
+        };
+        let mut found = None;
+        for index in indexes {
+            let batch = log.batch(index).filter(Batch::may_be_applied);
+            found = batch.and_then(|batch| find_stop(batch, from, step_size, forward));
+            if found.is_some() {
+                break;
+            }
+            if !progress.advance(0) {
+                return None;
+            }
+        }
         let ranges = self.available_ranges();
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
         let ends = ends.chain(self.last_offset().filter(|_| forward));
         let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
-        let found = find_step_offset(log, from, step_size, forward, progress)?;
         // The start and end of an available range are always valid stops.
         nearest_offset(from, forward, ends.chain(found.filter(is_available)))
     }
@@ -33,50 +51,14 @@ fn nearest_offset(from: Offset, forward: bool, moments: impl Iterator<Item = Off
     if forward { moments.filter(|moment| *moment > from).min() } else { moments.filter(|moment| *moment < from).max() }
 }
 
-/// Finds the next record other than a NoOpRecord, or the end of the next batch that has one. Returns `Some(None)` if
-/// there is none, and `None` if cancelled.
-fn find_step_offset(
-    log: &Log,
-    from: Offset,
-    step_size: StepSize,
-    forward: bool,
-    progress: &dyn Progress,
-) -> Option<Option<Offset>> {
-    let first = log.segments().first().map(|file| file.batch_indexes.start);
-    let first = first.unwrap_or(log.batch_count());
-    let (beyond, _) = log.split_batches_at(from);
-    let find_stop = |batch: Batch<'_>| match step_size {
-        StepSize::Record => nearest_offset(from, forward, non_noop_records(batch).map(|record| record.offset)),
-        _ => {
-            let last = batch.header.last_offset();
-            let beyond = if forward { last > from } else { last < from };
-            (beyond && non_noop_records(batch).next().is_some()).then_some(last)
+/// Where a step stops in a batch: at its next record other than a NoOpRecord, or at its end if it has such a record.
+fn find_stop(batch: Batch<'_>, from: Offset, step_size: StepSize, forward: bool) -> Option<Offset> {
+    let mut offsets = non_noop_records(batch).map(|record| record.offset);
+    match step_size {
+        StepSize::Record => nearest_offset(from, forward, offsets),
+        StepSize::Batch => {
+            nearest_offset(from, forward, offsets.next().map(|_| batch.header.last_offset()).into_iter())
         }
-    };
-    let search = |batches: &mut dyn Iterator<Item = usize>| {
-        for index in batches {
-            let found = log.batch(index).filter(Batch::may_be_applied).and_then(find_stop);
-            if found.is_some() {
-                return Some(found);
-            }
-            if !progress.advance(0) {
-                return None;
-            }
-        }
-        Some(None)
-    };
-    if forward {
-        search(&mut (beyond..log.batch_count()))
-    } else {
-        search(&mut (first..(beyond + 1).min(log.batch_count())).rev())
-    }
-}
-
-/// The first offset of the step that ends at a moment.
-pub(super) fn step_start(log: &Log, end: Offset, step_size: StepSize) -> Offset {
-    match (step_size, log.trusted_batch_at(end)) {
-        (StepSize::Batch, Some(batch)) => batch.header.base_offset,
-        _ => end,
     }
 }
 

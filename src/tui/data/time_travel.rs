@@ -264,8 +264,7 @@ fn apply_moves(
             Destination::Offset(offset) => (target, last) = (*offset, StepSize::Batch),
             Destination::LastHealthy => {
                 last = StepSize::Batch;
-                let log = timeline.log().cloned();
-                match log.and_then(|log| find_last_healthy(&log, progress)) {
+                match find_last_healthy(timeline.log(), progress) {
                     Some(offset) => target = offset,
                     None if !progress.advance(0) => return Ok(None),
                     None => return Err("the log has no healthy state".to_owned()),
