@@ -263,7 +263,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         let records = RecordResolver::from_log(self.log);
         match change {
             Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.topic_names.insert(record)),
-            Change::QuorumLeader { after, .. } => {
+            Change::QuorumLeader { after } => {
                 self.leaders.insert(after.epoch, after.leader);
             }
             _ => {}

@@ -44,7 +44,7 @@ pub enum Change {
         after: Option<Arc<Controller>>,
     },
     /// A topic was created or replaced.
-    Topic { id: Uuid, before: Option<Arc<Topic>>, after: Option<Arc<Topic>> },
+    Topic { before: Option<Arc<Topic>>, after: Arc<Topic> },
     /// A topic was removed, with its partitions and configs.
     TopicRemoved {
         /// The topic as it was.
@@ -97,11 +97,7 @@ pub enum Change {
     /// A control record replaced the whole voter set.
     Voters { before: Option<Arc<VoterSet>>, after: Arc<VoterSet> },
     /// A leader began an epoch.
-    QuorumLeader {
-        /// The previous leader in the log.
-        before: Option<Arc<EpochLeader>>,
-        after: Arc<EpochLeader>,
-    },
+    QuorumLeader { after: Arc<EpochLeader> },
     /// The state of the ZooKeeper migration.
     ZkMigration { before: Option<(i8, RecordRef)>, after: (i8, RecordRef) },
 }

@@ -27,7 +27,7 @@ pub(crate) use replay::observer::EventFilter;
 pub use replay::observer::{NoObserver, Observer};
 pub use state_machine::broker_lists::BrokerList;
 pub use state_machine::cluster::{Broker, Cluster, Controller};
-pub(crate) use state_machine::cluster::{BrokerState, BrokerView, Decommission};
+pub(crate) use state_machine::cluster::{BrokerState, BrokerView};
 pub(crate) use state_machine::configs::{ConfigResource, Configs, ResourceConfigs};
 pub(crate) use state_machine::features::KRAFT_VERSION;
 pub use state_machine::features::{Features, METADATA_VERSION};
@@ -236,8 +236,8 @@ impl Image {
         self.records().broker_view(broker)
     }
 
-    /// Decommissioned controllers by id.
-    pub(crate) fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, Decommission)> {
+    /// Decommissioned controllers by id, each with the record that decommissioned it.
+    pub(crate) fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, RecordRef)> {
         self.cluster.controllers().values().filter_map(|c| Some((c, c.decommission?)))
     }
 }

@@ -56,8 +56,8 @@ pub(crate) fn for_each_changed_object<'a>(
             let (before, after) = (before.as_deref(), after.as_deref());
             emit(Id::Controller(*id), before.map(Data::Controller), after.map(Data::Controller));
         }
-        Change::Topic { id, before, after } => {
-            emit(Id::Topic(*id), before.as_deref().map(Data::Topic), after.as_deref().map(Data::Topic));
+        Change::Topic { before, after } => {
+            emit(Id::Topic(after.id()), before.as_deref().map(Data::Topic), Some(Data::Topic(after)));
         }
         Change::TopicRemoved { before, configs } => {
             emit(Id::Topic(before.id()), Some(Data::Topic(before)), None);
@@ -117,7 +117,7 @@ pub(crate) fn for_each_changed_object<'a>(
                 }
             }
         }
-        Change::QuorumLeader { after, .. } => emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after))),
+        Change::QuorumLeader { after } => emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after))),
         Change::ZkMigration { before, after } => {
             let data = |(code, record)| Data::ZkMigration(code, record);
             emit(Id::ZkMigration, before.map(data), Some(data(*after)));

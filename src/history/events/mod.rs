@@ -315,7 +315,7 @@ impl Observer for HistoryRecorder {
         match change {
             Change::Partition { topic, before: Some(before), after } => self.partition_changed(*topic, before, after),
             Change::Partition { topic, after, .. } => self.partitions_created(*topic, std::slice::from_ref(after)),
-            Change::Topic { after, .. } => after.iter().for_each(|topic| self.topic_created(record_ref, topic)),
+            Change::Topic { after, .. } => self.topic_created(record_ref, after),
             Change::TopicRemoved { before, .. } => self.topic_deleted(record_ref, before, change),
             Change::Broker { id, before, after } => {
                 self.broker_changed(record_ref, *id, before.as_deref(), after.as_deref());
@@ -326,7 +326,7 @@ impl Observer for HistoryRecorder {
             Change::Controller { id, before, after } => {
                 self.controller_changed(record_ref, *id, before.as_deref(), after.as_deref());
             }
-            Change::QuorumLeader { after, .. } => self.leader_changed(after),
+            Change::QuorumLeader { after } => self.leader_changed(after),
             Change::Voters { after, .. } => {
                 self.voters_changed(record_ref, after.voters.iter().map(|voter| voter.id).collect());
                 self.nodes.has_dynamic_quorum = true;

@@ -107,7 +107,7 @@ fn check_decommissioned_voters(log: &Log, image: &Image, defects: &mut Defects) 
         let id = controller.id;
         let message = format!("controller {id} is decommissioned but is still a live voter");
         defects.push(
-            Defect::new(Code::DecommissionedVoter, record_location(log, decommission.first_record), message)
+            Defect::new(Code::DecommissionedVoter, record_location(log, decommission), message)
                 .conflicts_with(record_location(log, set.record), format!("voters with {id} among them"))
                 .kafka_behavior("a level may be finalized that this voter cannot read"),
         );

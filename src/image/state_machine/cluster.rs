@@ -91,15 +91,9 @@ pub struct Controller {
     pub incarnation: Uuid,
     /// The RegisterControllerRecord.
     pub registration: RecordRef,
-    /// Set while the controller is decommissioned.
-    pub decommission: Option<Decommission>,
-}
-
-/// Indicates a decommissioned controller: its registration lists `__decommissioned_controller`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Decommission {
-    /// The first decommissioning record after the last normal registration.
-    pub first_record: RecordRef,
+    /// Set while its registration lists `__decommissioned_controller`: the first such record after the last normal
+    /// registration.
+    pub decommission: Option<RecordRef>,
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
@@ -297,8 +291,7 @@ impl Cluster {
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
             record.features.iter().any(|f| f.name.bytes() == decommission_marker::DECOMMISSIONED_FEATURE.as_bytes());
-        let decommission = is_decommissioned
-            .then(|| old.and_then(|c| c.decommission).unwrap_or(Decommission { first_record: handle }));
+        let decommission = is_decommissioned.then(|| old.and_then(|c| c.decommission).unwrap_or(handle));
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,

@@ -141,16 +141,15 @@ impl Quorum {
     }
 
     pub(crate) fn set_voters(&mut self, handle: RecordRef, record: &VotersRecord<'_>) -> Change {
-        let mut remaining = VoterSet::MAX_VOTERS_AND_ENDPOINTS;
-        let mut fits = |voter: &crate::record::Voter<'_>| {
-            let entries = voter.endpoints.len() + 1;
-            remaining = remaining.checked_sub(entries)?;
-            Some(())
+        let mut entries = 0;
+        let fits = |voter: &crate::record::Voter<'_>| {
+            entries += voter.endpoints.len() + 1;
+            entries <= VoterSet::MAX_VOTERS_AND_ENDPOINTS
         };
         let voters = record
             .voters
             .iter()
-            .take_while(|voter| fits(voter).is_some())
+            .take_while(fits)
             .map(|voter| Voter {
                 id: NodeId(voter.voter_id),
                 directory_id: voter.voter_directory_id,
@@ -184,7 +183,6 @@ impl Quorum {
     }
 
     pub(crate) fn set_leader(&mut self, handle: RecordRef, epoch: Epoch, record: &LeaderChangeMessage<'_>) -> Change {
-        let before = self.leader_history.last().cloned();
         let after = Arc::new(EpochLeader {
             epoch,
             leader: NodeId(record.leader_id),
@@ -193,6 +191,6 @@ impl Quorum {
             record: handle,
         });
         self.leader_history.push(after.clone());
-        Change::QuorumLeader { before, after }
+        Change::QuorumLeader { after }
     }
 }

@@ -303,7 +303,7 @@ impl Topics {
                 .mark_applied()
             });
         let duplicate_id = before.as_ref().map(|before| duplicate_id_conflict(before, &name, handle));
-        (Change::Topic { id, before, after: Some(topic) }, duplicate.or(duplicate_id))
+        (Change::Topic { before, after: topic }, duplicate.or(duplicate_id))
     }
 
     /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with that name remains

@@ -215,7 +215,7 @@ impl Observer for &mut NodeHistory {
                 let voters = || after.voters.iter().map(|voter| voter.id).collect();
                 since().into_iter().for_each(|since| self.set_voters(voters(), since));
             }
-            Change::QuorumLeader { after, .. } => {
+            Change::QuorumLeader { after } => {
                 let Some(since) = since() else { return };
                 if !self.has_dynamic_quorum {
                     self.set_voters(after.voters.iter().copied().collect(), since);

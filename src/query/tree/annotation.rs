@@ -152,7 +152,7 @@ impl Tree<'_> {
         match object.data() {
             ObjectData::Partition(_, partition) => partition_annotation(partition),
             ObjectData::Controller(Controller { decommission: Some(decommission), .. }) => {
-                let since = image.log().origin(decommission.first_record).map(|origin| {
+                let since = image.log().origin(*decommission).map(|origin| {
                     format!(" since offset {}{}", origin.offset, if origin.in_snapshot { " or before" } else { "" })
                 });
                 StatusMark::Decommissioned.with_text(format!("decommissioned{}", since.unwrap_or_default()))
