@@ -123,10 +123,7 @@ fn remove_needless_edits(
     variant: KafkaVariant,
 ) {
     let passes = |actions: &[RemedyAction]| {
-        let (mut cluster, mut changes) = (cluster.clone(), changes.to_vec());
-        for action in actions {
-            action.apply(&mut cluster, &mut changes);
-        }
+        let (cluster, changes) = simulate(actions, cluster, changes);
         decide_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
     };
     let mut index = 0;
@@ -144,6 +141,19 @@ fn remove_needless_edits(
         }
         index += 1;
     }
+}
+
+/// The cluster and the requested changes after the actions.
+pub(super) fn simulate(
+    actions: &[RemedyAction],
+    cluster: &ClusterFeatures,
+    changes: &[FeatureChange],
+) -> (ClusterFeatures, Vec<FeatureChange>) {
+    let (mut cluster, mut changes) = (cluster.clone(), changes.to_vec());
+    for action in actions {
+        action.apply(&mut cluster, &mut changes);
+    }
+    (cluster, changes)
 }
 
 /// The edits that a request needs, whatever the nodes run.
@@ -264,13 +274,6 @@ impl Remedy {
             |action| matches!(action, RemedyAction::ChangeUpgradeType { kind, .. } if *kind != UpgradeType::Upgrade),
         )
     }
-
-    /// The requested changes after applying the actions.
-    pub(crate) fn edited_changes(&self, request: &Request) -> Vec<FeatureChange> {
-        let mut changes = request.changes.clone();
-        self.actions.iter().for_each(|action| action.edit_request(&mut changes));
-        changes
-    }
 }
 
 impl RemedyAction {
@@ -307,15 +310,6 @@ impl RemedyAction {
             Self::UnregisterController { id } => drop(cluster.controllers.remove(id)),
             Self::Decommission { id } => cluster.controllers.entry(*id).or_default().decommissioned = true,
             Self::LeaveStaticVoters { id } => cluster.static_voters.ids.retain(|i| i != id),
-            Self::ChangeUpgradeType { .. } | Self::AddFeature { .. } | Self::DropFeature { .. } => {
-                self.edit_request(changes)
-            }
-        }
-    }
-
-    /// Applies the action to `changes`, if it edits the request.
-    fn edit_request(&self, changes: &mut Vec<FeatureChange>) {
-        match self {
             Self::ChangeUpgradeType { feature, kind } => {
                 for change in changes.iter_mut().filter(|c| c.feature == *feature) {
                     change.kind = *kind;
@@ -326,7 +320,6 @@ impl RemedyAction {
                 changes.push(FeatureChange { feature: feature.clone(), level: *level, kind: UpgradeType::Upgrade });
             }
             Self::DropFeature { feature } => changes.retain(|c| c.feature != *feature),
-            _ => {}
         }
     }
 }

@@ -5,7 +5,7 @@ use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::supported_range;
 use super::request::Request;
 use crate::base::text::Thousands;
-use crate::image::{ConfigResource, Image};
+use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
@@ -38,9 +38,6 @@ impl Note {
         )
     }
 }
-
-/// The config resource type of brokers.
-const BROKER_RESOURCE_TYPE: i8 = ConfigResourceType::BROKER.0;
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.
 const FIRST_4X_LEVEL: i16 = 22;
@@ -137,16 +134,13 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
 /// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
 // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
 fn describe_min_isr_changes(image: &Image) -> String {
-    let configs = image.configs();
-    let has = |name: &str| {
-        let resource = ConfigResource { kind: BROKER_RESOURCE_TYPE, name: name.into() };
-        configs.get(&resource).is_some_and(|keys| keys.contains_key(MIN_ISR_KEY))
-    };
-    let own = configs.iter().filter(|(resource, keys)| {
-        resource.kind == BROKER_RESOURCE_TYPE && !resource.name.is_empty() && keys.contains_key(MIN_ISR_KEY)
-    });
-    let brokers: Vec<String> = own.map(|(resource, _)| resource.name.to_string()).collect();
-    let default = if has("") {
+    let with_min_isr = image
+        .configs()
+        .iter()
+        .filter(|(resource, keys)| resource.kind == ConfigResourceType::BROKER.0 && keys.contains_key(MIN_ISR_KEY));
+    let names = with_min_isr.map(|(resource, _)| &*resource.name);
+    let (cluster_default, brokers): (Vec<&str>, Vec<&str>) = names.partition(|name| name.is_empty());
+    let default = if !cluster_default.is_empty() {
         format!("the cluster's {MIN_ISR_KEY} stays")
     } else {
         format!("the active controller's {MIN_ISR_KEY} becomes the cluster's")
