@@ -89,7 +89,7 @@ fn describe_object(state: &State, reference: RecordRef) -> Option<String> {
     let log = state.image().log();
     let value = log.record_value(reference)?;
     let schemas = log.schemas();
-    let decoded = decode_with_newest_layout(schemas, Frame::parse(value).ok()?, value).ok()?;
+    let decoded = decode_with_newest_layout(schemas, Frame::parse(value).ok()?, value)?;
     let known = reencode_as_builtin(schemas, &decoded).ok()??;
     let parsed = record::read(&known).ok()?;
     let subject = TopicNames::from_image(state.image()).record_subject(&parsed.record);

@@ -47,17 +47,17 @@ impl<'a> DecodedRecord<'a> {
             return Self::decode_builtin(value);
         }
         let (decoded, assumed) = if schemas.metadata_for_version(key, version).is_some() {
-            (dynamic::decode(schemas, value), None)
-        } else if log.options().assume_compatible {
-            (decode_with_newest_layout(schemas, frame, value), Some(frame))
+            match dynamic::decode(schemas, value) {
+                Ok(decoded) if decoded.leftover.is_empty() => (Box::new(decoded), None),
+                Ok(decoded) => return Self::SuppliedTrailingBytes(Box::new(decoded)),
+                Err(error) => return Self::Undecodable(error),
+            }
+        } else if log.options().assume_compatible
+            && let Some(decoded) = decode_with_newest_layout(schemas, frame, value)
+        {
+            (Box::new(decoded), Some(frame))
         } else {
             return Self::decode_builtin(value);
-        };
-        let decoded = match decoded {
-            Ok(decoded) if decoded.leftover.is_empty() => Box::new(decoded),
-            Ok(decoded) => return Self::SuppliedTrailingBytes(Box::new(decoded)),
-            Err(_) if assumed.is_some() => return Self::decode_builtin(value),
-            Err(error) => return Self::Undecodable(error),
         };
         let handle = record.reference;
         let reencoded = match log.reencoded_value(handle) {

@@ -1,6 +1,5 @@
 //! Re-encodes records into layouts that the typed readers support, matching fields by name.
 
-use super::ParseError;
 use super::dynamic::{DynamicRecord, Strictness, Struct, Value, decode_body};
 use crate::record::encode::{EncodeError, encode_body, put_frame};
 use crate::record::frame::Frame;
@@ -30,22 +29,17 @@ pub(crate) fn reencode_as_builtin(
     Ok(Some(out))
 }
 
-/// Decodes a record of an unknown higher version with the newest known layout.
-///
-/// # Errors
-/// When the body cannot be decoded or has trailing bytes.
+/// Decodes a record of an unknown higher version with the newest known layout. Returns `None` if the body
+/// cannot be decoded or has trailing bytes.
 pub(crate) fn decode_with_newest_layout<'a>(
     schemas: &'a Schemas,
     frame: Frame<'a>,
     value: &'a [u8],
-) -> Result<DynamicRecord<'a>, ParseError<'a>> {
-    let newest = schemas
-        .newest_metadata_schema(frame.api_key)
-        .filter(|newest| newest.versions.highest() < frame.version)
-        .ok_or(ParseError::UnknownVersion(frame))?;
+) -> Option<DynamicRecord<'a>> {
+    let newest =
+        schemas.newest_metadata_schema(frame.api_key).filter(|newest| newest.versions.highest() < frame.version)?;
     let known = Frame { version: newest.versions.highest(), ..frame };
-    let decoded = decode_body(newest, known, value, Strictness::Strict)?;
-    if decoded.leftover.is_empty() { Ok(decoded) } else { Err(ParseError::UnknownVersion(frame)) }
+    decode_body(newest, known, value, Strictness::Strict).ok().filter(|decoded| decoded.leftover.is_empty())
 }
 
 /// Collects the source's values for the target's fields, including the source schema's defaults.

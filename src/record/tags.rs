@@ -11,13 +11,12 @@ pub struct UnknownTags<'a> {
     section_bytes: &'a [u8],
     /// Bit n is set when the schema knows tag n.
     known_mask: u32,
-    unknown_count: u32,
 }
 
 impl<'a> UnknownTags<'a> {
     /// Each tag and its bytes, in their order in the record.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
-        let mut cursor = Cursor::new(if self.unknown_count == 0 { &[] } else { self.section_bytes });
+        let mut cursor = Cursor::new(self.section_bytes);
         let known = self.known_mask;
         std::iter::from_fn(move || {
             let tag = cursor.uvarint().ok()?;
@@ -44,7 +43,6 @@ pub(super) struct TagReader {
     remaining_tags: u32,
     first_tag_position: usize,
     known_mask: u32,
-    unknown_count: u32,
 }
 
 /// One tagged field, with a cursor limited to its value.
@@ -61,7 +59,7 @@ impl TagReader {
         let left = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
         cursor.require_remaining(u64::from(left).saturating_mul(2), position)?;
-        Ok(Self { remaining_tags: left, first_tag_position: cursor.position(), known_mask: known, unknown_count: 0 })
+        Ok(Self { remaining_tags: left, first_tag_position: cursor.position(), known_mask: known })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.
@@ -80,7 +78,6 @@ impl TagReader {
             if is_known(self.known_mask, number) {
                 return Ok(Some(Tag { number, value: Cursor::at(cursor.bytes_since(0), start) }));
             }
-            self.unknown_count = self.unknown_count.saturating_add(1);
             spans.unknown_tag(number, start, cursor.position());
         }
         Ok(None)
@@ -89,11 +86,7 @@ impl TagReader {
     /// The fields that the schema does not know.
     #[inline(always)]
     pub(super) fn into_unknown_tags<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
-        UnknownTags {
-            section_bytes: cursor.bytes_since(self.first_tag_position),
-            known_mask: self.known_mask,
-            unknown_count: self.unknown_count,
-        }
+        UnknownTags { section_bytes: cursor.bytes_since(self.first_tag_position), known_mask: self.known_mask }
     }
 }
 
