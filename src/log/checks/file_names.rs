@@ -19,8 +19,8 @@ pub(crate) fn check_names(storage: &Storage, dir: &Path, paths: &[PathBuf], defe
     if dir.ends_with(METADATA_DIR) {
         defects.push_all(paths.iter().filter_map(|path| check_file_name(storage, path)));
         check_swap_files(paths, defects);
-    } else if let Some(defect) = check_dir_name(storage, dir) {
-        defects.push(defect);
+    } else {
+        defects.push_all(check_dir_name(storage, dir));
     }
 }
 

@@ -178,9 +178,7 @@ pub(crate) fn check_and_find_replay_start(
         let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
         defects.push(defect.kafka_behavior("replays whole batches, so it applies the first records twice"));
     }
-    if let Some(defect) = check_renamed_snapshot(snapshot, segments) {
-        defects.push(conflict(defect));
-    }
+    defects.push_all(check_renamed_snapshot(snapshot, segments).map(conflict));
     if is_ahead { end.max(log_end) } else { end }
 }
 

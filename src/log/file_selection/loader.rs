@@ -198,12 +198,10 @@ impl LogLoader {
                 .retain_stored(|other| other.code != Code::ZeroTail || other.location.file != defect.location.file);
             self.log.defects.push(defect);
         }
-        if let Some(defect) =
-            segments.first().and_then(|first| check_log_start(first, snapshot_end, self.log.dir.is_some()))
-        {
-            let defect = self.explain_missing_start(defect);
-            self.log.defects.push(defect);
-        }
+        let missing_start =
+            segments.first().and_then(|first| check_log_start(first, snapshot_end, self.log.dir.is_some()));
+        let missing_start = missing_start.map(|defect| self.explain_missing_start(defect));
+        self.log.defects.push_all(missing_start);
         let mut log = self.log;
         log.first_applied_offset = match &snapshot {
             Some(snapshot) => check_and_find_replay_start(snapshot, &segments, &mut log.defects),
