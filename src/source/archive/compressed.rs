@@ -1,6 +1,7 @@
 //! Streaming gzip and zstd decompression.
 
-use super::tar::{CountingReader, TarInput};
+use super::tar::{CountingReader, TarInput, is_header};
+use crate::source::fill;
 use flate2::bufread::GzDecoder;
 use std::io::{self, BufRead, Read};
 use zstd::stream::read::Decoder as ZstdDecoder;
@@ -96,6 +97,12 @@ impl<R: BufRead> TarInput for Decompressor<R> {
     fn finish(&mut self, _: u64) -> io::Result<()> {
         /// An upper bound on trailing padding.
         const MAX_PADDING: u64 = 1 << 20;
-        self.skip(MAX_PADDING).map(drop)
+        let (mut rest, mut block) = (self.take(MAX_PADDING), [0; _]);
+        while fill(&mut rest, &mut block)? == block.len() {
+            if is_header(&block) {
+                return Err(io::Error::other("another archive follows its end, and each must be a file of its own"));
+            }
+        }
+        Ok(())
     }
 }

@@ -139,6 +139,18 @@ fn cut_bundle_never_passes() {
     }
 }
 
+/// As from a loop over `ssh` with one redirection.
+#[test]
+fn concatenated_bundles_are_refused() {
+    let temp = tempfile::tempdir().unwrap();
+    let path = pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false);
+    let bytes = fs::read(&path).unwrap();
+    for (tail, is_refused) in [(&bytes[..], true), (&[0; 4096], false)] {
+        fs::write(&path, [&bytes, tail].concat()).unwrap();
+        assert_eq!(kraftlens(["verify", arg(&path)]).status == 2, is_refused);
+    }
+}
+
 #[test]
 fn failed_stream_has_no_gzip_trailer() {
     let temp = tempfile::tempdir().unwrap();
