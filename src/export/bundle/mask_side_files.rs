@@ -33,7 +33,9 @@ fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
             Some(json!({"version": version, "brokerEpoch": epoch}).to_string())
         }
         // The placeholder alone would be a valid properties file.
-        "meta.properties" if !is_valid_side_file(path, bytes) => Some(property_line("version", REDACTED)),
+        "meta.properties" if !is_valid_side_file(path, bytes) && bytes.iter().any(|byte| *byte != 0) => {
+            Some(property_line("version", REDACTED))
+        }
         _ if !is_valid_side_file(path, bytes) => None,
         "meta.properties" => {
             let properties = parse_properties(&text()).ok()?;
