@@ -81,7 +81,8 @@ impl Action {
                     quote(&log)
                 )
             }
-            Self::Fix { fix, .. } => fix.action.clone(),
+            Self::Fix { fix, nodes, .. } if nodes.is_empty() || cluster.nodes.len() == 1 => fix.action.clone(),
+            Self::Fix { fix, nodes, .. } => format!("on {}: {}", cluster.node_names(nodes), fix.action),
         }
     }
 

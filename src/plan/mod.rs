@@ -128,6 +128,8 @@ pub enum Action {
         /// The index of the problem.
         #[serde(skip)]
         cause_index: usize,
+        /// The nodes whose files it is about. Empty if it is about the cluster.
+        nodes: Vec<NodeIndex>,
         /// Its advice.
         fix: Fix,
     },
@@ -244,7 +246,7 @@ impl Assessment {
     /// is included.
     pub(crate) fn fixes_for_cause(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
         let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
-            Action::Fix { cause_index, fix } if *cause_index == index => Some((fix, step.only_if.as_ref())),
+            Action::Fix { cause_index, fix, .. } if *cause_index == index => Some((fix, step.only_if.as_ref())),
             _ => None,
         });
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());

@@ -604,7 +604,9 @@ impl Planner<'_> {
                 if self.plan.safety == Safety::DoNotStart && (needs_running_cluster || !fix.starts_brokers.is_empty()) {
                     continue;
                 }
-                let is_same = |step: &Step| matches!(&step.action, Action::Fix { fix: other, .. } if *other == fix);
+                let nodes =
+                    if matches!(cause.scope, Scope::Files | Scope::Node) { cause.nodes.clone() } else { Vec::new() };
+                let is_same = |step: &Step| matches!(&step.action, Action::Fix { fix: other, nodes: same, .. } if *other == fix && *same == nodes);
                 if !self.plan.has_only_fixes() && self.plan.steps.iter().any(is_same) {
                     continue;
                 }
@@ -615,7 +617,9 @@ impl Planner<'_> {
                         .iter()
                         .any(|step| matches!(step.action, Action::Fix { cause_index, .. } if cause_index == index));
                 let position = if is_late { self.plan.steps.len() } else { first_start };
-                self.plan.steps.insert(position, Step { action: Action::Fix { cause_index: index, fix }, only_if });
+                self.plan
+                    .steps
+                    .insert(position, Step { action: Action::Fix { cause_index: index, nodes, fix }, only_if });
                 first_start += usize::from(!is_late);
             }
         }

@@ -5,7 +5,7 @@ use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
-use crate::diagnosis::{Situation, format_voters};
+use crate::diagnosis::{Cause, Scope, Situation, format_voters};
 use crate::evidence::log_dirs::is_controller;
 use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
 use crate::history::log_activity::StopKind;
@@ -157,7 +157,10 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         return (describe_outlook(assessment), Vec::new());
     }
     if !plan.has_only_fixes() {
-        return (plan.do_not_start_warning(cluster), step_rows(assessment, &|index| index == 0));
+        // Without the fixes for the other errors on the nodes, the steps would lead to a start that fails.
+        let blocks_start = |cause: &Cause| cause.scope != Scope::State && cause.problem.severity == Severity::Error;
+        let is_shown = |index: usize| index == 0 || blocks_start(&diagnosis.causes[index]);
+        return (plan.do_not_start_warning(cluster), step_rows(assessment, &is_shown));
     }
     let mut rows = fix_rows(assessment, 0);
     let is_plain = |(fix, condition): (&crate::base::problem::Fix, Option<_>)| {
