@@ -5,6 +5,7 @@
 
 use super::{Config, Scope, Type, exact_definition};
 use crate::kafka::releases::Release;
+use crate::kafka::secrets::REDACTED;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -80,11 +81,20 @@ pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
     find_value_error(definition, value, &Validator::for_topic(key))
 }
 
+/// Like [`static_value_error`], if `oldest` and the newest release both refuse the value.
+pub(crate) fn value_error_since_release(key: &str, value: &str, oldest: Release) -> Option<String> {
+    let definition = exact_definition(Scope::Broker, key)?;
+    let newest = super::SAMPLED_RELEASES.into_iter().fold(oldest, Release::max);
+    static_value_error(definition, value, oldest).and(static_value_error(definition, value, newest))
+}
+
 /// Returns why a node of `release` does not start with this value in its `server.properties`, or `None` if it does.
 /// Only the type, range and allowed words are checked, and not how configs depend on each other.
 pub(crate) fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
-    if !definition.exists_in_release(release) || value.contains("${") {
+    // A bundle masks a number or a boolean only if it is none.
+    let is_masked_text = matches!(definition.kind, Type::String | Type::List) && value.contains(REDACTED);
+    if !definition.exists_in_release(release) || value.contains("${") || is_masked_text {
         return None;
     }
     find_value_error(definition, value, &Validator::for_broker(definition.name, Some(release)))
@@ -104,11 +114,7 @@ fn find_value_error(definition: &Config, value: &str, validator: &Validator) -> 
         Type::Short => integer(16, value.parse::<i16>().ok().map(f64::from)),
         Type::Int => integer(32, value.parse::<i32>().ok().map(f64::from)),
         Type::Long => integer(64, value.parse::<i64>().ok().map(|number| number as f64)),
-        // Java allows a type suffix.
-        Type::Double => {
-            let bare = value.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(value);
-            bare.parse().map_err(|_| "it must be a number".to_owned())
-        }
+        Type::Double => parse_java_double(value).ok_or_else(|| "it must be a number".to_owned()),
         Type::Boolean if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => return None,
         Type::Boolean => return Some("it must be true or false".to_owned()),
         Type::List if value.is_empty() => return None,
@@ -125,6 +131,11 @@ fn find_value_error(definition: &Config, value: &str, validator: &Validator) -> 
         (Ok(number), Validator::Range(_, max)) if number > *max => Some(format!("it must be {max} or less")),
         _ => None,
     }
+}
+
+// Java: Double.parseDouble allows a type suffix.
+pub(crate) fn parse_java_double(text: &str) -> Option<f64> {
+    text.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(text).parse().ok()
 }
 
 fn one_of_error(value: &str, validator: &Validator) -> Option<String> {

@@ -5,7 +5,7 @@
 
 use super::{REDACTED, should_mask_config};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{self, Type};
+use crate::kafka::configs::{self, Type, parse_java_double};
 use itertools::Itertools as _;
 
 /// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that lacks its backslash.
@@ -19,7 +19,7 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let is_valid = match kind.filter(|_| !text.starts_with("${")) {
         _ if text.is_empty() => true,
         _ if should_mask_config(ConfigResourceType::BROKER, key, value) => false,
-        Some(Type::Int | Type::Short | Type::Long | Type::Double) => text.parse::<f64>().is_ok(),
+        Some(Type::Int | Type::Short | Type::Long | Type::Double) => parse_java_double(text).is_some(),
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
         _ if is_list => return Some(mask_list(value)),
         _ if key == "super.users" => text.split_terminator(';').all(|principal| is_principal(principal.trim())),

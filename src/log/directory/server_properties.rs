@@ -57,8 +57,8 @@ impl ServerProperties {
 
     /// `metadata.log.dir` if it is set, then the other `log.dirs`.
     pub(crate) fn all_dirs(&self) -> Vec<&Path> {
-        let list = self.get("log.dirs").or_else(|| self.get("log.dir")).unwrap_or_default();
-        let mut dirs: Vec<_> = list.split(',').map(str::trim).filter(|dir| !dir.is_empty()).map(Path::new).collect();
+        let list = self.get_list("log.dirs").or_else(|| self.get_list("log.dir")).unwrap_or_default();
+        let mut dirs: Vec<_> = list.into_iter().map(Path::new).collect();
         if let Some(first) = self.get("metadata.log.dir").map(|dir| Path::new(dir.trim())) {
             if let Some(index) = dirs.iter().position(|dir| *dir == first) {
                 dirs.remove(index);
@@ -75,6 +75,11 @@ impl ServerProperties {
 
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
         self.properties.get(key).map(String::as_str)
+    }
+
+    /// The entries of a comma-separated setting.
+    pub(crate) fn get_list(&self, key: &str) -> Option<Vec<&str>> {
+        Some(self.get(key)?.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect())
     }
 
     /// The entries of a setting, `ID@HOST:PORT`, `LISTENER://HOST:PORT` or `HOST:PORT`, as id or listener, host and port.

@@ -152,7 +152,9 @@ fn configured_roles_and_dirs_are_checked() {
         ("process.roles=controller", true),
         ("controller.quorum.bootstrap.servers=localhost:19001", true),
         ("listeners=A://:1", true),
-        ("listeners=A://:1\ncontroller.listener.names=C", false),
+        // Kafka 4.4.0: "No security protocol defined for listener A".
+        ("listeners=A://:1\ncontroller.listener.names=C", true),
+        ("listeners=PLAINTEXT://:1\ncontroller.listener.names=C", false),
     ] {
         fs::write(&file, format!("{right}{line}")).unwrap();
         assert_eq!(

@@ -1,14 +1,18 @@
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
+use crate::image::Image;
+use crate::kafka::configs::{listener_error, value_error_since_release};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::predict::partition_dirs::assigned_directory;
 use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
     title: "A server.properties that keeps the node out of its quorum",
     summary: Summary::WithCount("setting(s) of the node {does|do} not fit the quorum"),
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
-              is lost or damaged. Reported only when the file is given.",
+              is lost or damaged. The file is judged as it is, without `--override` options. Types, ranges, listeners, \
+              roles and voters are checked, but not every rule between two settings.",
     advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
     server_log_messages: &[
@@ -31,6 +35,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
     let all = [
+        check_values(context, file).or_else(|| check_listeners(file).filter(|_| knows(&["process.roles"]))),
+        check_broker_id(file),
         check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)),
         check_controller_role(context, file)
             .or_else(|| check_missing_role(context, file))
@@ -58,29 +64,56 @@ struct Misconfiguration {
     fix: String,
 }
 
+impl Misconfiguration {
+    /// A setting with which `KafkaConfig` throws.
+    fn refused(fault: &str, fix: impl Into<String>) -> Self {
+        Self { detail: format!("{fault}: the node refuses to start"), fix: fix.into() }
+    }
+}
+
+/// A value that no release accepts which can run this cluster. It is not quoted: a remark after it may be a secret.
+fn check_values(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+    let oldest = levels::first_production_release(context.image().features().metadata_version()?.0)?;
+    let invalid_voters = || file.static_voters().err().filter(|_| !is_placeholder_value(file.get(STATIC_VOTERS_KEY)));
+    let (key, reason) = file
+        .entries()
+        .find_map(|(key, value)| Some((key, value_error_since_release(key, value, oldest)?)))
+        .or_else(|| invalid_voters().map(|_| (STATIC_VOTERS_KEY, "it must list each voter as ID@HOST:PORT".into())))?;
+    let fix = format!("correct {key}: {reason}, and a comment needs a line of its own");
+    Some(Misconfiguration::refused(&format!("the value of {key} is invalid"), fix))
+}
+
+fn check_listeners(file: &ServerProperties) -> Option<Misconfiguration> {
+    Some(Misconfiguration::refused(&listener_error(file)?, "correct the listeners, as on a node with the same roles"))
+}
+
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
 fn unambiguous_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
     let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_zk_broker(context, b));
     file.node_id().filter(|id| !is_migrating(id))
 }
 
+// Kafka: KafkaConfig.validateValues.
+fn check_broker_id(file: &ServerProperties) -> Option<Misconfiguration> {
+    let old: i32 = file.get("process.roles").and(file.get("broker.id"))?.trim().parse().ok()?;
+    (old != file.node_id()?).then(|| Misconfiguration::refused("broker.id differs from node.id", "remove broker.id"))
+}
+
 // Kafka: MetaPropertiesEnsemble.verify.
 fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let own = context.log().side_files().meta_properties.as_ref()?.node_id?;
     let configured = file.node_id().filter(|configured| *configured != own.0)?;
-    Some(Misconfiguration {
-        detail: format!(
-            "node.id is {configured} in the file, but the directory belongs to node {own}: the node refuses to start"
-        ),
-        fix: format!("set node.id={own} in the file, or start node {configured} on its own log directories"),
-    })
+    Some(Misconfiguration::refused(
+        &format!("node.id is {configured} in the file, but the directory belongs to node {own}"),
+        format!("start node {configured} on its own log directories; set node.id={own} only if this is node {own}"),
+    ))
 }
 
 // Kafka: KafkaConfig.validateValues.
 fn check_controller_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
     let node = unambiguous_node_id(context, file)?;
-    let is_controller = get_list(file, "process.roles")?.contains(&"controller");
+    let is_controller = file.get_list("process.roles")?.contains(&"controller");
     match (is_controller, voters.contains(&node)) {
         (true, false) => Some(Misconfiguration {
             detail: format!(
@@ -131,7 +164,7 @@ fn check_missing_static_voters(context: &Context<'_>, file: &ServerProperties) -
 fn check_voter_hosts_in_file(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     // A single voter needs nobody else, and brokers may bootstrap through any name.
     let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
-    if get_list(file, "process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
+    if file.get_list("process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
         return None;
     }
     let listed =
@@ -174,7 +207,7 @@ fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<M
 fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     file.get("authorizer.class.name").filter(|class| class.trim().ends_with(".StandardAuthorizer"))?;
     let is_custom = |key: &str| key.ends_with("principal.builder.class");
-    if !get_list(file, "process.roles")?.contains(&"controller")
+    if !file.get_list("process.roles")?.contains(&"controller")
         || !has_other_voters(context, file)
         || file.entries().any(|(key, _)| is_custom(key))
     {
@@ -203,8 +236,8 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
 
 /// The listener on which controllers reach each other, and its protocol if the file maps it.
 fn controller_listener(file: &ServerProperties) -> Option<(&str, Option<&str>)> {
-    let listener = *get_list(file, "controller.listener.names")?.first()?;
-    let protocols = get_list(file, "listener.security.protocol.map").unwrap_or_default();
+    let listener = *file.get_list("controller.listener.names")?.first()?;
+    let protocols = file.get_list("listener.security.protocol.map").unwrap_or_default();
     let mut protocols = protocols.into_iter().filter_map(|entry| entry.split_once(':'));
     Some((listener, protocols.find(|(name, _)| name.eq_ignore_ascii_case(listener)).map(|(_, protocol)| protocol)))
 }
@@ -213,19 +246,17 @@ fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
     context.image().quorum().voter_ids().len() > 1 || file.static_voters().is_ok_and(|voters| voters.len() > 1)
 }
 
-/// The entries of a comma-separated setting.
-fn get_list<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
-    Some(file.get(key)?.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect())
-}
-
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (node, roles) = (unambiguous_node_id(context, file)?, get_list(file, "process.roles")?);
-    let needed = [
-        ("controller", "is a voter", context.image().quorum().voter_ids().contains(&NodeId(node))),
-        ("broker", "has replicas", context.placements.contains_key(&node)),
-    ];
-    let (role, why, _) = needed.into_iter().find(|(role, _, is_needed)| *is_needed && !roles.contains(role))?;
+    let (node, roles) = (unambiguous_node_id(context, file)?, file.get_list("process.roles")?);
+    let (image, lacks) = (context.image(), |role| !roles.contains(&role));
+    let (role, why) = if lacks("controller") && image.quorum().voter_ids().contains(&NodeId(node)) {
+        ("controller", "is a voter")
+    } else if lacks("broker") && assigned_dirs(image, node).next().is_some() {
+        ("broker", "has replicas")
+    } else {
+        return None;
+    };
     Some(Misconfiguration {
         detail: format!("node {node} {why}, but process.roles lacks {role}"),
         fix: format!("add {role} to process.roles"),
@@ -236,32 +267,34 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
 /// their last components.
 // Kafka: KafkaRaftServer.initializeLogDirs.
 fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let dirs = get_list(file, "log.dirs").or_else(|| get_list(file, "log.dir"))?;
+    let dirs = file.get_list("log.dirs").or_else(|| file.get_list("log.dir"))?;
     let configured = file.get("metadata.log.dir").map(str::trim).or(dirs.first().copied())?;
     let dir = std::path::absolute(context.log().dir()?).ok()?;
     let log_dir = dir.parent()?;
     let matched = |dir: &str| Path::new(dir).iter().rev().zip(log_dir.iter().rev()).take_while(|(a, b)| a == b).count();
     let actual = dirs.into_iter().max_by_key(|dir| matched(dir)).filter(|dir| matched(dir) > matched(configured))?;
     let configured = redact_free_text(configured);
-    Some(Misconfiguration {
-        detail: format!(
-            "the metadata log is in {actual}, but the file expects it in {configured}: the node refuses to start"
-        ),
-        fix: format!("set metadata.log.dir={actual}"),
-    })
+    let actual = redact_free_text(actual);
+    let fault = format!("the metadata log is in {actual}, but the file expects it in {configured}");
+    Some(Misconfiguration::refused(&fault, format!("set metadata.log.dir={actual}")))
 }
 
 /// The file has fewer log directories than the broker keeps replicas in.
 fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (image, node) = (context.image(), file.node_id()?);
-    let listed = get_list(file, "log.dirs").or_else(|| get_list(file, "log.dir"))?.len();
-    let views = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
-    let own = views.filter_map(|view| view.replicas.iter().zip(view.directories.iter()).find(|(id, _)| *id == node));
-    let used = own.map(|(_, dir)| dir).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
+    let node = file.node_id()?;
+    let listed = file.get_list("log.dirs").or_else(|| file.get_list("log.dir"))?.len();
+    let used = assigned_dirs(context.image(), node).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
     (used > listed).then(|| Misconfiguration {
         detail: format!("broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"),
         fix: "add the missing directories to log.dirs, or the broker recreates their replicas empty".to_owned(),
     })
+}
+
+/// The directory of each replica of a registered broker.
+fn assigned_dirs(image: &Image, node: i32) -> impl Iterator<Item = Uuid> {
+    let is_broker = image.cluster().brokers().contains_key(&node);
+    let partitions = image.topics().iter().take_while(move |_| is_broker).flat_map(|topic| topic.partitions());
+    partitions.filter_map(move |partition| assigned_directory(&image.partition_view(partition), node))
 }
 
 /// Settings that every node needs. A file without listeners is taken to be an excerpt.
@@ -271,17 +304,14 @@ fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
     let needed: [&[&str]; 2] =
         [&["controller.listener.names"], &["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY]];
     let key = needed.into_iter().find(|keys| keys.iter().all(|key| file.get(key).is_none()))?.first()?;
-    Some(Misconfiguration {
-        detail: format!("the file has no {key}: the node refuses to start"),
-        fix: format!("set {key} as on the other nodes"),
-    })
+    Some(Misconfiguration::refused(&format!("the file has no {key}"), format!("set {key} as on the other nodes")))
 }
 
 /// The node does not listen where the other voters of a dynamic quorum look for it.
 fn check_voter_listener(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let (set, node) = (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, file.node_id()?);
     let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
-    let own = [get_list(file, "listeners")?, get_list(file, "advertised.listeners").unwrap_or_default()].concat();
+    let own = [file.get_list("listeners")?, file.get_list("advertised.listeners").unwrap_or_default()].concat();
     let is_served = endpoints.iter().any(|endpoint| {
         own.iter().filter_map(|own| own.split_once("://")).any(|(name, address)| {
             name.eq_ignore_ascii_case(&endpoint.name) && address.ends_with(&format!(":{}", endpoint.port))
@@ -309,7 +339,7 @@ fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Opt
         );
     }
     [STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
-        get_list(file, key)?.into_iter().find_map(|entry| {
+        file.get_list(key)?.into_iter().find_map(|entry| {
             let (wanted, address) =
                 entry.split_once('@').map_or((None, entry), |(id, address)| (id.parse().ok(), address));
             let mut at_address = owners.iter().filter(|(known, ..)| known == address);
@@ -327,7 +357,7 @@ fn check_quorum_addresses(context: &Context<'_>, file: &ServerProperties) -> Opt
 
 /// meta.properties is missing from the very directory that the file names, so this is not a partial copy.
 fn check_no_meta_properties(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| get_list(file, key))?;
+    let dirs = ["metadata.log.dir", "log.dirs", "log.dir"].into_iter().find_map(|key| file.get_list(key))?;
     let (log_dir, log) = (Path::new(dirs.first()?), context.log());
     let is_here = std::path::absolute(log.dir()?).ok()?.parent() == Some(log_dir);
     let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);

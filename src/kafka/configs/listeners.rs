@@ -1,0 +1,64 @@
+//! Which listeners a node in KRaft mode accepts.
+//!
+//! Kafka: `KafkaConfig.validateValues` and `SocketServerConfigs.listenerListToEndPoints`.
+
+use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
+use crate::log::ServerProperties;
+use itertools::Itertools as _;
+
+const LISTENERS: &str = "listeners";
+const ADVERTISED: &str = "advertised.listeners";
+const CONTROLLER_NAMES: &str = "controller.listener.names";
+const PROTOCOL_MAP: &str = "listener.security.protocol.map";
+const INTER_BROKER: [&str; 2] = ["inter.broker.listener.name", "security.inter.broker.protocol"];
+const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+
+/// Returns why a node does not start with the listeners of this file. An excerpt, or one with unknown values, passes.
+pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
+    let mut keys = [LISTENERS, ADVERTISED, CONTROLLER_NAMES, PROTOCOL_MAP].into_iter().chain(INTER_BROKER);
+    if keys.any(|key| is_placeholder_value(file.get(key))) {
+        return None;
+    }
+    // An entry of each of these settings begins with the name of a listener.
+    let names = |key| -> Option<Vec<String>> {
+        let name = |entry: &str| redact_free_text(entry.split(':').next().unwrap_or_default().trim()).to_uppercase();
+        Some(file.get_list(key)?.into_iter().map(name).collect())
+    };
+    let (roles, own, controllers) = (file.get_list("process.roles")?, names(LISTENERS)?, names(CONTROLLER_NAMES)?);
+    let advertised = names(ADVERTISED).unwrap_or_default();
+    for (key, names) in [(LISTENERS, &own), (ADVERTISED, &advertised)] {
+        if file.addresses(key).filter(|(name, ..)| name.is_some()).count() < names.len() {
+            return Some(format!("an entry of {key} is not NAME://HOST:PORT"));
+        } else if let Some(name) = names.iter().duplicates().next() {
+            return Some(format!("{key} has {name} twice"));
+        }
+    }
+    // An IPv4 and an IPv6 address may share a port.
+    let ports = file.addresses(LISTENERS).map(|(_, host, port)| (port, host.starts_with('[')));
+    if let Some((port, _)) = ports.duplicates().find(|(port, _)| *port != 0) {
+        return Some(format!("two {LISTENERS} have the port {port}"));
+    }
+    let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
+    if let Some(name) = own.iter().chain(&advertised).chain(&controllers).find(|name| !mapped.contains(name)) {
+        return Some(format!("{PROTOCOL_MAP} has no protocol for the listener {name}"));
+    }
+    let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
+    let controller_count = own.iter().filter(|name| controllers.contains(name)).count();
+    if controllers.is_empty() || is_controller != (controller_count > 0) || !is_broker && controller_count < own.len() {
+        return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"));
+    }
+    let (public_key, public) = if advertised.is_empty() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };
+    let is_for_clients = |name: &str| !controllers.contains(&name.to_uppercase());
+    let mut unroutable = file.addresses(public_key).filter(|(_, host, _)| *host == "0.0.0.0");
+    if unroutable.any(|(name, ..)| public_key == ADVERTISED || name.is_some_and(is_for_clients)) {
+        return Some(format!("0.0.0.0 is advertised, so {ADVERTISED} needs an address that others can reach"));
+    }
+    match &INTER_BROKER.into_iter().filter_map(names).concat()[..] {
+        [_, _, ..] => Some(format!("both {} are set", INTER_BROKER.join(" and "))),
+        given => {
+            let name = given.first().map_or(PROTOCOLS[0], String::as_str);
+            let is_served = is_for_clients(name) && public.iter().any(|own| own == name);
+            (is_broker && !is_served).then(|| format!("{public_key} lacks {name}, the listener between brokers"))
+        }
+    }
+}
