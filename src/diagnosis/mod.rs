@@ -89,7 +89,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
         if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
-        } else if node.config.is_some() && cluster.one_copy_per_node().contains(&index) {
+        } else if node.config.is_some() && (cluster.one_copy_per_node().contains(&index) || node.has_foreign_config()) {
             let problem = rule_runner::check_server_properties(node.state(), &audit_options_for(node, options));
             dir_problems.push_all(problem);
         }

@@ -4,11 +4,14 @@ use super::rule_runner::Audit;
 use super::{Cause, format_voters};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
-use crate::evidence::{Cluster, NodeIndex};
+use crate::evidence::log_dirs::TopicIdFile;
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_placeholder_value, should_mask_config};
+use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// The codes of the checks that compare or classify values which a bundle masks.
 const CHECKS_SKIPPED_IF_MASKED: [&str; 4] =
@@ -22,8 +25,13 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     }
     let is_plain = |key: &str| !should_mask_config(ConfigResourceType::BROKER, key, "text");
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    let unknown = configs.flat_map(|file| file.entries()).filter(|(_, value)| is_placeholder_value(Some(value)));
-    let unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_plain(key)).collect();
+    let unknown =
+        configs.clone().flat_map(|file| file.entries()).filter(|(_, value)| is_placeholder_value(Some(value)));
+    let mut unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_plain(key)).collect();
+    // These may come from `--override`, so their absence is no problem.
+    for file in configs.filter(|file| file.get("zookeeper.connect").is_none()) {
+        unknown.extend(["node.id", "process.roles"].into_iter().filter(|key| file.get(key).is_none()));
+    }
     if !unknown.is_empty() {
         phrases.push(format!("{} in server.properties", join_and(unknown)));
     }
@@ -46,12 +54,22 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let lacks_dirs = |index: &NodeIndex| {
         let (node, own) = (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
         own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
-            || node.config.as_ref().is_some_and(|file| file.all_dirs().len() > node.log_dirs.len().max(1))
+            || node.config.as_ref().is_some_and(|file| count_distinct_dirs(file) > node.log_dirs.len().max(1))
     };
     let partial = cluster.node_indexes().filter(lacks_dirs).filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
     if !partial.is_empty() {
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
+    }
+    let renamed =
+        cluster.nodes.iter().filter(|node| has_dirs_unknown_to_config(node)).filter_map(|node| Some(node.id()?.0));
+    let renamed: Vec<i32> = renamed.dedup().collect();
+    if !renamed.is_empty() {
+        phrases.push(format!("whether log.dirs leads to the files of {}", join_with_noun("node", &renamed)));
+    }
+    let mut partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
+    if partitions.any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_))) {
+        phrases.push("the partition directories that are links or not readable".to_owned());
     }
     let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
@@ -68,4 +86,23 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
         phrases.push("server.properties".to_owned());
     }
     phrases
+}
+
+/// Kafka 4.4.0 ignores a repeated entry of `log.dirs`. Masked ones only look alike.
+fn count_distinct_dirs(file: &ServerProperties) -> usize {
+    let (unknown, known): (Vec<_>, Vec<_>) =
+        file.all_dirs().into_iter().partition(|dir| is_placeholder_value(dir.to_str()));
+    unknown.len() + known.into_iter().unique().count()
+}
+
+/// Whether its configuration has only other names than its log directories: a renamed copy, or a typo.
+fn has_dirs_unknown_to_config(node: &Node) -> bool {
+    let is_own = |named: &&Path| {
+        is_placeholder_value(named.to_str())
+            || node.log_dirs.iter().any(|dir| {
+                dir.storage.canonical(&dir.path).file_name() == named.file_name()
+                    || dir.path.file_name() == named.file_name()
+            })
+    };
+    !node.log_dirs.is_empty() && node.config.as_ref().is_some_and(|file| !file.all_dirs().iter().any(is_own))
 }

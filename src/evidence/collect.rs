@@ -240,7 +240,11 @@ impl Collector<'_> {
     fn add_unformatted_disk(&mut self, node: &mut Node, path: &Path) {
         let files = self.options.open_storage(path).unwrap_or_else(|_| node.log.storage().clone());
         if node.log_dirs.iter().all(|own| files.canonical(&own.path) != files.canonical(path)) {
-            node.log_dirs.extend(LogDir::read_or_empty(files, path, self.options));
+            match LogDir::read_or_empty(files, path, self.options) {
+                Ok(dir) => node.log_dirs.push(dir),
+                Err(error) if self.evidence.read_errors.iter().any(|known| known.location() == error.location()) => {}
+                Err(error) => self.evidence.read_errors.push(error),
+            }
             self.evidence.ignored_input_errors.retain(|error| error.location().file.as_deref() != Some(path));
         }
     }
@@ -352,8 +356,13 @@ impl Collector<'_> {
         };
         let is_named = config.all_dirs().iter().any(may_be_own);
         let is_alone = || is_named && self.sibling_log_dirs(dir).iter().all(is_own);
-        (config.node_id() == node.id().map(|id| id.0) && (is_named || config.all_dirs().is_empty()) || is_alone())
-            .then_some(config)
+        // The directory was renamed, or the file has a typo. The one in `config` may just be Kafka's example.
+        let is_absent = |named: &&Path| {
+            !config.path.ends_with("config/server.properties")
+                && files.is_missing(&dir.with_file_name(named.file_name().unwrap_or_default()))
+        };
+        let has_same_id = config.node_id() == node.id().map(|id| id.0);
+        (has_same_id && (is_named || config.all_dirs().iter().all(is_absent)) || is_alone()).then_some(config)
     }
 
     /// Whether a directory exists, and has nothing but what a new or wiped disk has.

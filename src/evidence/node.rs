@@ -7,6 +7,7 @@ use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
 use crate::image::State;
 use crate::log::{Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
+use crate::source::FilePermissions;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -145,6 +146,17 @@ impl Node {
     /// Whether its `server.properties` is here, and starts it in KRaft mode.
     pub(crate) fn has_kraft_config(&self) -> bool {
         self.config.as_ref().is_some_and(|file| file.get("process.roles").is_some())
+    }
+
+    /// Whether its `server.properties` is that of another node, as when one disk is a clone of another.
+    pub(crate) fn has_foreign_config(&self) -> bool {
+        self.config.as_ref().and_then(ServerProperties::node_id).is_some_and(|id| self.id() != Some(NodeId(id)))
+    }
+
+    /// The user that Kafka seems to run as, unless that is root.
+    pub(crate) fn kafka_user(&self) -> Option<FilePermissions> {
+        let owner = self.log.dir().and_then(|dir| self.log.storage().permissions(dir));
+        owner.filter(|owner| owner.uid != 0).or_else(|| self.log_dirs.iter().find_map(|dir| dir.kafka_user))
     }
 
     /// Whether it has any record of a cluster, as opposed to what formatting wrote.

@@ -41,10 +41,8 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
         return Some(FileEdit::Rename { from, to });
     }
     if problem.code == Code::WrongOwner {
-        return Some(FileEdit::ChangeOwner {
-            path: node.path().into(),
-            uid: node.log.storage().permissions(node.log.dir()?)?.uid,
-        });
+        let disk = node.log_dirs.iter().map(|dir| &*dir.path).find(|dir| path.starts_with(dir));
+        return Some(FileEdit::ChangeOwner { path: disk.unwrap_or(node.path()).into(), uid: node.kafka_user()?.uid });
     }
     let name = path.file_name()?.to_string_lossy();
     let is_dispensable = match FileKind::from_name(&name) {

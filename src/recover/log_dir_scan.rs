@@ -133,6 +133,7 @@ pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>
     let read = |partition: &PartitionDir| {
         let summary = match &partition.topic_id {
             TopicIdFile::Unreadable(reason) => Err(reason.to_string()),
+            TopicIdFile::BrokenLink => Err("it is a link that leads to no directory".to_owned()),
             _ => partition.summarize(dir),
         };
         summary.map_err(|reason| refuse_unreadable(&dir.path.join(&*partition.name), reason))

@@ -189,10 +189,10 @@ impl<'a> NodePlanner<'a> {
             |disk: &&Disk<'_>| self.brokers.contains(&id) && (disks.len() == 1 || !disk.dir.has_only_metadata());
         let mut obstacles = disks.iter().filter(is_data_disk).flat_map(|disk| {
             let dirs = disk.dir.unexpected_dirs.iter().map(|name| disk.dir.path.join(&**name));
-            dirs.chain(disk.dir.misnamed_files())
+            dirs.chain(disk.dir.misnamed_files()).chain(disk.dir.malformed_epoch_files())
         });
         if let Some(path) = obstacles.next() {
-            let message = format!("broker {id} would stop at the name of {}", path.display());
+            let message = format!("broker {id} would stop at {}", path.display());
             return Err(Reason::WouldNotStart.refuse(message, "move it out of the log directory, and plan again"));
         }
         let disk_by_config = || {

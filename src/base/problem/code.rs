@@ -317,7 +317,7 @@ codes! {
     DeletedTopicData = "deleted-topic-data", Info;
     /// The log directory of a broker in ZooKeeper mode.
     ZookeeperDirectory = "zookeeper-directory", Info;
-    /// A file in the metadata directory that Kafka's user may not open.
+    /// A file or directory that Kafka's user may not use.
     WrongOwner = "wrong-owner", Error, [
         "Could not read file *__cluster_metadata",
         "AccessDeniedException*__cluster_metadata",

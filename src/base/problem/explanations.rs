@@ -428,7 +428,7 @@ impl Code {
                 "Save a copy of the directory, and restore the segment from a backup or from another replica.",
             ),
             Self::UnreadableDirectory => help(
-                "You do not have permission to read the directory, or it is a broken link.",
+                "You do not have permission to read the directory, or it is a link, which kraftlens does not follow.",
                 KAFKA_READS_NORMALLY,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
@@ -449,7 +449,8 @@ impl Code {
             ),
             Self::WrongOwner => help(
                 "Another user, often root, wrote the file: Kafka ran as that user once, or the file was copied in.",
-                "Kafka refuses to start unless it can read every file in the metadata directory.",
+                "Kafka takes a log directory offline if it may not use a file in it, and stops if that has the metadata. \
+                 Run as root, it does not notice.",
                 "Give the log directory and all in it back to Kafka's user with chown -R. Delete nothing.",
             ),
             Self::PartlyAppliedPlan => help(

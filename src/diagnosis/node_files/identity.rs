@@ -63,12 +63,16 @@ fn no_identity_problem(dir: &LogDir) -> Problem {
     const AUDIT_FIRST: &str = "audit it together with the other nodes before you format it: empty voters can elect a leader with an empty log";
     const FORMAT: &str = "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
     const MOUNT: &str = "mount it, and do not format the empty mount point";
-    let fault = if dir.exists { "has no meta.properties" } else { "does not exist" };
+    let (fault, kafka) = if dir.exists {
+        ("has no meta.properties", "refuses to start until every log directory is formatted")
+    } else {
+        ("does not exist", "refuses to start; if a file is in its place, it keeps that disk's replicas offline")
+    };
     let summary = format!("log directory {} {fault}", dir.path.display());
     let absent = Problem::new(Code::NoMetaProperties, Location::file(&*dir.path), summary);
     match &dir.meta_properties {
         Ok(_) if dir.is_empty() => absent
-            .startup_effect(StartupEffect::Refuses, "refuses to start until every log directory is formatted")
+            .startup_effect(StartupEffect::Refuses, kafka)
             .fix(Fix::new(MOUNT).when("if its disk is not mounted"))
             .fix(Fix::new(AUDIT_FIRST).when("if it is a controller"))
             .fix(Fix::new(FORMAT).when("if it is a broker, or the cluster is new")),

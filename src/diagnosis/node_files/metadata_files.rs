@@ -1,9 +1,8 @@
 //! The problems of one node's metadata files, ranked by what they do to its next start.
 
-use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
-use crate::base::sort::{sort_by, sort_by_key};
+use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::checks::{check_every_record, check_snapshot_content};
@@ -46,7 +45,7 @@ pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &Di
     if options.reads_every_record(node) {
         problems.extend(check_every_record(&node.log).without(&problems));
     }
-    if let Some(problem) = check_file_owners(&node.log) {
+    for problem in super::owners::check_owners(node) {
         problems.retain_stored(|other| other.code != Code::NotPermitted || other.location != problem.location);
         problems.push(problem);
     }
@@ -65,32 +64,6 @@ fn has_only_empty_files(log: &Log) -> bool {
     let mut files = entries.iter().filter(|entry| entry.kind == EntryKind::File);
     files.clone().any(|entry| entry.path.ends_with("quorum-state"))
         && files.all(|entry| log.storage().size(&entry.path) == Some(0))
-}
-
-/// Finds a file that Kafka's user, taken to be the owner of the metadata directory, may not open.
-// Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
-fn check_file_owners(log: &Log) -> Option<Defect> {
-    let (files, dir) = (log.storage(), log.dir()?);
-    let user = files.permissions(dir).filter(|user| user.uid != 0)?;
-    let mut entries = files.entries(dir).ok()?;
-    entries.retain(|entry| entry.kind == EntryKind::File);
-    sort_by(&mut entries, |a, b| a.path.cmp(&b.path));
-    let (path, access) = entries.into_iter().find_map(|entry| {
-        let access = files.permissions(&entry.path).filter(|access| access.uid != user.uid)?;
-        let granted = if access.gid == user.gid { access.mode >> 3 } else { access.mode };
-        // Segments are opened for writing too.
-        let needed = if entry.path.extension().is_some_and(|extension| extension == "log") { 0o6 } else { 0o4 };
-        (granted & needed != needed).then_some((entry.path, access))
-    })?;
-    let summary = format!(
-        "{} belongs to user {} with mode {:04o}, but its directory belongs to user {}",
-        path.file_name()?.display(),
-        access.uid,
-        access.mode,
-        user.uid
-    );
-    let kafka = format!("refuses to start as user {}; no byte is damaged", user.uid);
-    Some(Defect::new(Code::WrongOwner, Location::file(path), summary).startup_effect(StartupEffect::Refuses, kafka))
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.

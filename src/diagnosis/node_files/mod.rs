@@ -5,6 +5,7 @@ pub(super) mod defect_fixes;
 mod identity;
 pub(super) mod metadata_files;
 mod missing;
+mod owners;
 mod partitions;
 mod segments;
 
@@ -20,6 +21,8 @@ use crate::predict::partition_dirs::ReplicaInventory;
 use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::sync::Arc;
+
+const FAILS_LOG_DIR: &str = "treats the log directory as failed, which can stop the broker";
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
 pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Problems)> {
@@ -108,8 +111,17 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
     for name in &dir.malformed_checkpoints {
         let problem =
             Problem::new(Code::BadSideFile, Location::file(dir.path.join(name)), format!("{name} is malformed"));
-        let kafka = "treats the log directory as failed, which can stop the broker";
-        problems.push(problem.severity(Severity::Error).kafka_behavior(kafka));
+        problems.push(problem.severity(Severity::Error).kafka_behavior(FAILS_LOG_DIR));
+    }
+    // Checked with Kafka 4.4.0: it starts without the file, but not with a malformed one.
+    for path in dir.malformed_epoch_files() {
+        let summary = format!("{} is malformed", path.strip_prefix(&dir.path).unwrap_or(&path).display());
+        let problem = Problem::new(Code::BadSideFile, Location::file(path), summary).severity(Severity::Error);
+        problems.push(
+            problem
+                .kafka_behavior(FAILS_LOG_DIR)
+                .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
+        );
     }
     // Kafka: only LogManager rejects other directories, and it does not scan a separate metadata.log.dir.
     let is_skipped = image.zip(node.id()).filter(|_| dir.has_only_metadata()).is_some_and(|(image, id)| {

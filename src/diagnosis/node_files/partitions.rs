@@ -60,6 +60,15 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
             .kafka_behavior("treats the whole log directory as failed, with all its replicas, or refuses to start")
             .fix(Fix::new(fix))
         }
+        // Checked with Kafka 4.4.0: it cannot create the directory where the link is, but ignores a leftover one.
+        (_, TopicIdFile::BrokenLink, _)
+            if dir.suffix.is_none() && dir.offset_in(&log_dir.checkpointed_offsets).is_some() =>
+        {
+            Problem::without_location(Code::MissingReplica, format!("{name} is a link that leads to no directory"))
+                .severity(Severity::Error)
+                .kafka_behavior(super::FAILS_LOG_DIR)
+                .fix(Fix::new("mount the disk that the link points to; if this is a copy, copy the link's target"))
+        }
         (_, TopicIdFile::Unreadable(reason), _) => {
             Problem::without_location(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
         }

@@ -1,6 +1,7 @@
 //! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
 
 use super::dir_name::{DirName, DirSuffix};
+use super::ownership::{WrongOwner, find_kafka_user};
 use super::partition_summary::PartitionSummary;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
@@ -8,13 +9,17 @@ use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions, MetaProperties,
     PartitionMetadata, SideFileError, file_name, parse_log_file_offset,
 };
-use crate::source::{DirEntry, EntryKind, Storage};
+use crate::source::{DirEntry, EntryKind, FilePermissions, Storage};
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+/// The offset files that a broker reads when it loads a log directory.
+pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] =
+    ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"];
 
 /// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +33,8 @@ pub enum TopicIdFile {
     Malformed(Box<str>),
     /// The directory was not read, for the given reason.
     Unreadable(Box<str>),
+    /// In place of the directory there is a link that leads to none.
+    BrokenLink,
 }
 
 /// Why the `meta.properties` of a log directory is unavailable.
@@ -57,6 +64,12 @@ pub struct PartitionDir {
     pub topic_id: TopicIdFile,
     /// The last leader epoch in its `leader-epoch-checkpoint`.
     pub leader_epoch: Option<Epoch>,
+    /// Whether Kafka cannot parse that file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_malformed_epochs: bool,
+    /// Set if Kafka's user may not write to it, or to its newest segment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wrong_owner: Option<Box<WrongOwner>>,
     /// The name of a file in it that lacks the offset that Kafka expects.
     pub misnamed_file: Option<Box<str>>,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
@@ -131,7 +144,7 @@ impl PartitionDir {
     }
 
     /// `None` if it is something else, or is gone since the listing: a running node renames and deletes directories.
-    fn read(storage: &Storage, entry: &DirEntry) -> Option<Self> {
+    fn read(storage: &Storage, entry: &DirEntry, kafka_user: Option<FilePermissions>) -> Option<Self> {
         let name = entry.path.file_name()?.to_string_lossy();
         let DirName::Partition { topic, partition, suffix } = DirName::parse(&name) else { return None };
         let mut dir = Self {
@@ -141,6 +154,8 @@ impl PartitionDir {
             suffix,
             topic_id: TopicIdFile::Unreadable(SYMLINK_REASON.into()),
             leader_epoch: None,
+            has_malformed_epochs: false,
+            wrong_owner: None,
             misnamed_file: None,
             newest_segment: None,
             segment_count: 0,
@@ -149,11 +164,14 @@ impl PartitionDir {
             summary: None,
         };
         if entry.kind == EntryKind::Link {
-            return Some(dir);
+            // An archive cannot show whether a link leads anywhere outside it.
+            let is_broken = storage.archive().is_none() && !storage.is_dir(&entry.path);
+            return Some(if is_broken { Self { topic_id: TopicIdFile::BrokenLink, ..dir } } else { dir });
         }
         dir.topic_id = read_topic_id(storage, &entry.path)?;
-        let epochs = LeaderEpochs::load(storage, &entry.path).ok().flatten();
-        dir.leader_epoch = epochs.and_then(|file| Some(file.entries.last()?.0));
+        let epochs = LeaderEpochs::load(storage, &entry.path);
+        dir.has_malformed_epochs = matches!(epochs, Err(SideFileError::Invalid(_)));
+        dir.leader_epoch = epochs.ok().flatten().and_then(|file| Some(file.entries.last()?.0));
         let mut newest = None;
         for file in storage.entries(&entry.path).unwrap_or_default() {
             let name = file_name(&file.path);
@@ -167,8 +185,14 @@ impl PartitionDir {
                 _ => {}
             }
         }
-        let has_bytes = |path: PathBuf| storage.size(&path.with_extension("log")) > Some(0);
-        dir.newest_segment = newest.map(|(base, path)| (base, has_bytes(path)));
+        let has_bytes = |path: &Path| storage.size(&path.with_extension("log")) > Some(0);
+        dir.newest_segment = newest.as_ref().map(|(base, path)| (*base, has_bytes(path)));
+        if let Some(user) = kafka_user {
+            let files =
+                newest.iter().flat_map(|(_, path)| ["log", "index", "timeindex"].map(|end| path.with_extension(end)));
+            let mut paths = [entry.path.clone()].into_iter().chain(files);
+            dir.wrong_owner = paths.find_map(|path| WrongOwner::check(storage, &path, user)).map(Box::new);
+        }
         Some(dir)
     }
 }
@@ -180,8 +204,10 @@ pub struct LogDir {
     pub path: Arc<Path>,
     /// The disk or the archive that it is in.
     pub(crate) storage: Storage,
-    /// False if the node's configuration names it, but nothing is at its path.
+    /// False if the node's configuration names it, but no directory is at its path.
     pub exists: bool,
+    /// The user that Kafka seems to run as, by this disk alone.
+    pub(crate) kafka_user: Option<FilePermissions>,
     /// Its `meta.properties`; `Ok(None)` if the file is absent.
     pub meta_properties: std::result::Result<Option<MetaProperties>, MetaPropertiesError>,
     /// Directories of partitions, by topic and number.
@@ -215,13 +241,14 @@ impl LogDir {
 
     /// Like [`Self::read`], but takes a directory that `storage` does not have as an empty one, as Kafka does.
     pub(crate) fn read_or_empty(storage: Storage, path: &Path, options: &LogOptions) -> Result<Self> {
-        let exists = storage.size(path).is_some();
+        let (exists, kafka_user) = (storage.is_dir(path), find_kafka_user(&storage, path));
         let mut entries = match storage.entries(path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            Err(error) if !exists && error.kind() != io::ErrorKind::PermissionDenied => Vec::new(),
             entries => entries.map_err(|error| Error::io(error, path))?,
         };
         entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
-        let partitions = entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry));
+        let partitions =
+            entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry, kafka_user));
         let mut partitions: Vec<PartitionDir> = partitions.collect();
         // Beside real partitions, those of a bundle are a foreign directory like any other.
         let is_bundled = |entry: &DirEntry| partitions.is_empty() && entry.path.ends_with(BUNDLED_PARTITIONS_DIR);
@@ -232,7 +259,12 @@ impl LogDir {
             path: path.into(),
             storage: storage.clone(),
             exists,
-            meta_properties: read_meta_properties(&storage, &path.join("meta.properties")),
+            kafka_user,
+            meta_properties: if exists {
+                read_meta_properties(&storage, &path.join("meta.properties"))
+            } else {
+                Ok(None)
+            },
             partitions,
             unexpected_dirs: Vec::new(),
             plan_ids_and_backups: Vec::new(),
@@ -269,8 +301,7 @@ impl LogDir {
     fn read_offset_checkpoints(&mut self) {
         const MAX_BYTES: u64 = 4 << 20;
         const CLEANER: &str = "cleaner-offset-checkpoint";
-        let ends = ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"];
-        for name in ends.into_iter().chain([CLEANER]) {
+        for name in OFFSET_CHECKPOINTS.into_iter().chain([CLEANER]) {
             let file =
                 Some(self.path.join(name)).filter(|file| !self.storage.is_link(file) && self.storage.is_file(file));
             let head = file.and_then(|file| self.storage.head_and_size(&file, MAX_BYTES).ok());
@@ -325,6 +356,12 @@ impl LogDir {
     /// The files in partition directories whose names stop a broker.
     pub(crate) fn misnamed_files(&self) -> impl Iterator<Item = PathBuf> {
         self.partitions.iter().filter_map(|dir| Some(self.path.join(&*dir.name).join(dir.misnamed_file.as_deref()?)))
+    }
+
+    /// The lists of leader epochs in partition directories that make the whole log directory fail.
+    pub(crate) fn malformed_epoch_files(&self) -> impl Iterator<Item = PathBuf> {
+        let dirs = self.partitions.iter().filter(|dir| dir.has_malformed_epochs);
+        dirs.map(|dir| self.path.join(&*dir.name).join("leader-epoch-checkpoint"))
     }
 
     /// Whether it has neither partitions nor a metadata log.

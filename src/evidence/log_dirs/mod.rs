@@ -5,11 +5,15 @@
 mod deleted_topics;
 mod dir_name;
 mod log_dir;
+mod ownership;
 mod partition_summary;
 
 pub(crate) use deleted_topics::StateWithDeletedTopics;
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
-pub(crate) use log_dir::{LogDir, MetaPropertiesError, PartitionDir, TopicIdFile, parse_offset_checkpoint};
+pub(crate) use log_dir::{
+    LogDir, MetaPropertiesError, OFFSET_CHECKPOINTS, PartitionDir, TopicIdFile, parse_offset_checkpoint,
+};
+pub(crate) use ownership::WrongOwner;
 pub use partition_summary::PartitionSummary;
 
 use crate::base::ids::{NodeId, Uuid};

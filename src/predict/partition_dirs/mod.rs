@@ -147,7 +147,7 @@ fn classification(class: DirClass, action: DirStartupAction) -> DirClassificatio
 /// Classifies a directory without the metadata, if possible.
 fn classify_without_metadata(partition_dir: &PartitionDir) -> DirClassification {
     let (class, action) = match (&partition_dir.topic_id, partition_dir.suffix) {
-        (TopicIdFile::Unreadable(_), _) => (DirClass::Unreadable, DirStartupAction::Unknown),
+        (TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink, _) => (DirClass::Unreadable, DirStartupAction::Unknown),
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
         // the broker.
         (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
@@ -209,7 +209,7 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
 }
 
 /// The directory of the broker's replica; `None` if it has no replica.
-fn assigned_directory(view: &PartitionView<'_>, node: i32) -> Option<Uuid> {
+pub(crate) fn assigned_directory(view: &PartitionView<'_>, node: i32) -> Option<Uuid> {
     let mut replicas = view.replicas.iter().zip(view.directories.iter());
     replicas.find(|(id, _)| *id == node).map(|(_, dir)| dir)
 }

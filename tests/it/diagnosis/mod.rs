@@ -2,4 +2,6 @@
 
 pub(crate) mod expected_answers;
 pub(crate) mod invariants;
+#[cfg(feature = "cli")]
+mod node_files;
 pub(crate) mod rules;

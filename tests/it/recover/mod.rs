@@ -24,10 +24,10 @@ use std::sync::LazyLock;
 const METADATA: &str = "__cluster_metadata-0";
 
 /// A copy of one broken cluster.
-struct Drill(tempfile::TempDir);
+pub(crate) struct Drill(tempfile::TempDir);
 
 impl Drill {
-    fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         /// Each file with its bytes, and each directory with none.
         static ENTRIES: LazyLock<Vec<(PathBuf, Option<Vec<u8>>)>> = LazyLock::new(|| {
             let file = fs::File::open(project().join("tests/drills/clusters.tar.zst")).unwrap();
@@ -50,24 +50,24 @@ impl Drill {
     }
 
     /// A stopped cluster without any damage: controllers 1 to 3, brokers 4 to 6.
-    fn healthy() -> Self {
+    pub(crate) fn healthy() -> Self {
         Self::new("hosts-renamed")
     }
 
-    fn root(&self) -> &Path {
+    pub(crate) fn root(&self) -> &Path {
         self.0.path()
     }
 
-    fn path(&self, relative: &str) -> PathBuf {
+    pub(crate) fn path(&self, relative: &str) -> PathBuf {
         self.root().join(relative)
     }
 
-    fn remove(&self, relative: &str) {
+    pub(crate) fn remove(&self, relative: &str) {
         let path = self.path(relative);
         if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }.unwrap();
     }
 
-    fn edit(&self, relative: &str, change: impl FnOnce(String) -> String) {
+    pub(crate) fn edit(&self, relative: &str, change: impl FnOnce(String) -> String) {
         let path = self.path(relative);
         fs::write(&path, change(fs::read_to_string(&path).unwrap())).unwrap();
     }
@@ -119,7 +119,7 @@ impl Drill {
     }
 
     #[track_caller]
-    fn refusal(&self, options: &RecoverOptions) -> Reason {
+    pub(crate) fn refusal(&self, options: &RecoverOptions) -> Reason {
         self.try_recover(options).map(|recovery| recovery.notes).unwrap_err().reason
     }
 

@@ -45,6 +45,19 @@ fn unmounted_disk_is_an_error_also_in_a_bundle() {
     }
 }
 
+/// Kafka 4.4.0 starts, and the replicas of that disk are offline.
+#[test]
+fn file_or_link_loop_in_place_of_a_disk_is_an_error() {
+    let drill = two_mounts();
+    let (broker, disk) = (drill.path("broker-6"), drill.path("mnt/data2"));
+    drill.remove("mnt/data2");
+    fs::write(&disk, "").unwrap();
+    assert!(codes(&only_cluster(&["audit", arg(&broker)])).contains(&"no-identity"));
+    drill.remove("mnt/data2");
+    std::os::unix::fs::symlink(&disk, &disk).unwrap();
+    assert!(codes(&only_cluster(&["audit", arg(&broker)])).contains(&"no-identity"));
+}
+
 #[test]
 fn given_config_leads_from_one_disk_to_the_others() {
     let drill = two_mounts();
@@ -63,6 +76,8 @@ fn given_config_leads_from_one_disk_to_the_others() {
 fn disk_that_only_the_config_knows_is_not_seen() {
     let drill = Drill::new("several-disks");
     let audit = || only_cluster(&["audit", arg(&drill.path("broker-6"))]);
+    assert!(!lacks_log_dirs(&audit()));
+    drill.edit("broker-6/server.properties", |text| text.replace("broker-6/data2", "broker-6/data2,broker-6/data2"));
     assert!(!lacks_log_dirs(&audit()));
     drill.edit("broker-6/server.properties", |text| text.replace("/data2", "/data2,/new/data3"));
     assert!(lacks_log_dirs(&audit()));

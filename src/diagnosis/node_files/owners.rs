@@ -1,0 +1,48 @@
+//! The problems of files that Kafka's user may not use.
+
+use crate::base::error::Location;
+use crate::base::problem::{Code, Defect, StartupEffect};
+use crate::evidence::Node;
+use crate::evidence::log_dirs::{LogDir, OFFSET_CHECKPOINTS, WrongOwner};
+use crate::source::{EntryKind, FilePermissions};
+use std::path::PathBuf;
+
+/// Reports the first such file of each disk. One `chown -R` repairs the rest too.
+// Checked with Kafka 4.4.0, for each kind of file and on both kinds of disk.
+pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
+    let Some(user) = node.kafka_user() else { return Vec::new() };
+    let mut disks = node.log_dirs.iter().map(|dir| find_in_log_dir(node, dir, user));
+    let first = find_in_metadata_dir(node, user).or(disks.next().flatten());
+    let refusal = first.map(|found| {
+        let kafka = format!("refuses to start as user {}; no byte is damaged", user.uid);
+        to_defect(found).startup_effect(StartupEffect::Refuses, kafka)
+    });
+    let kafka = format!("takes the log directory offline as user {}; no byte is damaged", user.uid);
+    refusal.into_iter().chain(disks.flatten().map(|found| to_defect(found).kafka_behavior(&kafka))).collect()
+}
+
+fn to_defect((path, WrongOwner { name, uid, mode, kafka_uid }): (PathBuf, WrongOwner)) -> Defect {
+    let summary = format!("user {uid} owns {name} with mode {mode:04o}, but user {kafka_uid} owns other files");
+    Defect::new(Code::WrongOwner, Location::file(path), summary)
+}
+
+// Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
+fn find_in_metadata_dir(node: &Node, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
+    let (files, dir) = (node.log.storage(), node.log.dir()?);
+    let entries = files.entries(dir).unwrap_or_default().into_iter().filter(|entry| entry.kind == EntryKind::File);
+    let paths = entries.map(|entry| entry.path).chain([dir.to_owned()]);
+    let found = paths.filter_map(|path| WrongOwner::check(files, &path, user).map(|owner| (path, owner)));
+    found.min_by(|a, b| a.0.cmp(&b.0))
+}
+
+fn find_in_log_dir(node: &Node, dir: &LogDir, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
+    dir.properties()?;
+    // Root often makes the directory for a copy of the files, but hardly puts the configuration beside it.
+    let itself = (node.config.is_some() || dir.kafka_user.is_none()).then(|| dir.path.to_path_buf());
+    let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
+    let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS).chain(bootstrap);
+    let in_partitions = dir.partitions.iter().filter_map(|own| Some((own.wrong_owner.as_deref()?, &*own.name)));
+    let paths = itself.into_iter().chain(names.map(|name| dir.path.join(name)));
+    let found = paths.filter_map(|path| WrongOwner::check(&dir.storage, &path, user).map(|owner| (path, owner)));
+    found.chain(in_partitions.map(|(owner, name)| (dir.path.join(name), owner.clone()))).next()
+}

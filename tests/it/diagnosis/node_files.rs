@@ -1,0 +1,189 @@
+//! One fault at a time in the files of a real, healthy node. Kafka 4.4.0 was started on each fault and each near miss.
+
+use crate::cli::{arg, codes, kraftlens, only_cluster, problems, steps};
+use crate::recover::Drill;
+use crate::support::{copy_dir, project, walk};
+use kraftlens::internal::recover::Reason;
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+
+const CONFIG: &str = "broker-4/server.properties";
+
+fn audit(path: &Path) -> Value {
+    only_cluster(&["audit", arg(path)])
+}
+
+/// The codes for a path, which its masked bundle must get too.
+#[track_caller]
+fn codes_also_in_bundle(path: &Path) -> Vec<String> {
+    let temp = tempfile::tempdir().unwrap();
+    let bundle = temp.path().join("b.tgz");
+    assert_eq!(kraftlens(["bundle", arg(path), "--out", arg(&bundle)]).status, 0);
+    let (answer, packed) = (audit(path), audit(&bundle));
+    assert_eq!(codes(&answer), codes(&packed));
+    codes(&answer).into_iter().map(str::to_owned).collect()
+}
+
+#[test]
+fn settings_are_refused_exactly_if_kafka_refuses_them() {
+    let drill = Drill::new("topic-deleted");
+    for row in fs::read_to_string(project().join("tests/drills/settings.tsv")).unwrap().lines() {
+        let [node, verdict, lines] = row.split('\t').collect::<Vec<_>>().try_into().unwrap();
+        let (dir, config) = (drill.path(node), drill.path(node).join("server.properties"));
+        let original = fs::read_to_string(&config).unwrap();
+        fs::write(&config, format!("{original}\n{}\n", lines.replace(" | ", "\n"))).unwrap();
+        let is_refused = codes(&audit(&dir)).contains(&"server-properties");
+        assert_eq!(is_refused, verdict == "refused", "{row}");
+        fs::write(&config, original).unwrap();
+    }
+}
+
+#[test]
+fn invalid_value_is_not_quoted_and_stays_invalid_in_a_bundle() {
+    let drill = Drill::healthy();
+    let broker = drill.path("broker-4");
+    drill.edit(CONFIG, |text| text + "\nlog.cleaner.min.cleanable.ratio=0.5f\ncompression.type=${env:CODEC}\n");
+    assert!(codes_also_in_bundle(&broker).is_empty());
+    drill.edit(CONFIG, |text| text + "num.io.threads=8 # hunter2\n");
+    assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
+    assert!(!audit(&broker).to_string().contains("hunter2"));
+}
+
+#[test]
+fn missing_broker_role_is_reported_beside_the_other_nodes() {
+    let drill = Drill::healthy();
+    drill.edit(CONFIG, |text| text + "\nprocess.roles=\nlisteners=${env:LISTENERS}\n");
+    assert!(audit(drill.root())["problems"].to_string().contains("process.roles lacks broker"));
+}
+
+#[test]
+fn cloned_broker_disk_is_reported_beside_its_original() {
+    let drill = Drill::healthy();
+    let has_error = || audit(drill.root())["problems"].to_string().contains("node.id is 5 in the file");
+    // A backup of the whole node is harmless.
+    copy_dir(&drill.path("broker-4"), &drill.path("backup-4"));
+    assert!(!has_error());
+    drill.remove("backup-4");
+    drill.remove("broker-5/data");
+    copy_dir(&drill.path("broker-4/data"), &drill.path("broker-5/data"));
+    assert!(has_error());
+}
+
+#[test]
+fn typo_in_log_dirs_is_not_seen_and_hides_no_other_setting() {
+    let drill = Drill::healthy();
+    let broker = drill.path("broker-4");
+    let doubts = |key: &str| audit(&broker)["notSeen"].to_string().contains(key);
+    assert!(!doubts("log.dirs") && !doubts("process.roles"));
+    drill.edit(CONFIG, |text| text.replace("/data", "/dta").replace("process.roles", "proces.roles"));
+    assert!(doubts("log.dirs") && doubts("process.roles"));
+    drill.edit(CONFIG, |text| text + "\nnum.io.threads=8x\n");
+    assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
+}
+
+#[test]
+fn malformed_leader_epochs_fail_the_log_directory() {
+    let drill = Drill::healthy();
+    let (broker, file) = (drill.path("broker-4"), drill.path("broker-4/data/orders-0/leader-epoch-checkpoint"));
+    fs::write(&file, "").unwrap();
+    assert!(codes_also_in_bundle(&broker).is_empty());
+    for content in [&[0; 13][..], b"0\n1\n0 ", b"0\n3\n0 0\n"] {
+        fs::write(&file, content).unwrap();
+        assert_eq!(codes_also_in_bundle(&broker), ["bad-side-file"]);
+    }
+    assert_eq!(drill.refusal(&Default::default()), Reason::WouldNotStart);
+}
+
+#[test]
+fn broken_link_is_an_error_only_in_place_of_a_replica() {
+    let drill = Drill::healthy();
+    let (broker, replica, moved) = (drill.path("broker-4"), drill.path("broker-4/data/orders-0"), drill.path("moved"));
+    fs::rename(&replica, &moved).unwrap();
+    std::os::unix::fs::symlink(&moved, &replica).unwrap();
+    std::os::unix::fs::symlink("/nowhere", drill.path("broker-4/data/old-0")).unwrap();
+    assert!(codes_also_in_bundle(&broker).is_empty());
+    assert!(audit(&broker)["notSeen"].to_string().contains("links"));
+    drill.remove("moved");
+    assert_eq!(codes_also_in_bundle(&broker), ["missing-replica"]);
+    assert_eq!(drill.refusal(&Default::default()), Reason::Unreadable);
+}
+
+/// Packs a node whose files are those of user 1000, except the path `foreign`, which is root's.
+fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u64, u32)) {
+    let mut tar = tar::Builder::new(fs::File::create(tar_file).unwrap());
+    let files = walk(node);
+    let mut paths: Vec<&Path> = files.iter().flat_map(|path| path.strip_prefix(node).unwrap().ancestors()).collect();
+    paths.sort();
+    paths.dedup();
+    assert!(paths.contains(&Path::new(foreign)), "{foreign}");
+    for path in paths {
+        let (content, is_foreign) = (fs::read(node.join(path)), path == Path::new(foreign));
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(if content.is_ok() { tar::EntryType::Regular } else { tar::EntryType::Directory });
+        header.set_uid(if is_foreign { 0 } else { 1000 });
+        header.set_gid(if is_foreign { gid } else { 1000 });
+        header.set_mode(if is_foreign { mode } else { 0o755 });
+        let content = content.unwrap_or_default();
+        header.set_size(content.len() as u64);
+        tar.append_data(&mut header, Path::new("node").join(path), &content[..]).unwrap();
+    }
+    tar.finish().unwrap();
+}
+
+#[test]
+fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
+    let drill = Drill::healthy();
+    let (broker, tar_file) = (drill.path("broker-4"), drill.path("node.tar"));
+    fs::write(broker.join("data/.kafka_cleanshutdown"), "").unwrap();
+    for (path, access, is_error) in [
+        ("data", (0, 0o755), true),
+        ("data/__cluster_metadata-0", (0, 0o755), true),
+        ("data/.lock", (0, 0o644), true),
+        ("data/meta.properties", (0, 0o600), true),
+        ("data/meta.properties", (0, 0o644), false),
+        ("data/recovery-point-offset-checkpoint", (0, 0o600), true),
+        ("data/recovery-point-offset-checkpoint", (0, 0o644), false),
+        ("data/.kafka_cleanshutdown", (0, 0o600), false),
+        ("data/orders-0", (0, 0o755), true),
+        ("data/orders-0", (1000, 0o775), false),
+        ("data/orders-0/00000000000000000000.log", (0, 0o644), true),
+        ("data/orders-0/00000000000000000000.timeindex", (0, 0o644), true),
+    ] {
+        pack_with_owners(&broker, &tar_file, path, access);
+        let expected = if is_error { &["wrong-owner"][..] } else { &[] };
+        assert_eq!(codes_also_in_bundle(&tar_file), expected, "{path} {access:?}");
+    }
+    // Root has made the directory for a copy.
+    drill.remove(CONFIG);
+    pack_with_owners(&broker, &tar_file, "data", (0, 0o755));
+    assert!(codes(&audit(&tar_file)).is_empty());
+}
+
+#[test]
+fn steps_name_each_node_and_info_leaves_none_out() {
+    let drill = Drill::new("topic-deleted");
+    fs::write(drill.path("controller-1/data/__cluster_metadata-0/leader-epoch-checkpoint"), [0; 13]).unwrap();
+    drill.edit(CONFIG, |text| text + "\nlisteners=b:9104\n");
+    drill.edit("broker-5/server.properties", |text| text + "\nadvertised.listeners=PLAINTEXT://0.0.0.0:1\n");
+    let answer = audit(drill.root());
+    let fixes = steps(&answer, "fix").into_iter().map(|step| &step["action"]);
+    let nodes =
+        fixes.filter(|action| action.to_string().contains("correct the listeners")).map(|action| &action["nodes"][0]);
+    let ids: Vec<_> = nodes.map(|index| &answer["nodes"][index.as_u64().unwrap() as usize]["nodeId"]).collect();
+    assert_eq!(ids, [4, 5]);
+    let info = kraftlens(["info", arg(drill.root())]).out;
+    assert!(info.contains("step 1") && info.contains("on node 4: ") && info.contains("on node 5: "), "{info}");
+}
+
+#[test]
+fn owner_is_changed_on_the_disk_that_has_the_file() {
+    let drill = Drill::new("several-disks");
+    let tar_file = drill.path("node.tar");
+    pack_with_owners(&drill.path("broker-6"), &tar_file, "data2/meta.properties", (0, 0o600));
+    let answer = audit(&tar_file);
+    let [problem] = problems(&answer)[..] else { panic!("{answer}") };
+    assert!(problem["code"] == "wrong-owner" && problem["effect"].is_null(), "{problem}");
+    let edits = serde_json::to_string(&steps(&answer, "edit")).unwrap();
+    assert!(edits.contains("node/data2\"") && edits.contains("\"uid\":1000"), "{}", answer["plan"]);
+}
