@@ -106,7 +106,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
     causes.splice(0..0, cross_node::check_quorum(&election));
     causes.iter_mut().for_each(|cause| severity_ranking::adjust_severity(cause, cluster, &situation));
-    let mut causes = links::attach_symptoms(causes);
+    let mut causes = links::move_symptoms_under_causes(causes);
     sort_by_key(&mut causes, |cause| {
         (Reverse(severity_ranking::urgency(cause)), severity_ranking::rank_within_urgency(cause))
     });

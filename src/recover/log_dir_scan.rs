@@ -174,7 +174,13 @@ pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> R
     let partitions = dir.partitions.iter().zip(summaries);
     let mut sums: BTreeMap<String, u32> = partitions
         .map(|(dir, log)| {
-            let ends = (dir.valid_topic_id(), log.start_offset, log.end_offset, log.last_epoch, log.newest_segment);
+            let ends = (
+                dir.valid_topic_id(),
+                log.start_offset,
+                log.end_offset,
+                log.last_epoch,
+                log.newest_segment_base_and_size,
+            );
             (dir.name.to_string(), log.gaps.iter().map(checksum).fold(checksum(&ends), u32::wrapping_add))
         })
         .collect();

@@ -93,7 +93,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 Some(DirSuffix::Delete | DirSuffix::Future) => is_assigned && is_newest && leader.dir.suffix.is_some(),
                 _ => is_assigned || self.has_stale_metadata,
             };
-            if let Some(end) = replica.summary.end_behind_damage.filter(|end| *end > leader.summary.end_offset) {
+            if let Some(end) = replica.summary.end_after_corrupt_batch.filter(|end| *end > leader.summary.end_offset) {
                 let detail = format!("up to offset {} in {}", end.plus(-1), replica.path().display());
                 self.notes.add(NoteCode::CorruptBatch, subject, detail);
                 loses_messages = true;
@@ -279,7 +279,8 @@ fn is_unsafe_as_follower(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     let starts_later = |one: &Replica<'_>, other: &Replica<'_>| {
         one.summary.lost_prefix().is_some() && one.summary.start_offset > other.summary.start_offset
     };
-    let is_corrupt = replica.summary.end_behind_damage.is_some() && !std::ptr::eq(replica.summary, leader.summary);
+    let is_corrupt =
+        replica.summary.end_after_corrupt_batch.is_some() && !std::ptr::eq(replica.summary, leader.summary);
     let hides_messages = is_corrupt || replica.unexplained_gaps.iter().any(|gap| leader.summary.has_any_in(gap));
     starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

@@ -119,7 +119,7 @@ fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, sympt
 }
 
 /// Moves problems under causes that were found by another check.
-pub(crate) fn attach_symptoms(mut causes: Vec<Cause>) -> Vec<Cause> {
+pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
         let symptom = causes.remove(index);
         // `demote_rule_symptoms` has done the problems of the state among each other.

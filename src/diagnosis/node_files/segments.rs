@@ -58,13 +58,13 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     // With tiered storage, the list of epochs also covers the remote segments.
     let prefix = log.lost_prefix().filter(|_| !config_has("remote.storage.enable", "true"));
     let has_gaps = !log.gaps.is_empty() && !config_has("cleanup.policy", "compact");
-    if prefix.is_none() && !has_gaps && log.end_behind_damage.is_none() {
+    if prefix.is_none() && !has_gaps && log.end_after_corrupt_batch.is_none() {
         return None;
     }
     let all = own.find_partition_replicas(cluster);
     let compacted_below = all.iter().filter_map(|other| other.dir.offset_in(&other.log_dir.cleaner_offsets)).max();
     let gaps = log.unexplained_gaps(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
-    let corrupt = log.end_behind_damage.map(|end| log.end_offset.min(end.plus(-1))..end);
+    let corrupt = log.end_after_corrupt_batch.map(|end| log.end_offset.min(end.plus(-1))..end);
     let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();
     let (code, fault, ranges, kafka) = match corrupt.filter(|_| lost.is_empty()) {
         Some(range) => (Code::CorruptReplica, "has a corrupt batch within", vec![range], CORRUPT_BATCH_BEHAVIOR),
@@ -77,11 +77,12 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let problem =
         Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary).kafka_behavior(kafka);
 
-    let end = log.end_offset.max(log.end_behind_damage.unwrap_or_default());
+    let end = log.end_offset.max(log.end_after_corrupt_batch.unwrap_or_default());
     let kept = log.start_offset.max(compacted_below.unwrap_or_default())..end;
     let is_complete = |Replica { dir, log_summary: other, .. }: &&Replica<'_>| {
-        let is_intact =
-            !dir.ends_before_saved_offset && other.end_behind_damage.is_none() && other.last_epoch >= log.last_epoch;
+        let is_intact = !dir.ends_before_saved_offset
+            && other.end_after_corrupt_batch.is_none()
+            && other.last_epoch >= log.last_epoch;
         is_intact && ranges.iter().chain([&kept]).all(|range| other.has_all_in(range))
     };
     let source = all.iter().find(is_complete).and_then(|other| other.node.id());

@@ -73,7 +73,7 @@ pub struct PartitionDir {
     /// The name of a file in it that lacks the offset that Kafka expects.
     pub misnamed_file: Option<Box<str>>,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
-    pub(super) newest_segment: Option<(Offset, bool)>,
+    pub(super) newest_base_and_has_bytes: Option<(Offset, bool)>,
     /// How many segments it has on disk; 0 in a bundle.
     #[serde(skip)]
     segment_count: usize,
@@ -100,7 +100,7 @@ impl PartitionDir {
 
     /// Whether it may have messages. Only its newest segment is looked at.
     pub(crate) fn may_have_messages(&self) -> bool {
-        self.newest_segment.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
+        self.newest_base_and_has_bytes.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
     /// Its partition's entry in one of the offset checkpoints of its log directory.
@@ -157,7 +157,7 @@ impl PartitionDir {
             has_malformed_epochs: false,
             wrong_owner: None,
             misnamed_file: None,
-            newest_segment: None,
+            newest_base_and_has_bytes: None,
             segment_count: 0,
             ends_before_saved_offset: false,
             has_lost_newest_segment: false,
@@ -186,7 +186,7 @@ impl PartitionDir {
             }
         }
         let has_bytes = |path: &Path| storage.size(&path.with_extension("log")) > Some(0);
-        dir.newest_segment = newest.as_ref().map(|(base, path)| (*base, has_bytes(path)));
+        dir.newest_base_and_has_bytes = newest.as_ref().map(|(base, path)| (*base, has_bytes(path)));
         if let Some(user) = kafka_user {
             let files =
                 newest.iter().flat_map(|(_, path)| ["log", "index", "timeindex"].map(|end| path.with_extension(end)));
@@ -333,14 +333,15 @@ impl LogDir {
 
     // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with what is left.
     fn mark_lost_messages(&mut self) {
-        let has_segments = self.partitions.iter().any(|dir| dir.newest_segment.is_some());
+        let has_segments = self.partitions.iter().any(|dir| dir.newest_base_and_has_bytes.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
-            let (base, has_bytes) = dir.newest_segment.unwrap_or_default();
+            let (base, has_bytes) = dir.newest_base_and_has_bytes.unwrap_or_default();
             let checkpointed = dir.offset_in(&self.checkpointed_offsets);
             if !has_bytes && checkpointed > Some(base) {
                 (dir.has_lost_newest_segment, self.is_copy_without_segments) = (has_segments, !has_segments);
             }
-            let end = dir.loaded_summary().map(|log| log.end_behind_damage.unwrap_or_default().max(log.end_offset));
+            let end =
+                dir.loaded_summary().map(|log| log.end_after_corrupt_batch.unwrap_or_default().max(log.end_offset));
             dir.ends_before_saved_offset =
                 dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
         }

@@ -31,14 +31,14 @@ pub struct PartitionSummary {
     /// The highest id in the newest intact producer snapshot and in the batches from the last index entry on.
     pub max_producer_id: Option<i64>,
     /// The base offset of the newest segment and its size in bytes; `None` if there is no segment.
-    pub newest_segment: Option<(Offset, u64)>,
+    pub newest_segment_base_and_size: Option<(Offset, u64)>,
     /// The offsets between the end of a segment and the base offset of the next, newest first. Compaction leaves such
     /// gaps too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<Range<Offset>>,
     /// Where the valid batches end that follow a corrupt one at `end_offset`. Kafka's log recovery cuts them off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub end_behind_damage: Option<Offset>,
+    pub end_after_corrupt_batch: Option<Offset>,
 }
 
 impl PartitionSummary {
@@ -92,14 +92,14 @@ impl PartitionSummary {
         let mut next_base = None;
         for (base, path) in segments {
             let (segment, index) = (files.reader(path)?, files.reader(&path.with_extension("index")).ok());
-            summary.newest_segment.get_or_insert((base, segment.size()));
+            summary.newest_segment_base_and_size.get_or_insert((base, segment.size()));
             let is_older = summary.last_epoch.is_some();
             let end =
                 SegmentEnd::read(&segment, base, index.as_ref(), if is_older { 0 } else { MAX_CRC_CHECKED_BYTES })?;
             summary
                 .gaps
                 .extend(next_base.replace(base).map(|next| end.next_offset..next).filter(|gap| !gap.is_empty()));
-            summary.end_behind_damage = summary.end_behind_damage.max(end.end_after_damage);
+            summary.end_after_corrupt_batch = summary.end_after_corrupt_batch.max(end.end_after_corrupt_batch);
             if !is_older {
                 summary.end_offset = summary.end_offset.max(end.next_offset);
                 (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
@@ -127,7 +127,7 @@ struct SegmentEnd {
     /// Of that batch, if there is one.
     epoch: Option<Epoch>,
     max_producer_id: Option<i64>,
-    end_after_damage: Option<Offset>,
+    end_after_corrupt_batch: Option<Offset>,
 }
 
 impl SegmentEnd {
@@ -144,7 +144,7 @@ impl SegmentEnd {
             let middle = used.midpoint(end);
             if position(middle).is_some() { used = middle + 1 } else { end = middle }
         }
-        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, end_after_damage: None };
+        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, end_after_corrupt_batch: None };
         let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
         for start in earlier.chain([0]) {
             found.read_batches(segment, start, crc_bytes)?;
@@ -174,7 +174,7 @@ impl SegmentEnd {
                 is_cut = true;
                 continue;
             } else if is_cut {
-                self.end_after_damage = Some(header.next_offset());
+                self.end_after_corrupt_batch = Some(header.next_offset());
             } else {
                 (self.next_offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             }

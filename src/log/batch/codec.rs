@@ -54,7 +54,7 @@ fn open_zstd_decoder(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_,
 }
 
 /// How many bytes to buffer before the total size is known. Few batches are larger.
-const MAX_BUFFERED_BYTES: u64 = 1 << 20;
+const MAX_SINGLE_PASS_BYTES: u64 = 1 << 20;
 
 /// Reads a restartable stream. A long stream is measured first and then read again, so an oversized one uses little
 /// memory and any other gets an exact allocation.
@@ -62,7 +62,7 @@ fn read_limited<R: Read>(open: impl Fn() -> io::Result<R>, limit: u64) -> Result
     let over_limit = limit.saturating_add(1);
     let mut stream = open().map_err(corrupt)?.take(over_limit);
     let mut out = Vec::new();
-    let first = stream.by_ref().take(MAX_BUFFERED_BYTES).read_to_end(&mut out);
+    let first = stream.by_ref().take(MAX_SINGLE_PASS_BYTES).read_to_end(&mut out);
     let first = first.map_err(corrupt)? as u64;
     let rest = io::copy(&mut stream, &mut io::sink()).map_err(corrupt)?;
     let size = first.saturating_add(rest);
@@ -176,7 +176,7 @@ mod tests {
     #[test]
     fn large_output_is_complete_and_exactly_allocated() {
         let plain = plain().repeat(60);
-        assert!(plain.len() as u64 > 2 * MAX_BUFFERED_BYTES);
+        assert!(plain.len() as u64 > 2 * MAX_SINGLE_PASS_BYTES);
         let zstd = zstd::encode_all(&plain[..], 3).unwrap();
         let size = plain.len() as u64;
         for (codec, bytes) in [(Codec::Gzip, gzip(&plain)), (Codec::Lz4, lz4(&plain)), (Codec::Zstd, zstd)] {

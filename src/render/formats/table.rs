@@ -14,8 +14,8 @@ use std::io::{self, Write};
 use std::ops::Range;
 
 /// Limits, in rows and bytes, on a batch of text rows that share column widths.
-const MAX_BUFFERED_ROWS: usize = 1 << 14;
-const MAX_BUFFERED_BYTES: usize = 2 << 20;
+const MAX_ROWS_ALIGNED_TOGETHER: usize = 1 << 14;
+const MAX_BYTES_ALIGNED_TOGETHER: usize = 2 << 20;
 /// The width below which a column is not shrunk on a narrow terminal.
 const MIN_COLUMN_WIDTH: usize = 8;
 const COLUMN_GAP: usize = 2;
@@ -167,7 +167,7 @@ impl TableWriter<'_> {
             }
             bytes += buffer.text.len();
             buffers.push(buffer);
-            if end < rows && end - from < MAX_BUFFERED_ROWS && bytes < MAX_BUFFERED_BYTES {
+            if end < rows && end - from < MAX_ROWS_ALIGNED_TOGETHER && bytes < MAX_BYTES_ALIGNED_TOGETHER {
                 return Ok(());
             }
             text.print(&std::mem::take(&mut buffers), from == 0, out)?;
