@@ -38,7 +38,10 @@ fn find_in_metadata_dir(node: &Node, user: FilePermissions) -> Option<(PathBuf, 
 fn find_in_log_dir(node: &Node, dir: &LogDir, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
     dir.properties()?;
     // Root often makes the directory for a copy of the files, but hardly puts the configuration beside it.
-    let itself = (node.config.is_some() || dir.kafka_user.is_none()).then(|| dir.path.to_path_buf());
+    let is_original = node.config.is_some() || dir.kafka_user.is_none();
+    // Another owner may be Kafka's real user, and Kafka may be in any group.
+    let is_root_only = dir.storage.permissions(&dir.path).is_some_and(|own| own.uid == 0 && own.mode & 0o020 == 0);
+    let itself = (is_original && is_root_only).then(|| dir.path.to_path_buf());
     let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
     let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS).chain(bootstrap);
     let in_partitions = dir.partitions.iter().filter_map(|own| Some((own.wrong_owner.as_deref()?, &*own.name)));

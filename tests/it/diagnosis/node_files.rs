@@ -138,6 +138,7 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     fs::write(broker.join("data/.kafka_cleanshutdown"), "").unwrap();
     for (path, access, is_error) in [
         ("data", (0, 0o755), true),
+        ("data", (2000, 0o2775), false),
         ("data/__cluster_metadata-0", (0, 0o755), true),
         ("data/.lock", (0, 0o644), true),
         ("data/meta.properties", (0, 0o600), true),
