@@ -12,6 +12,7 @@ use crate::source::RecordRef;
 
 /// The result of decoding a record.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "a box would cost an allocation per record")]
 pub(crate) enum RecordContent<'l> {
     /// A metadata record, or its decoding error.
     Metadata(DecodedRecord<'l>),
