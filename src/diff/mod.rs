@@ -208,8 +208,8 @@ fn compare_pair<T>(
     let difference = Difference {
         topic_name: id.reachable_topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
         action,
-        before_record: old.as_ref().and_then(Object::last_change_record),
-        after_record: new.as_ref().and_then(Object::last_change_record),
+        before_record: old.as_ref().and_then(Object::origin_record),
+        after_record: new.as_ref().and_then(Object::origin_record),
         fields,
         former_id: pair.former_id,
         id: pair.id,

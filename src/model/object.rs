@@ -47,7 +47,7 @@ pub(crate) enum ObjectData<'a> {
 impl ObjectData<'_> {
     /// The record that last set it.
     #[inline(always)]
-    fn last_change_record(self) -> Option<RecordRef> {
+    fn origin_record(self) -> Option<RecordRef> {
         match self {
             Self::FeatureLevel(_, record)
             | Self::ProducerIds(_, record)
@@ -74,7 +74,7 @@ impl ObjectData<'_> {
             Self::Broker(broker) if broker.last_record != broker.registration => None,
             Self::Partition(_, partition) if partition.last_record() != partition.creation_record() => None,
             Self::Topic(_) | Self::Transaction(_) => None,
-            data => data.last_change_record(),
+            data => data.origin_record(),
         }
     }
 }
@@ -204,16 +204,16 @@ impl<'a> Object<'a> {
     }
 
     /// The record that last set it.
-    pub(crate) fn last_change_record(&self) -> Option<RecordRef> {
+    pub(crate) fn origin_record(&self) -> Option<RecordRef> {
         match self.data {
             ObjectData::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => Some(broker.registration),
-            data => data.last_change_record(),
+            data => data.origin_record(),
         }
     }
 
     /// The location of the record that last set the object.
     #[inline]
     pub(crate) fn origin(&self) -> Option<&Origin> {
-        self.origin.get_or_init(|| self.log.origin(self.last_change_record()?)).as_ref()
+        self.origin.get_or_init(|| self.log.origin(self.origin_record()?)).as_ref()
     }
 }

@@ -171,9 +171,8 @@ pub(super) static PRODUCER_IDS: &[Field] =
 
 /// The value of a dynamic or static config, and whether it is a secret.
 fn value_with_secrecy<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
-    let must_hide = |secret: bool| {
-        secret || object.last_change_record().is_none_or(|record| !object.records().has_valid_crc(record))
-    };
+    let must_hide =
+        |secret: bool| secret || object.origin_record().is_none_or(|record| !object.records().has_valid_crc(record));
     match object.id() {
         Id::Config(resource, key) => {
             let Some(MetadataRecord::Config(record)) = object.record() else { return None };

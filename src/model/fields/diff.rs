@@ -67,9 +67,8 @@ fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
 
 /// Whether one log sets a credential or a config a second time, which shows a change without the values.
 fn is_set_again_in_same_log(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
-    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| {
-        std::ptr::eq(a.log(), b.log()) && a.last_change_record() != b.last_change_record()
-    };
+    let is_set_again =
+        |(a, b): (&Object<'_>, &Object<'_>)| std::ptr::eq(a.log(), b.log()) && a.origin_record() != b.origin_record();
     matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)
 }
 

@@ -62,7 +62,7 @@ impl<'a> DerivedState<'a> {
     ) -> Option<EventTime> {
         let time_of = |object: &Object<'_>| match pick(object)? {
             // This origin is cached.
-            record if Some(record) == object.last_change_record() => object.origin().map(EventTime::from),
+            record if Some(record) == object.origin_record() => object.origin().map(EventTime::from),
             record => object.log().origin(record).as_ref().map(EventTime::from),
         };
         let time = time_of(object)?;

@@ -95,7 +95,7 @@ fn scram<'o, 'a>(object: &'o Object<'a>) -> Option<&'o UserScramCredentialRecord
 
 /// Whether the record is one of the bootstrap records, the only batch that has both a feature level and a credential.
 fn is_bootstrap_record(object: &Object<'_>) -> Option<bool> {
-    let batch = object.log().batch_of_record(object.last_change_record()?).filter(|batch| !batch.in_snapshot())?;
+    let batch = object.log().batch_of_record(object.origin_record()?).filter(|batch| !batch.in_snapshot())?;
     let frames = batch.records().map_while(Result::ok).filter_map(|record| Frame::parse(record.value?).ok());
     // The levels come first, after the start of the transaction.
     Some(frames.take(2).any(|frame| frame.api_key == FeatureLevelRecord::API_KEY))

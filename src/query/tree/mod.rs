@@ -314,8 +314,8 @@ impl<'a> Tree<'a> {
     }
 
     /// The record that last set a node.
-    pub(crate) fn last_change_record(&self, node: &Node) -> Option<RecordRef> {
-        self.object(node)?.last_change_record()
+    pub(crate) fn origin_record(&self, node: &Node) -> Option<RecordRef> {
+        self.object(node)?.origin_record()
     }
 
     /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets

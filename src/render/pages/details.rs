@@ -38,7 +38,7 @@ pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>
     let shown: Fields = fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
     let mut rows: Vec<Row> = shown.lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
-        let since = derived.record_time(&object, |object| object.last_change_record());
+        let since = derived.record_time(&object, |object| object.origin_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
     }
     details.page.rows(rows);
@@ -120,7 +120,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
         self.last_changes
-            .extend(self.derived.record_time(object, |object| object.last_change_record()).map(|since| (since, what)));
+            .extend(self.derived.record_time(object, |object| object.origin_record()).map(|since| (since, what)));
     }
 
     fn row_limit(&self) -> usize {
@@ -166,7 +166,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
-            Some((self.derived.record_time(&object(partition), |object| object.last_change_record())?, partition))
+            Some((self.derived.record_time(&object(partition), |object| object.origin_record())?, partition))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
             self.last_changes.push((since, format!("the latest change of a partition ({})", partition.id())));

@@ -70,7 +70,7 @@ fn leaf_paths_select_their_objects() {
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
         let mut below: HashMap<_, Vec<_>> = HashMap::new();
         for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().appears_in_diffs()) {
-            let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.last_change_record()) else {
+            let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.origin_record()) else {
                 continue;
             };
             let kind = id.kind();

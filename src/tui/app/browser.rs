@@ -424,7 +424,7 @@ impl Browser {
                 return match detail
                     .exact_origin_offset
                     .map(Target::RecordAtOffset)
-                    .or(detail.last_change_record.map(Target::Record))
+                    .or(detail.origin_record.map(Target::Record))
                 {
                     Some(target) => self.go(target),
                     None => Some("it has no record: select something inside it".to_owned()),
@@ -446,7 +446,7 @@ impl Browser {
     /// The commands available now, most useful first, except movement.
     pub(crate) fn available_commands(&self) -> Vec<Command> {
         let (screen, view) = (self.screen(), self.active_view());
-        let is_object = self.detail.as_ref().is_some_and(|detail| detail.last_change_record.is_some());
+        let is_object = self.detail.as_ref().is_some_and(|detail| detail.origin_record.is_some());
         let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {
             commands.push(Command::Back);

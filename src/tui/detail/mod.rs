@@ -36,7 +36,7 @@ pub(super) struct DetailPane {
     pub(super) selection: Selection,
     /// Its path, escaped.
     pub(super) path: String,
-    pub(super) last_change_record: Option<RecordRef>,
+    pub(super) origin_record: Option<RecordRef>,
     /// What is loaded or loading; None while the pane is hidden.
     current_section: Option<Section>,
     page_task: Option<Task<Page>>,
@@ -51,8 +51,8 @@ pub(super) struct DetailPane {
 
 impl DetailPane {
     pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
-        let (path, last_change_record) = match &selection {
-            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().last_change_record(node)),
+        let (path, origin_record) = match &selection {
+            Selection::Node(node) => (ctx.tree().path(node), ctx.tree().origin_record(node)),
             Selection::Custom(details) => (details.object_path.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
@@ -63,7 +63,7 @@ impl DetailPane {
         Self {
             selection,
             path,
-            last_change_record,
+            origin_record,
             current_section: None,
             page_task: None,
             exact_times_task: None,
@@ -94,7 +94,7 @@ impl DetailPane {
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
                 let origin =
-                    ctx.state.image().log().origin(self.last_change_record?).filter(|origin| !origin.in_snapshot)?;
+                    ctx.state.image().log().origin(self.origin_record?).filter(|origin| !origin.in_snapshot)?;
                 let offset = origin.offset.to_string();
                 let raw = (self.current_section == Some(Section::Bytes)).then_some("--raw");
                 ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
@@ -166,7 +166,7 @@ impl DetailPane {
     }
 
     fn load(&mut self, section: Section, ctx: &Context) {
-        let missing = match (section, self.last_change_record) {
+        let missing = match (section, self.origin_record) {
             (Section::Summary | Section::AllFields, _) => {
                 let (selection, all) = (self.selection.clone(), section == Section::AllFields);
                 return self.page_task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
@@ -205,7 +205,7 @@ impl DetailPane {
     /// Handles a command; None if it does not apply.
     pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match &mut self.hex_view {
-            Some(_) if command == Command::Open => Some(Response::Go(Target::Record(self.last_change_record?))),
+            Some(_) if command == Command::Open => Some(Response::Go(Target::Record(self.origin_record?))),
             Some(bytes) => bytes.try_handle(command, height).then_some(Response::Handled),
             None if matches!(command, Command::Open | Command::Right) => {
                 Some(Response::Go(Target::from_link(self.page_view.link(self.page_view.list.cursor())?)))

@@ -42,7 +42,7 @@ pub(super) fn describe_with_exact_times(
 ) -> Option<(Page, Option<Offset>)> {
     ctx.with_derived_state(progress, |derived| {
         let object = node.object_id().and_then(|id| derived.object(id));
-        let since = object.and_then(|object| derived.record_time(&object, |object| object.last_change_record()));
+        let since = object.and_then(|object| derived.record_time(&object, |object| object.origin_record()));
         (
             describe_node(node, shows_all_fields, derived, ctx),
             since.filter(|since| since.is_exact).map(|since| since.offset),
