@@ -5,7 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, TopicIdFile};
+use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary, StateWithDeletedTopics, TopicIdFile};
 use crate::image::record_location;
 use crate::log::Origin;
 use crate::predict::partition_dirs::{DirClass, DirClassification, DirStartupAction, ReplicaInventory};
@@ -21,7 +21,7 @@ pub(super) fn check_partition_dirs<'a>(
     metadata: Option<&'a StateWithDeletedTopics>,
 ) -> impl Iterator<Item = Problem> {
     inventory.classified_dirs(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
-        let mut problem = check_partition_dir(log_dir, dir, classification)
+        let mut problem = check_partition_dir(node, log_dir, dir, classification)
             .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
         problem.effect = (classification.action == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
@@ -30,7 +30,12 @@ pub(super) fn check_partition_dirs<'a>(
 }
 
 /// The problems that need nothing from the metadata but the classification.
-fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &DirClassification) -> Option<Problem> {
+fn check_partition_dir(
+    node: &Node,
+    log_dir: &LogDir,
+    dir: &PartitionDir,
+    classification: &DirClassification,
+) -> Option<Problem> {
     let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
     Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
         (DirClass::Stray, ..) => {
@@ -72,16 +77,17 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
         (_, TopicIdFile::Unreadable(reason), _) => {
             Problem::without_location(Code::UnreadableDirectory, format!("{name} was not read: {reason}"))
         }
-        (DirClass::Duplicate, _, assigned) => {
-            let choice = assigned.map_or("see which of the two has the newer records".to_owned(), |id| {
-                format!("keep the one in directory {id}, which the metadata names")
-            });
+        (DirClass::Duplicate, ..) => {
+            let choice = find_complete_copy(node, dir).map_or_else(
+                || format!("see with kafka-dump-log which {name} has all offsets, and keep it"),
+                |disk| format!("keep {}, which has all offsets", disk.path.join(&**name).display()),
+            );
             Problem::without_location(
                 Code::DuplicateDirectory,
                 format!("{} has another directory in these log directories", subject()),
             )
             .kafka_behavior("refuses to start while both are there")
-            .fix(Fix::new(choice + ", and move the other one away"))
+            .fix(Fix::new(choice + "; move the other one out of the log directories"))
         }
         (DirClass::WrongLogDir, _, Some(assigned)) => {
             Problem::without_location(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
@@ -90,6 +96,22 @@ fn check_partition_dir(log_dir: &LogDir, dir: &PartitionDir, classification: &Di
         }
         _ => return None,
     })
+}
+
+/// Of a node's disks with the partition of `dir`, one whose log has all that the others have. The assignment in the
+/// metadata says nothing about that: a move between disks may have been interrupted at any point.
+fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogDir> {
+    let copies = node.log_dirs.iter().filter_map(|disk| Some((disk, disk.find_replica_of(dir)?)));
+    let logs: Vec<_> = copies.map(|(disk, copy)| Some((disk, copy.summarize(disk).ok()?))).collect::<Option<_>>()?;
+    let is_complete = |own: &PartitionSummary| {
+        let mut others = logs.iter().map(|(_, log)| log).filter(|log| log.last_epoch.is_some());
+        own.end_after_corrupt_batch.is_none()
+            && others.all(|log| own.last_epoch >= log.last_epoch && own.has_all_in(&(log.start_offset..log.end_offset)))
+    };
+    logs.iter()
+        .find(|(_, log)| is_complete(log))
+        .map(|(disk, _)| *disk)
+        .filter(|_| logs.len() > 1 && dir.suffix.is_none())
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its broker.
