@@ -8,7 +8,6 @@ use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_placeholder_value, should_mask_config};
-use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -54,7 +53,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let lacks_dirs = |index: &NodeIndex| {
         let (node, own) = (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
         own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
-            || node.config.as_ref().is_some_and(|file| count_distinct_dirs(file) > node.log_dirs.len().max(1))
+            || node.config.as_ref().is_some_and(|file| file.all_dirs().len() > node.log_dirs.len().max(1))
     };
     let partial = cluster.node_indexes().filter(lacks_dirs).filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
@@ -68,8 +67,13 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
         phrases.push(format!("whether log.dirs leads to the files of {}", join_with_noun("node", &renamed)));
     }
     let mut partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
-    if partitions.any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_))) {
+    if partitions.any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink)) {
         phrases.push("the partition directories that are links or not readable".to_owned());
+    }
+    if cluster.log_dirs().any(|dir| dir.has_other_owner_than_its_files()) {
+        phrases.push(
+            "whether Kafka's user may write to its files (they and their directory have different owners)".to_owned(),
+        );
     }
     let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
@@ -86,13 +90,6 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
         phrases.push("server.properties".to_owned());
     }
     phrases
-}
-
-/// Kafka 4.4.0 ignores a repeated entry of `log.dirs`. Masked ones only look alike.
-fn count_distinct_dirs(file: &ServerProperties) -> usize {
-    let (unknown, known): (Vec<_>, Vec<_>) =
-        file.all_dirs().into_iter().partition(|dir| is_placeholder_value(dir.to_str()));
-    unknown.len() + known.into_iter().unique().count()
 }
 
 /// Whether its configuration has only other names than its log directories: a renamed copy, or a typo.

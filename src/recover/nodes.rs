@@ -364,8 +364,8 @@ fn controller_endpoints(file: &ServerProperties) -> Vec<Endpoint> {
         let is_usable = !["", "0.0.0.0", "::"].contains(&host) && !host.contains('$');
         is_usable.then(|| (name.trim().to_uppercase(), host.to_owned(), port))
     };
-    let names = file.get("controller.listener.names").unwrap_or_default().split(',');
-    names.map(endpoint).collect::<Option<_>>().unwrap_or_default()
+    let names = file.get_list("controller.listener.names").unwrap_or_default();
+    names.into_iter().map(endpoint).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// A directory id that depends only on `seed`, so that planning twice gives one plan.

@@ -371,7 +371,7 @@ impl Code {
             Self::DuplicateDirectory => help(
                 "A replica was being moved from disk to disk, or was copied by hand.",
                 "Kafka refuses to start with two directories of one partition.",
-                "Move the older one out of the log directories.",
+                "Keep the one that has all offsets, and move the other out of the log directories.",
             ),
             Self::RecreatedTopic => help(
                 "The topic was deleted while the broker was down, and another one has its name now.",
@@ -396,7 +396,8 @@ impl Code {
             Self::MisnamedDirectory => help(
                 "Somebody renamed the directory, or copied partition.metadata from another one.",
                 "The broker opens it under its name, and does not find it for its topic.",
-                "Give the directory its right name before the broker starts.",
+                "Give the directory its right name before the broker starts. If that name is taken, move it out of the log \
+                 directory instead.",
             ),
             Self::WrongLogDir => help(
                 "The replica was moved from disk to disk by hand.",
@@ -449,8 +450,7 @@ impl Code {
             ),
             Self::WrongOwner => help(
                 "Another user, often root, wrote the file: Kafka ran as that user once, or the file was copied in.",
-                "Kafka takes a log directory offline if it may not use a file in it, and stops if that has the metadata. \
-                 Run as root, it does not notice.",
+                "Unless it runs as root, Kafka takes the log directory offline. If the metadata is on that disk, it stops.",
                 "Give the log directory and all in it back to Kafka's user with chown -R. Delete nothing.",
             ),
             Self::PartlyAppliedPlan => help(

@@ -56,9 +56,9 @@ fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> V
     let files = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).filter(is_controller);
     let mut endpoints: Vec<ControllerAddress> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
-        let names = file.get("controller.listener.names").unwrap_or_default();
+        let names = file.get_list("controller.listener.names").unwrap_or_default();
         let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
-        let listeners = listeners.filter(|(name, ..)| names.split(',').any(|own| Some(own.trim()) == *name));
+        let listeners = listeners.filter(|(name, ..)| name.is_some_and(|name| names.contains(&name)));
         let own_entry = file.addresses(STATIC_VOTERS_KEY).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
         endpoints.extend(listeners.chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
     }

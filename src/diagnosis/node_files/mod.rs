@@ -113,7 +113,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
             Problem::new(Code::BadSideFile, Location::file(dir.path.join(name)), format!("{name} is malformed"));
         problems.push(problem.severity(Severity::Error).kafka_behavior(FAILS_LOG_DIR));
     }
-    // Checked with Kafka 4.4.0: it starts without the file, but not with a malformed one.
+    // Checked with Kafka 4.4.0: a missing or empty file does no harm.
     for path in dir.malformed_epoch_files() {
         let summary = format!("{} is malformed", path.strip_prefix(&dir.path).unwrap_or(&path).display());
         let problem = Problem::new(Code::BadSideFile, Location::file(path), summary).severity(Severity::Error);

@@ -8,7 +8,7 @@ use crate::source::{EntryKind, FilePermissions};
 use std::path::PathBuf;
 
 /// Reports the first such file of each disk. One `chown -R` repairs the rest too.
-// Checked with Kafka 4.4.0, for each kind of file and on both kinds of disk.
+// Checked with Kafka 4.4.0: a failure of the disk with the metadata stops the node, that of another disk does not.
 pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
     let Some(user) = node.kafka_user() else { return Vec::new() };
     let mut disks = node.log_dirs.iter().map(|dir| find_in_log_dir(node, dir, user));
@@ -39,8 +39,9 @@ fn find_in_log_dir(node: &Node, dir: &LogDir, user: FilePermissions) -> Option<(
     dir.properties()?;
     // Root often makes the directory for a copy of the files, but hardly puts the configuration beside it.
     let is_original = node.config.is_some() || dir.kafka_user.is_none();
-    // Another owner may be Kafka's real user, and Kafka may be in any group.
-    let is_root_only = dir.storage.permissions(&dir.path).is_some_and(|own| own.uid == 0 && own.mode & 0o020 == 0);
+    // Another owner may be Kafka's real user, and Kafka may be a member of any group but root's.
+    let is_root_only =
+        dir.storage.permissions(&dir.path).is_some_and(|own| own.uid == 0 && (own.gid == 0 || own.mode & 0o020 == 0));
     let itself = (is_original && is_root_only).then(|| dir.path.to_path_buf());
     let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
     let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS).chain(bootstrap);

@@ -64,7 +64,7 @@ pub struct PartitionDir {
     pub topic_id: TopicIdFile,
     /// The last leader epoch in its `leader-epoch-checkpoint`.
     pub leader_epoch: Option<Epoch>,
-    /// Whether Kafka cannot parse that file.
+    /// Whether that file could be read, but not parsed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_malformed_epochs: bool,
     /// Set if Kafka's user may not write to it, or to its newest segment.
@@ -165,12 +165,14 @@ impl PartitionDir {
         };
         if entry.kind == EntryKind::Link {
             // An archive cannot show whether a link leads anywhere outside it.
-            let is_broken = storage.archive().is_none() && !storage.is_dir(&entry.path);
+            let is_broken = storage.archive().is_none()
+                && storage.list(&entry.path).is_err_and(|error| error.kind() != io::ErrorKind::PermissionDenied);
             return Some(if is_broken { Self { topic_id: TopicIdFile::BrokenLink, ..dir } } else { dir });
         }
         dir.topic_id = read_topic_id(storage, &entry.path)?;
         let epochs = LeaderEpochs::load(storage, &entry.path);
-        dir.has_malformed_epochs = matches!(epochs, Err(SideFileError::Invalid(_)));
+        dir.has_malformed_epochs = matches!(epochs, Err(SideFileError::Invalid(_)))
+            && storage.head_and_size(&entry.path.join("leader-epoch-checkpoint"), 1).is_ok();
         dir.leader_epoch = epochs.ok().flatten().and_then(|file| Some(file.entries.last()?.0));
         let mut newest = None;
         for file in storage.entries(&entry.path).unwrap_or_default() {
@@ -363,6 +365,12 @@ impl LogDir {
     pub(crate) fn malformed_epoch_files(&self) -> impl Iterator<Item = PathBuf> {
         let dirs = self.partitions.iter().filter(|dir| dir.has_malformed_epochs);
         dirs.map(|dir| self.path.join(&*dir.name).join("leader-epoch-checkpoint"))
+    }
+
+    /// Either is then Kafka's user: the files may have been restored as root, or Kafka may run as root.
+    pub(crate) fn has_other_owner_than_its_files(&self) -> bool {
+        let owner = self.storage.permissions(&self.path).filter(|owner| owner.uid != 0 && self.properties().is_some());
+        owner.is_some_and(|owner| self.kafka_user.is_none_or(|user| user.uid != owner.uid))
     }
 
     /// Whether it has neither partitions nor a metadata log.

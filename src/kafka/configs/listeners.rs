@@ -5,6 +5,7 @@
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
@@ -39,11 +40,12 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
         return Some(format!("two {LISTENERS} have the port {port}"));
     }
     let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
-    if let Some(name) = own.iter().chain(&advertised).chain(&controllers).find(|name| !mapped.contains(name)) {
+    let (mapped, controllers) = (BTreeSet::from_iter(mapped), BTreeSet::from_iter(controllers));
+    if let Some(name) = own.iter().chain(&advertised).chain(&controllers).find(|name| !mapped.contains(*name)) {
         return Some(format!("{PROTOCOL_MAP} has no protocol for the listener {name}"));
     }
     let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
-    let controller_count = own.iter().filter(|name| controllers.contains(name)).count();
+    let controller_count = own.iter().filter(|name| controllers.contains(*name)).count();
     if controllers.is_empty() || is_controller != (controller_count > 0) || !is_broker && controller_count < own.len() {
         return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"));
     }

@@ -92,7 +92,7 @@ pub(crate) fn value_error_since_release(key: &str, value: &str, oldest: Release)
 /// Only the type, range and allowed words are checked, and not how configs depend on each other.
 pub(crate) fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
-    // A bundle masks a number or a boolean only if it is none.
+    // A masked text may be valid. A number or a boolean is only masked if it is invalid.
     let is_masked_text = matches!(definition.kind, Type::String | Type::List) && value.contains(REDACTED);
     if !definition.exists_in_release(release) || value.contains("${") || is_masked_text {
         return None;

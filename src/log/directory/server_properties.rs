@@ -3,7 +3,7 @@
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_properties;
 use crate::source::Storage;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -55,10 +55,16 @@ impl ServerProperties {
         Self { path: Arc::clone(&self.path), properties: parse_properties(text).unwrap_or_default() }
     }
 
+    /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a masked entry is no path.
+    pub(crate) fn log_dirs(&self) -> Option<Vec<&str>> {
+        let (mut dirs, mut seen) = (self.get_list("log.dirs").or_else(|| self.get_list("log.dir"))?, HashSet::new());
+        dirs.retain(|dir| !dir.contains('/') || seen.insert(*dir));
+        Some(dirs)
+    }
+
     /// `metadata.log.dir` if it is set, then the other `log.dirs`.
     pub(crate) fn all_dirs(&self) -> Vec<&Path> {
-        let list = self.get_list("log.dirs").or_else(|| self.get_list("log.dir")).unwrap_or_default();
-        let mut dirs: Vec<_> = list.into_iter().map(Path::new).collect();
+        let mut dirs: Vec<_> = self.log_dirs().into_iter().flatten().map(Path::new).collect();
         if let Some(first) = self.get("metadata.log.dir").map(|dir| Path::new(dir.trim())) {
             if let Some(index) = dirs.iter().position(|dir| *dir == first) {
                 dirs.remove(index);
@@ -87,8 +93,8 @@ impl ServerProperties {
         &'a self,
         key: &str,
     ) -> impl Iterator<Item = (Option<&'a str>, &'a str, u16)> + use<'a> {
-        self.get(key).unwrap_or_default().split(',').filter_map(|entry| {
-            let (rest, port) = entry.trim().rsplit_once(':')?;
+        self.get_list(key).into_iter().flatten().filter_map(|entry| {
+            let (rest, port) = entry.rsplit_once(':')?;
             let (label, host) = rest.split_once('@').or_else(|| rest.split_once("://")).unzip();
             Some((label, host.unwrap_or(rest), port.parse().ok()?))
         })

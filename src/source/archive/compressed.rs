@@ -100,7 +100,7 @@ impl<R: BufRead> TarInput for Decompressor<R> {
         let (mut rest, mut block) = (self.take(MAX_PADDING), [0; _]);
         while fill(&mut rest, &mut block)? == block.len() {
             if is_header(&block) {
-                return Err(io::Error::other("another archive follows its end, and each must be a file of its own"));
+                return Err(io::Error::other("a second archive is appended to it; give each as a file of its own"));
             }
         }
         Ok(())

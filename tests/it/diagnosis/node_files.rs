@@ -1,4 +1,5 @@
-//! One fault at a time in the files of a real, healthy node. Kafka 4.4.0 was started on each fault and each near miss.
+//! One fault at a time in the files of a real node. The verdicts on settings, owners, leader epochs and links are those
+//! of Kafka 4.4.0.
 
 use crate::cli::{arg, codes, kraftlens, only_cluster, problems, steps};
 use crate::recover::Drill;
@@ -101,15 +102,48 @@ fn broken_link_is_an_error_only_in_place_of_a_replica() {
     let (broker, replica, moved) = (drill.path("broker-4"), drill.path("broker-4/data/orders-0"), drill.path("moved"));
     fs::rename(&replica, &moved).unwrap();
     std::os::unix::fs::symlink(&moved, &replica).unwrap();
+    assert!(audit(&broker)["notSeen"].to_string().contains("links"));
     std::os::unix::fs::symlink("/nowhere", drill.path("broker-4/data/old-0")).unwrap();
     assert!(codes_also_in_bundle(&broker).is_empty());
-    assert!(audit(&broker)["notSeen"].to_string().contains("links"));
     drill.remove("moved");
     assert_eq!(codes_also_in_bundle(&broker), ["missing-replica"]);
     assert_eq!(drill.refusal(&Default::default()), Reason::Unreadable);
 }
 
-/// Packs a node whose files are those of user 1000, except the path `foreign`, which is root's.
+/// As after a move between disks that was interrupted while it copied, or while it deleted.
+#[test]
+fn duplicate_partition_keeps_the_copy_with_the_messages() {
+    for empties_original in [true, false] {
+        let drill = Drill::new("several-disks");
+        let mut segments =
+            walk(&drill.path("broker-6/data2")).into_iter().filter(|path| path.ends_with("00000000000000000000.log"));
+        let segment = segments
+            .find(|path| path.metadata().unwrap().len() > 0 && !path.to_str().unwrap().contains("-delete"))
+            .unwrap();
+        let original = segment.parent().unwrap();
+        let copy = drill.path("broker-6/data").join(original.file_name().unwrap());
+        copy_dir(original, &copy);
+        let (emptied, complete) = if empties_original { (original, &*copy) } else { (&*copy, original) };
+        let logs = walk(emptied).into_iter().filter(|path| path.extension().is_some_and(|end| end == "log"));
+        logs.for_each(|path| fs::remove_file(path).unwrap());
+        let plan = audit(&drill.path("broker-6"))["plan"].to_string();
+        assert!(
+            plan.contains(&format!("keep {},", arg(complete))) && !plan.contains(&format!("keep {},", arg(emptied))),
+            "{plan}"
+        );
+    }
+}
+
+#[test]
+fn blank_meta_properties_has_the_same_cause_in_a_bundle() {
+    let drill = Drill::healthy();
+    let (broker, bundle) = (drill.path("broker-4"), drill.path("b.tgz"));
+    fs::write(broker.join("data/meta.properties"), "").unwrap();
+    assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
+    assert!([broker, bundle].iter().all(|path| audit(path)["problems"].to_string().contains("0 bytes")));
+}
+
+/// Packs a node whose files are those of user 1000, except the path `foreign`, which is root's. `DIR/` means all that is in it.
 fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u64, u32)) {
     let mut tar = tar::Builder::new(fs::File::create(tar_file).unwrap());
     let files = walk(node);
@@ -118,7 +152,8 @@ fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u
     paths.dedup();
     assert!(paths.contains(&Path::new(foreign)), "{foreign}");
     for path in paths {
-        let (content, is_foreign) = (fs::read(node.join(path)), path == Path::new(foreign));
+        let content = fs::read(node.join(path));
+        let is_foreign = if foreign.ends_with('/') { arg(path).starts_with(foreign) } else { arg(path) == foreign };
         let mut header = tar::Header::new_gnu();
         header.set_entry_type(if content.is_ok() { tar::EntryType::Regular } else { tar::EntryType::Directory });
         header.set_uid(if is_foreign { 0 } else { 1000 });
@@ -138,6 +173,7 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     fs::write(broker.join("data/.kafka_cleanshutdown"), "").unwrap();
     for (path, access, is_error) in [
         ("data", (0, 0o755), true),
+        ("data", (0, 0o775), true),
         ("data", (2000, 0o2775), false),
         ("data/__cluster_metadata-0", (0, 0o755), true),
         ("data/.lock", (0, 0o644), true),
@@ -155,6 +191,10 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
         let expected = if is_error { &["wrong-owner"][..] } else { &[] };
         assert_eq!(codes_also_in_bundle(&tar_file), expected, "{path} {access:?}");
     }
+    assert!(!audit(&tar_file)["notSeen"].to_string().contains("Kafka's user"));
+    // Kafka stops if it runs as user 1000, but it may just as well run as root.
+    pack_with_owners(&broker, &tar_file, "data/", (0, 0o755));
+    assert!(audit(&tar_file)["notSeen"].to_string().contains("Kafka's user"));
     // Root has made the directory for a copy.
     drill.remove(CONFIG);
     pack_with_owners(&broker, &tar_file, "data", (0, 0o755));

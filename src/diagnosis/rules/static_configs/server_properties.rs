@@ -2,6 +2,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
 use crate::image::Image;
 use crate::kafka::configs::{listener_error, value_error_since_release};
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::predict::partition_dirs::assigned_directory;
@@ -9,10 +10,10 @@ use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
     title: "A server.properties that keeps the node out of its quorum",
-    summary: Summary::WithCount("setting(s) of the node {does|do} not fit the quorum"),
+    summary: Summary::WithCount("setting(s) in server.properties {is|are} wrong"),
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
-              is lost or damaged. The file is judged as it is, without `--override` options. Types, ranges, listeners, \
-              roles and voters are checked, but not every rule between two settings.",
+              is lost or damaged. The file is judged as it is, without `--override` options. Types, ranges and the \
+              usual mistakes in listeners, roles and voters are found, but not all that Kafka refuses.",
     advice: "Correct the file and start the node again. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
     server_log_messages: &[
@@ -71,20 +72,23 @@ impl Misconfiguration {
     }
 }
 
-/// A value that no release accepts which can run this cluster. It is not quoted: a remark after it may be a secret.
+/// A value that Kafka refuses. It is not quoted: a remark after it may be a secret.
 fn check_values(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let oldest = levels::first_production_release(context.image().features().metadata_version()?.0)?;
+    // A new node has no metadata.version yet.
+    let level = context.image().features().metadata_version();
+    let oldest = level.and_then(|(level, _)| levels::first_production_release(level)).unwrap_or(Release::new(3, 3));
     let invalid_voters = || file.static_voters().err().filter(|_| !is_placeholder_value(file.get(STATIC_VOTERS_KEY)));
     let (key, reason) = file
         .entries()
         .find_map(|(key, value)| Some((key, value_error_since_release(key, value, oldest)?)))
         .or_else(|| invalid_voters().map(|_| (STATIC_VOTERS_KEY, "it must list each voter as ID@HOST:PORT".into())))?;
-    let fix = format!("correct {key}: {reason}, and a comment needs a line of its own");
+    let hint = if file.get(key)?.contains('#') { "; a comment needs a line of its own" } else { "" };
+    let fix = format!("correct {key} in server.properties: {reason}{hint}");
     Some(Misconfiguration::refused(&format!("the value of {key} is invalid"), fix))
 }
 
 fn check_listeners(file: &ServerProperties) -> Option<Misconfiguration> {
-    Some(Misconfiguration::refused(&listener_error(file)?, "correct the listeners, as on a node with the same roles"))
+    Some(Misconfiguration::refused(&listener_error(file)?, "correct the listeners in server.properties"))
 }
 
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
@@ -115,22 +119,18 @@ fn check_controller_role(context: &Context<'_>, file: &ServerProperties) -> Opti
     let node = unambiguous_node_id(context, file)?;
     let is_controller = file.get_list("process.roles")?.contains(&"controller");
     match (is_controller, voters.contains(&node)) {
-        (true, false) => Some(Misconfiguration {
-            detail: format!(
-                "process.roles has controller, but {STATIC_VOTERS_KEY} lacks node {node}: it refuses to start"
-            ),
-            fix: format!(
+        (true, false) => Some(Misconfiguration::refused(
+            &format!("process.roles has controller, but {STATIC_VOTERS_KEY} lacks node {node}"),
+            format!(
                 "add node {node} to {STATIC_VOTERS_KEY} if it is a voter, otherwise remove controller from process.roles"
             ),
-        }),
-        (false, true) => Some(Misconfiguration {
-            detail: format!(
-                "{STATIC_VOTERS_KEY} has node {node}, but process.roles lacks controller: it refuses to start"
-            ),
-            fix: format!(
+        )),
+        (false, true) => Some(Misconfiguration::refused(
+            &format!("{STATIC_VOTERS_KEY} has node {node}, but process.roles lacks controller"),
+            format!(
                 "add controller to process.roles if node {node} is a voter, otherwise remove it from {STATIC_VOTERS_KEY}"
             ),
-        }),
+        )),
         _ => None,
     }
 }
@@ -267,7 +267,7 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
 /// their last components.
 // Kafka: KafkaRaftServer.initializeLogDirs.
 fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let dirs = file.get_list("log.dirs").or_else(|| file.get_list("log.dir"))?;
+    let dirs = file.log_dirs()?;
     let configured = file.get("metadata.log.dir").map(str::trim).or(dirs.first().copied())?;
     let dir = std::path::absolute(context.log().dir()?).ok()?;
     let log_dir = dir.parent()?;
@@ -282,7 +282,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 /// The file has fewer log directories than the broker keeps replicas in.
 fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let node = file.node_id()?;
-    let listed = file.get_list("log.dirs").or_else(|| file.get_list("log.dir"))?.len();
+    let listed = file.log_dirs()?.len();
     let used = assigned_dirs(context.image(), node).filter(|dir| !dir.is_reserved()).collect::<BTreeSet<_>>().len();
     (used > listed).then(|| Misconfiguration {
         detail: format!("broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"),
@@ -290,10 +290,9 @@ fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option
     })
 }
 
-/// The directory of each replica of a registered broker.
+/// The directory of each replica of a broker.
 fn assigned_dirs(image: &Image, node: i32) -> impl Iterator<Item = Uuid> {
-    let is_broker = image.cluster().brokers().contains_key(&node);
-    let partitions = image.topics().iter().take_while(move |_| is_broker).flat_map(|topic| topic.partitions());
+    let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
     partitions.filter_map(move |partition| assigned_directory(&image.partition_view(partition), node))
 }
 
