@@ -103,9 +103,10 @@ impl Cause {
         {
             return false;
         }
-        // The fix for one small file may lose data if applied to another.
+        // The fix for one small file or duplicate may lose data if applied to another.
         let has_same_fix = own.location == other.location || !own.fixes.is_empty() && own.fixes == other.fixes;
-        let is_same_kind = own.code == other.code && (own.code != Code::BadSideFile || has_same_fix);
+        let is_same_kind = own.code == other.code
+            && (!matches!(own.code, Code::BadSideFile | Code::DuplicateDirectory) || has_same_fix);
         let is_same_file = own.location.file.as_ref().is_some_and(|file| {
             let kind = FileKind::from_name(&file.file_name().unwrap_or_default().to_string_lossy());
             own.location.file == other.location.file
@@ -115,7 +116,9 @@ impl Cause {
             && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
             || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingLogEnd);
         let lacks_history = own.code == Code::LoneSegment && other.kafka_behavior.is_none();
-        is_same_kind || self.needs_action() && (is_same_file || is_same_cut || lacks_history)
+        // An owner says nothing about the content.
+        is_same_kind
+            || self.needs_action() && (is_same_file && own.code != Code::WrongOwner || is_same_cut || lacks_history)
     }
 }
 

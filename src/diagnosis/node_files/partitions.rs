@@ -79,15 +79,15 @@ fn check_partition_dir(
         }
         (DirClass::Duplicate, ..) => {
             let choice = find_complete_copy(node, dir).map_or_else(
-                || format!("see with kafka-dump-log which {name} has all offsets, and keep it"),
-                |disk| format!("keep {}, which has all offsets", disk.path.join(&**name).display()),
+                || format!("compare the copies of {name} with kafka-dump-log, since each may have messages that the others lack, and keep one"),
+                |disk| format!("keep {}, unless kafka-dump-log finds an invalid batch or a jump in its offsets", disk.path.join(&**name).display()),
             );
             Problem::without_location(
                 Code::DuplicateDirectory,
                 format!("{} has another directory in these log directories", subject()),
             )
-            .kafka_behavior("refuses to start while both are there")
-            .fix(Fix::new(choice + "; move the other one out of the log directories"))
+            .kafka_behavior("refuses to start while there is more than one")
+            .fix(Fix::new(choice + "; move the rest out of the log directories, and delete nothing"))
         }
         (DirClass::WrongLogDir, _, Some(assigned)) => {
             Problem::without_location(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
@@ -98,8 +98,8 @@ fn check_partition_dir(
     })
 }
 
-/// Of a node's disks with the partition of `dir`, one whose log has all that the others have. The assignment in the
-/// metadata says nothing about that: a move between disks may have been interrupted at any point.
+/// Of a node's disks with the partition of `dir`, one whose segment ends cover those of the others. The assignment in
+/// the metadata says nothing about that: a move between disks may have been interrupted at any point.
 fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogDir> {
     let copies = node.log_dirs.iter().filter_map(|disk| Some((disk, disk.find_replica_of(dir)?)));
     let logs: Vec<_> = copies.map(|(disk, copy)| Some((disk, copy.summarize(disk).ok()?))).collect::<Option<_>>()?;

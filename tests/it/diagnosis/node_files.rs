@@ -135,6 +135,21 @@ fn duplicate_partition_keeps_the_copy_with_the_messages() {
 }
 
 #[test]
+fn each_duplicate_is_a_problem_also_if_root_owns_it() {
+    let drill = Drill::new("several-disks");
+    let (broker, tar_file) = (drill.path("broker-6"), drill.path("node.tar"));
+    let is_in_use = |dir: &std::path::PathBuf| dir.join("partition.metadata").exists() && !arg(dir).contains("-delete");
+    let dirs: Vec<_> = crate::support::subdirs(&broker.join("data2")).into_iter().filter(is_in_use).take(2).collect();
+    let copies: Vec<_> = dirs.iter().map(|dir| Path::new("data").join(dir.file_name().unwrap())).collect();
+    dirs.iter().zip(&copies).for_each(|(dir, copy)| copy_dir(dir, &broker.join(copy)));
+    pack_with_owners(&broker, &tar_file, arg(&copies[0]), (0, 0o755));
+    let answer = audit(&tar_file);
+    let owner = answer["problems"].as_array().unwrap().iter().find(|cause| cause["problem"]["code"] == "wrong-owner");
+    assert!(!owner.unwrap().to_string().contains("duplicate-directory"), "{answer}");
+    assert_eq!(codes(&answer).iter().filter(|code| **code == "duplicate-directory").count(), 2, "{answer}");
+}
+
+#[test]
 fn blank_meta_properties_has_the_same_cause_in_a_bundle() {
     let drill = Drill::healthy();
     let (broker, bundle) = (drill.path("broker-4"), drill.path("b.tgz"));
