@@ -2,12 +2,16 @@
 
 use crate::base::problem::Defects;
 use crate::base::text::{Hex, join_and};
+use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES};
 use crate::source::{EntryKind, SourceBuffers, Storage};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// How far above a path the manifest of its bundle is searched for.
+const MAX_BUNDLE_DEPTH: usize = 6;
 
 /// The last member of a bundle. It detects accidents: it is not signed, so whoever changes a file can change it too.
 #[derive(Debug, Serialize, Deserialize)]
@@ -36,8 +40,15 @@ pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
 impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
+    /// Where the manifest has to be, if `path` is inside a bundle.
+    pub(crate) fn find_above(files: &Storage, path: &Path) -> Option<PathBuf> {
+        let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
+        let top = parents.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))))?;
+        Some(if top == Path::new("") { Path::new(".") } else { &top }.join(BUNDLE_MANIFEST))
+    }
+
     /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
-    pub(super) fn load_checked(files: &Storage, path: &Path) -> Result<Self, String> {
+    pub(crate) fn load_checked(files: &Storage, path: &Path) -> Result<Self, String> {
         if files.is_missing(path) {
             return Err("the bundle is cut short: its manifest is missing; copy or pack it again".to_owned());
         }
@@ -45,7 +56,8 @@ impl Manifest {
         let mut manifest = Self::load(files, path).map_err(unchecked)?;
         let changes = manifest.find_changes(files, path).map_err(unchecked)?;
         if !changes.is_empty() {
-            return Err(format!("the bundle differs from its manifest: {}", join_and(&changes)));
+            let advice = "copy it again; to read it as it is, delete kraftlens-manifest.* from the unpacked bundle";
+            return Err(format!("the bundle differs from its manifest: {}; {advice}", join_and(&changes)));
         }
         Ok(manifest)
     }

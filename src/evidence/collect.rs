@@ -8,10 +8,7 @@ use crate::base::problem::{Code, Defect};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
-use crate::log::{
-    BUNDLE_MANIFEST, BUNDLE_TOP_FILES, DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR,
-    ServerProperties, discover,
-};
+use crate::log::{DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR, ServerProperties, discover};
 use crate::source::Storage;
 use itertools::Itertools as _;
 use rayon::prelude::*;
@@ -22,9 +19,6 @@ use std::sync::Arc;
 
 /// More than any cluster has. Comparing logs takes quadratic time, and an archive can hold many tiny ones.
 const MAX_NODES: usize = 1000;
-
-/// How far above a path the manifest of its bundle is searched for.
-const MAX_BUNDLE_DEPTH: usize = 6;
 
 /// Everything that was found in a set of paths.
 #[derive(Debug, Default)]
@@ -112,10 +106,7 @@ impl Collector<'_> {
             Ok(files) => files,
             Err(error) => return self.evidence.read_errors.push(error),
         };
-        // The path may be a part of a bundle.
-        let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
-        let top = parents.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))));
-        self.discovery.manifests.extend(top.map(|dir| dir.join(BUNDLE_MANIFEST)));
+        self.discovery.manifests.extend(Manifest::find_above(&files, path));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.server_properties_files.push(path.to_owned());
         }
@@ -205,10 +196,8 @@ impl Collector<'_> {
 
     /// Gives the nodes of a bundle their unformatted disks. If the bundle was changed, that is their first problem.
     fn apply_manifests(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
-        let load = |path: PathBuf| {
-            let path = if path == Path::new(BUNDLE_MANIFEST) { Path::new(".").join(path) } else { path };
-            (Manifest::load_checked(&self.storage_for(path.parent().unwrap_or(&path)), &path), path)
-        };
+        let load =
+            |path: PathBuf| (Manifest::load_checked(&self.storage_for(path.parent().unwrap_or(&path)), &path), path);
         for (manifest, path) in manifests.into_par_iter().map(load).collect::<Vec<_>>() {
             let root = path.parent().unwrap_or(&path);
             let files = self.storage_for(root);

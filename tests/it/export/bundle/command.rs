@@ -106,10 +106,12 @@ fn altered_bundle_fails_and_names_the_file() {
         let mut tar = tar::Builder::new(fs::File::create(&repacked).unwrap());
         tar.append_dir_all("b", &dir).and_then(|()| tar.finish()).unwrap();
         for path in [&dir, &repacked, &dir.join("data")] {
-            let output = kraftlens(["verify", arg(path)]);
-            assert_eq!(output.status, 2, "{name}");
             assert_eq!(crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(), Some(&"bad-archive"));
-            assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
+            for command in ["verify", "list", "records", "history"] {
+                let output = kraftlens([command, arg(path)]);
+                assert_eq!(output.status, 2, "{command} {name}");
+                assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
+            }
         }
     }
 }
