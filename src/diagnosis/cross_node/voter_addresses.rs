@@ -58,9 +58,12 @@ fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> V
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
         let names = file.get_list("controller.listener.names").unwrap_or_default();
         let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
-        let listeners = listeners.filter(|(name, ..)| name.is_some_and(|name| names.contains(&name)));
-        let own_entry = file.addresses(STATIC_VOTERS_KEY).filter(|(voter, ..)| *voter == Some(&*id.to_string()));
-        endpoints.extend(listeners.chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
+        let listeners: Vec<_> = listeners.filter(|(name, ..)| name.is_some_and(|name| names.contains(&name))).collect();
+        // Under another host name, the port may be forwarded.
+        let own_entry = file.addresses(STATIC_VOTERS_KEY).filter(|(voter, host, _)| {
+            *voter == Some(&*id.to_string()) && listeners.iter().all(|(_, own, _)| own != host)
+        });
+        endpoints.extend(listeners.iter().copied().chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
     }
     let image = cluster.best_node().state().image();
     for controller in image.cluster().controllers().values().filter(|_| !is_controller(&checked_file)) {

@@ -28,7 +28,8 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
     let (roles, own, controllers) = (file.get_list("process.roles")?, names(LISTENERS)?, names(CONTROLLER_NAMES)?);
     let advertised = names(ADVERTISED).unwrap_or_default();
     for (key, names) in [(LISTENERS, &own), (ADVERTISED, &advertised)] {
-        if file.addresses(key).filter(|(name, ..)| name.is_some()).count() < names.len() {
+        let is_host = |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:[]".contains(c));
+        if file.addresses(key).filter(|(name, host, _)| name.is_some() && is_host(host)).count() < names.len() {
             return Some(format!("an entry of {key} is not NAME://HOST:PORT"));
         } else if let Some(name) = names.iter().duplicates().next() {
             return Some(format!("{key} has {name} twice"));
@@ -39,23 +40,32 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
     if let Some((port, _)) = ports.duplicates().find(|(port, _)| *port != 0) {
         return Some(format!("two {LISTENERS} have the port {port}"));
     }
+    let has_protocol = |entry: &&str| {
+        entry.rsplit_once(':').is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()))
+    };
+    if !file.get_list(PROTOCOL_MAP).iter().flatten().all(has_protocol) {
+        return Some(format!("an entry of {PROTOCOL_MAP} does not end in one of {}", PROTOCOLS.join(", ")));
+    }
     let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
     let (mapped, controllers) = (BTreeSet::from_iter(mapped), BTreeSet::from_iter(controllers));
     if let Some(name) = own.iter().chain(&advertised).chain(&controllers).find(|name| !mapped.contains(*name)) {
         return Some(format!("{PROTOCOL_MAP} has no protocol for the listener {name}"));
     }
     let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
-    let controller_count = own.iter().filter(|name| controllers.contains(*name)).count();
+    // Here Kafka compares the names as they are written with the upper-case names of the listeners.
+    let written = BTreeSet::from_iter(file.get_list(CONTROLLER_NAMES)?);
+    let controller_count = own.iter().filter(|name| written.contains(name.as_str())).count();
     if controllers.is_empty() || is_controller != (controller_count > 0) || !is_broker && controller_count < own.len() {
-        return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"));
+        return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} (in upper case) do not fit process.roles"));
     }
-    let (public_key, public) = if advertised.is_empty() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };
+    let (public_key, public) =
+        if file.get(ADVERTISED).is_none() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };
     let is_for_clients = |name: &str| !controllers.contains(&name.to_uppercase());
     let mut unroutable = file.addresses(public_key).filter(|(_, host, _)| *host == "0.0.0.0");
     if unroutable.any(|(name, ..)| public_key == ADVERTISED || name.is_some_and(is_for_clients)) {
         return Some(format!("0.0.0.0 is advertised, so {ADVERTISED} needs an address that others can reach"));
     }
-    match &INTER_BROKER.into_iter().filter_map(names).concat()[..] {
+    match &INTER_BROKER.into_iter().filter_map(|key| Some(names(key)?.concat())).collect_vec()[..] {
         [_, _, ..] => Some(format!("both {} are set", INTER_BROKER.join(" and "))),
         given => {
             let name = given.first().map_or(PROTOCOLS[0], String::as_str);

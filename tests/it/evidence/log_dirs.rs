@@ -554,6 +554,19 @@ fn wrong_voter_port_is_reported() {
 }
 
 #[test]
+fn controller_that_listens_beside_its_voter_entry_is_reported() {
+    // Behind the wildcard, a container may have its port forwarded.
+    for (listener, is_reported) in [("ctl-9.example:9094", true), ("ctl-9.example:9093", false), (":9094", false)] {
+        let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
+            let common = "controller.quorum.voters=9@ctl-9.example:9093\ncontroller.listener.names=CONTROLLER\n";
+            let own = format!("node.id=9\nprocess.roles=controller\nlisteners=CONTROLLER://{listener}\n{common}");
+            fs::write(root.join("controller-9/server.properties"), own).unwrap();
+        });
+        assert_eq!(codes(&answer), ["error server-properties"][..usize::from(is_reported)], "{listener}");
+    }
+}
+
+#[test]
 fn messages_of_deleted_topic_are_warning_unless_broker_runs() {
     let deleted = |dir: &std::path::Path, messages: &str| {
         let dir = dir.join("gone-0.ab-delete");

@@ -77,11 +77,18 @@ fn check_values(context: &Context<'_>, file: &ServerProperties) -> Option<Miscon
     // A new node has no metadata.version yet.
     let level = context.image().features().metadata_version();
     let oldest = level.and_then(|(level, _)| levels::first_production_release(level)).unwrap_or(Release::new(3, 3));
-    let invalid_voters = || file.static_voters().err().filter(|_| !is_placeholder_value(file.get(STATIC_VOTERS_KEY)));
+    let voters =
+        file.get(STATIC_VOTERS_KEY).filter(|text| !text.trim().is_empty() && !is_placeholder_value(Some(text)));
+    let invalid_voters =
+        voters.filter(|text| file.static_voters().is_err() || text.split(',').any(|entry| !entry.contains('@')));
+    // The finest unit wins.
+    let mut retention_keys = ["log.retention.ms", "log.retention.minutes", "log.retention.hours"].into_iter();
+    let retention = retention_keys.find_map(|key| Some((key, file.get(key)?.trim())));
     let (key, reason) = file
         .entries()
         .find_map(|(key, value)| Some((key, value_error_since_release(key, value, oldest)?)))
-        .or_else(|| invalid_voters().map(|_| (STATIC_VOTERS_KEY, "it must list each voter as ID@HOST:PORT".into())))?;
+        .or_else(|| invalid_voters.map(|_| (STATIC_VOTERS_KEY, "it must list each voter as ID@HOST:PORT".into())))
+        .or_else(|| Some((retention.filter(|(_, value)| *value == "0")?.0, "it must be -1, or 1 or more".into())))?;
     let hint = if file.get(key)?.contains('#') { "; a comment needs a line of its own" } else { "" };
     let fix = format!("correct {key} in server.properties: {reason}{hint}");
     Some(Misconfiguration::refused(&format!("the value of {key} is invalid"), fix))
