@@ -60,18 +60,16 @@ type PendingRecord = ((usize, u32), Option<usize>);
 
 /// One pass over batches, which prints the selected records.
 pub(crate) struct RecordWalker<'w, 'l, 'o> {
-    topic_names: TopicNames<'l>,
-    transactions: &'w Transactions,
+    context: FormatContext<'w, 'l>,
     next_transaction: usize,
     current_transaction: Option<usize>,
-    filter: &'w RecordFilter,
     printer: &'w mut Printer<'o>,
     summary: WalkSummary,
 }
 
 impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     pub(crate) fn new(
-        names: TopicNames<'l>,
+        topic_names: TopicNames<'l>,
         filter: &'w RecordFilter,
         transactions: &'w Transactions,
         printer: &'w mut Printer<'o>,
@@ -79,11 +77,9 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         // While following, a transaction may have begun before the first batch.
         let is_open = transactions.starts_in_open_transaction;
         Self {
-            topic_names: names,
-            transactions,
+            context: FormatContext { topic_names, transactions, filter },
             next_transaction: usize::from(is_open),
             current_transaction: is_open.then_some(0),
-            filter,
             printer,
             summary: WalkSummary::default(),
         }
@@ -143,7 +139,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     }
 
     fn print_defects_if_unfiltered<'d>(&mut self, defects: impl Iterator<Item = &'d Defect>) -> io::Result<()> {
-        if self.filter.matches_everything() {
+        if self.context.filter.matches_everything() {
             for defect in defects {
                 self.printer.emit(|formatter, out| formatter.write_defect(defect, out))?;
             }
@@ -152,7 +148,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     }
 
     fn walk_batch(&mut self, batch: &Batch<'l>) -> io::Result<()> {
-        let mut is_batch_printed = self.filter.matches_everything();
+        let mut is_batch_printed = self.context.filter.matches_everything();
         if is_batch_printed {
             self.printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
         }
@@ -188,8 +184,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
 
     /// Formats records on all cores, and prints them in order.
     fn print_records(&mut self, batch: &Batch<'l>, pending: &[PendingRecord], is_printed: &mut bool) -> io::Result<()> {
-        let context =
-            FormatContext { topic_names: &self.topic_names, transactions: self.transactions, filter: self.filter };
+        let context = &self.context;
         let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count: shown, .. }| {
             self.summary.defects.extend(defects);
             self.summary.shown_count += shown;
@@ -227,19 +222,19 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             && (batch.is_trusted() || batch.may_be_applied())
             && let Some(record) = RecordContent::decode(batch, record).metadata_record()
         {
-            self.topic_names.insert(record);
+            self.context.topic_names.insert(record);
         }
     }
 
     /// Advances transaction tracking to `record` and returns the index of its transaction.
     fn track_transaction(&mut self, record: &Record<'_>) -> Option<usize> {
-        let next = self.transactions.get(self.next_transaction);
-        if next.is_some_and(|t| t.begin == record.reference) {
+        let transactions = self.context.transactions;
+        if transactions.get(self.next_transaction).is_some_and(|t| t.begin == record.reference) {
             self.current_transaction = Some(self.next_transaction);
             self.next_transaction += 1;
         }
         let transaction = self.current_transaction;
-        if transaction.and_then(|n| self.transactions.get(n)).is_some_and(|t| t.end == Some(record.reference)) {
+        if transaction.and_then(|n| transactions.get(n)).is_some_and(|t| t.end == Some(record.reference)) {
             self.current_transaction = None;
         }
         transaction
@@ -265,7 +260,7 @@ enum ChunkPart {
 
 /// The context shared by the threads that format records.
 struct FormatContext<'w, 'l> {
-    topic_names: &'w TopicNames<'l>,
+    topic_names: TopicNames<'l>,
     transactions: &'w Transactions,
     filter: &'w RecordFilter,
 }
@@ -297,7 +292,7 @@ impl<'l> FormatContext<'_, 'l> {
             }
             let transaction = transaction.and_then(|n| self.transactions.get(n));
             let context =
-                RecordContext { batch, record, content: &content, topic_names: self.topic_names, transaction };
+                RecordContext { batch, record, content: &content, topic_names: &self.topic_names, transaction };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);
             }
