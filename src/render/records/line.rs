@@ -53,14 +53,6 @@ impl Display for RecordLine<'_, '_, '_> {
 }
 
 impl<'l> RecordLine<'_, '_, 'l> {
-    fn paint_error(&self, text: impl Display) -> String {
-        self.paint.colorize(Tone::Error, text)
-    }
-
-    fn paint_warning(&self, text: impl Display) -> String {
-        self.paint.colorize(Tone::Warning, text)
-    }
-
     /// Formats bytes outside any known field: in hex, or redacted if they may be secret.
     fn format_unparsed(&self, bytes: &[u8]) -> String {
         let RecordContext { batch, record, .. } = self.context;
@@ -117,10 +109,10 @@ impl<'l> RecordLine<'_, '_, 'l> {
         match external {
             DecodedRecord::AssumedCompatible(_, _, frame) => {
                 let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
-                write!(f, "  {}", self.paint_warning(text))?;
+                write!(f, "  {}", self.paint.colorize(Tone::Warning, text))?;
             }
             DecodedRecord::SuppliedIncompatible(_, error) => {
-                write!(f, "  {}", self.paint_error(format!("not applied: {error}")))?
+                write!(f, "  {}", self.paint.colorize(Tone::Error, format!("not applied: {error}")))?
             }
             DecodedRecord::SuppliedTrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
             _ => {}
@@ -138,7 +130,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     /// Writes why the value cannot be read, and the value in hex.
     fn write_unreadable(&self, f: &mut fmt::Formatter<'_>, error: String) -> fmt::Result {
-        write!(f, "{}; ", self.paint_error(error))?;
+        write!(f, "{}; ", self.paint.colorize(Tone::Error, error))?;
         let Some(value) = self.context.record.value else { return f.write_str("null") };
         write!(f, "{} bytes: {}", value.len(), self.format_unparsed(value))
     }
@@ -180,7 +172,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             R::RegisterController(r) => {
                 let names: Vec<_> = r.features.iter().map(|f| f.name.to_str()).collect();
                 if decommission_marker::is_decommissioned(names.iter().map(AsRef::as_ref)) {
-                    write!(f, " {}", self.paint_warning("decommissioned"))?;
+                    write!(f, " {}", self.paint.colorize(Tone::Warning, "decommissioned"))?;
                 }
             }
             R::ClearElr(r) if r.topic_name.is_empty() => return f.write_str("  all topics"),
@@ -209,19 +201,15 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     fn write_leftover(&self, f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-        write!(
-            f,
-            "  {} {}",
-            self.paint_error(format_args!("{} bytes left over:", bytes.len())),
-            self.format_unparsed(bytes)
-        )
+        let label = self.paint.colorize(Tone::Error, format_args!("{} bytes left over:", bytes.len()));
+        write!(f, "  {label} {}", self.format_unparsed(bytes))
     }
 
     fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>) -> fmt::Result {
         let mut result = Ok(());
         dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_root() { String::new() } else { format!(" in {path}") };
-            let label = self.paint_warning(format_args!("unknown tag {tag}{location}:"));
+            let label = self.paint.colorize(Tone::Warning, format_args!("unknown tag {tag}{location}:"));
             result = result.and_then(|()| write!(f, "  {label} {}", self.format_unparsed(bytes)));
         });
         result
