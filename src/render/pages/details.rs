@@ -23,7 +23,8 @@ const MAX_CHANGES: usize = 5;
 /// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
 /// only a snapshot has read "before ...", unless `derived` is `DerivedState::with_full_replay` and the log has the record.
 pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
-    let mut details = DetailsBuilder { tree, derived, verbose, page: Page::default(), last_changes: Vec::new() };
+    let row_limit = if verbose { usize::MAX } else { MAX_ROWS };
+    let mut details = DetailsBuilder { tree, derived, row_limit, page: Page::default(), last_changes: Vec::new() };
     let fields = tree.fields(node, derived);
     let Some(object) = tree.object(node) else {
         let row = |NamedValue { name, value }| Row::new(&*name, format_setting_value(&name, &value));
@@ -48,15 +49,14 @@ pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>
             details.add_configs(ConfigResourceType::TOPIC, topic.name());
             details.add_partitions(topic);
             details.add_acls(topic);
-            details.add_last_changes();
         }
         (Node::Object(Id::Broker(id)), _) => {
             details.track_last_change(&object, "registration changed".to_owned());
             details.add_configs(ConfigResourceType::BROKER, &id.to_string());
-            details.add_last_changes();
         }
         _ => {}
     }
+    details.add_last_changes();
     details.page
 }
 
@@ -103,7 +103,7 @@ fn describe_time(since: EventTime) -> String {
 struct DetailsBuilder<'t, 'a> {
     tree: &'t Tree<'a>,
     derived: &'t DerivedState<'a>,
-    verbose: bool,
+    row_limit: usize,
     page: Page,
     /// When each part of the object was last set.
     last_changes: Vec<(EventTime, String)>,
@@ -123,14 +123,10 @@ impl<'a> DetailsBuilder<'_, 'a> {
             .extend(self.derived.record_time(object, |object| object.origin_record()).map(|since| (since, what)));
     }
 
-    fn row_limit(&self) -> usize {
-        if self.verbose { usize::MAX } else { MAX_ROWS }
-    }
-
-    /// Adds a section with the first of `count` rows, unless there are none.
-    fn add_section(&mut self, heading: &str, mut rows: Vec<Row>, count: usize) {
-        rows.extend(Row::and_n_more(count.saturating_sub(rows.len()) as u64).map(|row| row.with_tone(Tone::Dim)));
-        if count > 0 {
+    /// Adds a section, unless it is empty. `omitted` is the number of rows that did not fit.
+    fn add_section(&mut self, heading: &str, mut rows: Vec<Row>, omitted: usize) {
+        rows.extend(Row::and_n_more(omitted as u64).map(|row| row.with_tone(Tone::Dim)));
+        if !rows.is_empty() {
             self.page.blank_line();
             self.page.line(heading, Tone::Heading);
             self.page.rows(rows);
@@ -147,8 +143,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
             }
             rows.push(self.link_to_object(Row::new(&*key, format_setting_value(&key, &value)), id));
         }
-        let count = rows.len();
-        self.add_section("Configs", rows, count);
+        self.add_section("Configs", rows, 0);
     }
 
     fn add_partitions(&mut self, topic: &'a Topic) {
@@ -157,12 +152,12 @@ impl<'a> DetailsBuilder<'_, 'a> {
             Object::new(log, Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition))
         };
         let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
-        if listed.len() > self.row_limit() {
+        if listed.len() > self.row_limit {
             listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
         }
-        listed.truncate(self.row_limit());
+        listed.truncate(self.row_limit);
         let rows = listed.into_iter().map(|partition| self.partition_row(&object(partition), partition)).collect();
-        self.add_section("Partitions", rows, topic.partitions().len());
+        self.add_section("Partitions", rows, topic.partitions().len().saturating_sub(self.row_limit));
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
@@ -201,7 +196,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn add_acls(&mut self, topic: &Topic) {
         let ids = self.derived.topic_acl_ids(topic.name());
         let (count, mut rows) = (ids.len(), Vec::new());
-        for acl in ids.into_iter().take(self.row_limit()).filter_map(|id| self.derived.object(Id::Acl(id))) {
+        for acl in ids.into_iter().take(self.row_limit).filter_map(|id| self.derived.object(Id::Acl(id))) {
             let text = |field| acl.get(field).map(|value| value.to_line()).unwrap_or_default();
             let (principal, operation, name, host) =
                 (text("principal"), text("operation"), text("resourceName"), text("host"));
@@ -222,7 +217,8 @@ impl<'a> DetailsBuilder<'_, 'a> {
             ));
         }
         sort_by(&mut rows, |a, b| (&a.label, &a.text).cmp(&(&b.label, &b.text)));
-        self.add_section("ACLs", rows, count);
+        let omitted = count - rows.len();
+        self.add_section("ACLs", rows, omitted);
     }
 
     /// The newest changes whose results are still there. Those that a snapshot hides share one row.
@@ -237,8 +233,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
             let what = if rows.is_empty() { "everything; the files do not say when" } else { "the rest" };
             rows.extend((rows.len() < MAX_CHANGES).then(|| row((since, what.to_owned())).with_tone(Tone::Dim)));
         }
-        let count = rows.len();
-        self.add_section("Last changes", rows, count);
+        self.add_section("Last changes", rows, 0);
     }
 }
 

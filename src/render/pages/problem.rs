@@ -59,17 +59,13 @@ impl Page {
 
 const MAX_LISTED_OBJECTS: usize = 3;
 
-fn labeled_fact_rows(problem: &Problem) -> impl Iterator<Item = Row> {
-    problem.labeled_facts.iter().map(|(label, text)| Row::new(label, text))
-}
-
 /// The consequences and evidence of a cause, the most telling first.
 pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
     let dir = problem.location.file.as_deref().and_then(Path::parent);
-    let mut rows: Vec<Row> = consequence_rows(problem).chain(labeled_fact_rows(problem)).collect();
+    let mut rows: Vec<Row> = fact_rows(problem).collect();
     rows.extend(affected_rows(problem, MAX_LISTED_OBJECTS));
     if problem.affected.is_none()
         && problem.location != Location::default()
@@ -120,7 +116,7 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_DETAILS) {
         rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
     }
-    rows.extend(consequence_rows(problem).chain(labeled_fact_rows(problem)));
+    rows.extend(fact_rows(problem));
     rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     rows.extend(problem.loads_if_record_skipped.map(|loads| {
         let not = if loads { "" } else { "also " };
@@ -149,9 +145,9 @@ fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
     rows
 }
 
-/// `offline   1 partition: orders-1`
-pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
-    problem.consequences.iter().map(|consequence| {
+/// The consequences, as in `offline   1 partition: orders-1`, and then the labeled facts.
+fn fact_rows(problem: &Problem) -> impl Iterator<Item = Row> {
+    let consequences = problem.consequences.iter().map(|consequence| {
         let count = counted(Thousands(consequence.partition_count), "partition", "partitions");
         let name = match (&consequence.first_partition, consequence.partition_count) {
             (Some(name), 1) => format!(": {name}"),
@@ -162,7 +158,8 @@ pub(crate) fn consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
             (None, _) => String::new(),
         };
         Row::new(consequence.kind.label(), count + &name)
-    })
+    });
+    consequences.chain(problem.labeled_facts.iter().map(|(label, text)| Row::new(label, text)))
 }
 
 fn describe_loss(loss: &DataLoss) -> Option<String> {
