@@ -6,13 +6,13 @@
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
 use crate::base::text::{Append as _, escape};
-use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind};
+use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, file_name};
 use crate::record::json::{JsonWriter, write_record_prefix};
 use crate::record::schema::Schemas;
 use crate::record::{ControlRecord, ControlRecordError, Frame, JsonTemplate, Text, dynamic};
 use crate::render::records::{RecordContext, redaction};
+use std::borrow::Cow;
 use std::fmt;
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The prefix of lines that kafka-dump-log does not print.
@@ -37,9 +37,8 @@ impl DumpLogFormatter {
         out.push_str(&format!("{NOTE_PREFIX}{message}{end}\n"));
     }
 
-    fn display_path(&self, path: &Path) -> String {
-        let path = path.to_string_lossy();
-        if self.is_terminal { escape(&path).into_owned() } else { path.into_owned() }
+    fn escape_if_terminal<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        if self.is_terminal { escape(text) } else { text.into() }
     }
 
     /// Appends JSON that may contain input text, escaping it on a terminal.
@@ -140,9 +139,9 @@ impl RecordFormatter for DumpLogFormatter {
 
     fn begin_file(&mut self, file: &LogFile, out: &mut String) {
         let path = &file.path;
-        out.add("Dumping ").add(&self.display_path(path)).add("\n");
+        out.add("Dumping ").add(&self.escape_if_terminal(&path.to_string_lossy())).add("\n");
         // Kafka uses the name alone.
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let name = file_name(path);
         if name == "bootstrap.checkpoint" {
             return out.push_str("KRaft bootstrap snapshot\n");
         }
@@ -214,7 +213,7 @@ impl RecordFormatter for DumpLogFormatter {
         for (n, (key, _)) in record.headers().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
             let key = Text::new(key).to_str();
-            let key = if self.is_terminal { escape(&key) } else { key.as_ref().into() };
+            let key = self.escape_if_terminal(&key);
             out.push_str(if hidden { redaction::REDACTED } else { &key });
         }
         out.push(']');
@@ -248,7 +247,7 @@ impl RecordFormatter for DumpLogFormatter {
         if !quiet {
             self.report_fatal(format_args!("no batch at position {}", file.tail_start), out);
         }
-        let name = self.display_path(file.path.file_name().unwrap_or_default().as_ref());
+        let name = self.escape_if_terminal(&file_name(&file.path)).into_owned();
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 
