@@ -2,7 +2,7 @@
 
 use super::{Node, TopicsBy, Tree};
 use crate::base::problem::Severity;
-use crate::base::text::{ByteSize, Thousands};
+use crate::base::text::{ByteSize, Thousands, counted};
 use crate::image::{BrokerState, Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd};
 use crate::kafka::levels;
 use crate::model::{Id, Kind, Object, ObjectData, Value};
@@ -126,8 +126,7 @@ impl Tree<'_> {
             },
             Node::StaticConfigs => match self.child_nodes(node).len() {
                 0 => Annotation::plain("not reported"),
-                1 => Annotation::plain("1 broker"),
-                n => Annotation::plain(format!("{} brokers", thousands(n))),
+                n => Annotation::plain(counted(thousands(n), "broker", "brokers")),
             },
             Node::ProgramVersion => Annotation::plain(env!("CARGO_PKG_VERSION")),
             Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Annotation::default(),

@@ -55,8 +55,9 @@ impl Filter {
         let one_partition = text.rsplit_once('-').filter(|_| kind == Kind::Partition).and_then(|(topic, number)| {
             let number = Operand::Literal(number.parse::<i32>().ok()?.into());
             let partition = Operand::Field(kind.field("partition").ok()?);
+            let suffix = Substring { is_suffix: true, ..Substring::new(topic) };
             Some(Expression::All(vec![
-                Expression::Predicate(Predicate::Search(fields.clone(), Substring::suffix(topic))),
+                Expression::Predicate(Predicate::Search(fields.clone(), suffix)),
                 Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
             ]))
         });
@@ -129,10 +130,6 @@ struct Substring {
 impl Substring {
     fn new(text: &str) -> Self {
         Self { text: text.to_owned(), ignore_case: !text.contains(char::is_uppercase), is_suffix: false }
-    }
-
-    fn suffix(text: &str) -> Self {
-        Self { is_suffix: true, ..Self::new(text) }
     }
 
     fn occurs_in(&self, text: &str) -> bool {
