@@ -163,14 +163,12 @@ impl Planner<'_> {
     fn plan_start_without_repair(&mut self) {
         let best = self.cluster.best_node();
         self.plan.loss = self.with_replica_loss(best.state(), Loss::default());
-        if !self.try_forbid_lossy_start(best.state())
-            && self.startable_nodes.len() > 1
-            && self.diagnosis.worst_severity().is_none()
-        {
-            let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
-            if is_stopped && self.startable_voters().len() >= self.voters.majority() {
-                self.push(Action::Start { nodes: self.nodes_to_start() }, None);
-            }
+        if self.try_forbid_lossy_start(best.state()) || self.diagnosis.worst_severity().is_some() {
+            return;
+        }
+        let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
+        if is_stopped && self.startable_nodes.len() > 1 && self.startable_voters().len() >= self.voters.majority() {
+            self.push(Action::Start { nodes: self.nodes_to_start() }, None);
         }
     }
 

@@ -87,10 +87,7 @@ impl Loss {
             }
             let fork = (!cluster.agrees_with_best(index)).then(|| first_difference(surviving.image().log(), &node.log));
             let has_damaged_header = cluster.damaged_headers.contains_key(&index);
-            let from = match (has_damaged_header, fork.flatten()) {
-                (false, Some(fork)) => fork.min(end),
-                _ => end,
-            };
+            let from = fork.flatten().filter(|_| !has_damaged_header).map_or(end, |fork| fork.min(end));
             // The offsets in a damaged header mean nothing.
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
             let unread = unreadable_offset_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
