@@ -12,6 +12,7 @@ use crate::kafka::codes::{
 use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
+use std::cmp::Reverse;
 use std::collections::HashMap;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,9 +104,8 @@ impl<'a> Acl<'a> {
         is_everywhere && self.principal.bytes() == WILDCARD_PRINCIPAL && self.host.bytes() == WILDCARD
     }
 
-    /// Sort key of the resource pattern. A prefix sorts before the names it covers.
-    fn resource_key(&self) -> (i8, Text<'a>, std::cmp::Reverse<i8>) {
-        (self.resource_type.0, self.resource_name, std::cmp::Reverse(self.pattern_type.0))
+    fn resource_key(&self) -> ResourcePattern<'a> {
+        (self.resource_type.0, self.resource_name, Reverse(self.pattern_type.0))
     }
 
     fn entry_key(&self) -> (Text<'a>, Text<'a>, i8, i8) {
@@ -204,9 +204,9 @@ impl<'a> Acls<'a> {
             if first.pattern_type == AclPatternType::PREFIXED && prefixes.len() < MAX_TOPIC_NAME_LEN {
                 prefixes.push(first);
             }
-            let all = (first.resource_type.0, AclPatternType::LITERAL.0, Text::new(WILDCARD));
-            let mut patterns: Vec<ResourcePattern<'a>> = prefixes.iter().map(|acl| resource_pattern(acl)).collect();
-            for more in [all, resource_pattern(first)] {
+            let all = (first.resource_type.0, Text::new(WILDCARD), Reverse(AclPatternType::LITERAL.0));
+            let mut patterns: Vec<ResourcePattern<'a>> = prefixes.iter().map(|acl| acl.resource_key()).collect();
+            for more in [all, first.resource_key()] {
                 if !patterns.contains(&more) {
                     patterns.push(more);
                 }
@@ -220,12 +220,8 @@ impl<'a> Acls<'a> {
     }
 }
 
-/// A resource pattern: resource type, pattern type and name.
-type ResourcePattern<'a> = (i8, i8, Text<'a>);
-
-fn resource_pattern<'a>(acl: &Acl<'a>) -> ResourcePattern<'a> {
-    (acl.resource_type.0, acl.pattern_type.0, acl.resource_name)
-}
+/// A resource type, name and pattern type. A prefix sorts before the names it covers.
+type ResourcePattern<'a> = (i8, Text<'a>, Reverse<i8>);
 
 /// ACLs indexed by all their fields, with strings interned.
 struct AclIndex<'a, 'l> {
@@ -245,7 +241,7 @@ impl<'a, 'l> AclIndex<'a, 'l> {
         let mut index =
             Self { pattern_ids: HashMap::new(), string_ids: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
         for acl in all {
-            let resource_pattern = intern(&mut index.pattern_ids, resource_pattern(acl));
+            let resource_pattern = intern(&mut index.pattern_ids, acl.resource_key());
             let principal = intern(&mut index.string_ids, acl.principal);
             let host = intern(&mut index.string_ids, acl.host);
             let key = (resource_pattern, principal, host, acl.operation.0, acl.permission.0);
@@ -257,10 +253,7 @@ impl<'a, 'l> AclIndex<'a, 'l> {
     /// Finds an ACL on one of `patterns` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
     fn find_covering(&self, acl: &Acl<'a>, patterns: &[ResourcePattern<'a>]) -> Option<&'l Acl<'a>> {
         let own_or_wildcard = |own: Text<'a>, any: &'static [u8]| {
-            let any = Text::new(any);
-            let any = (any != own).then_some(any);
-            let both = [Some(own), any].into_iter().flatten();
-            both.filter_map(|text| self.string_ids.get(&text).copied())
+            [own, Text::new(any)].into_iter().dedup().filter_map(|text| self.string_ids.get(&text).copied())
         };
         let permissions: &[Permission] = match acl.permission {
             Permission::ALLOW => &[Permission::DENY, Permission::ALLOW],
