@@ -31,9 +31,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             topics.entry(&*refused.resource.name).or_default().push(&**refused.key);
         }
     }
-    if topics.is_empty() {
-        return;
-    }
 
     // Kafka: clients find controllers by their registrations.
     let can_reach_controllers = context.metadata_version() >= levels::CONTROLLER_REGISTRATION;

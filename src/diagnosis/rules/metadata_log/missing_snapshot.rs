@@ -51,9 +51,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         longest_run = longest_run.max(current_run);
     }
-    if batches == 0 {
-        return;
-    }
     let longest_run_ms = u64::try_from(longest_run).unwrap_or(0);
     let far_exceeds = |amount: u64, limit: u64| limit > 0 && amount > limit.saturating_mul(2);
     // A log that nobody writes to needs no snapshot, however much time it spans.
