@@ -80,6 +80,5 @@ pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessa
         line += u64::from(bytes.ends_with(b"\n"));
         bytes.clear();
     }
-    let found = sorted_by_key(found.into_values(), |message| (message.codes.len(), Reverse(message.line)));
-    Ok(found)
+    Ok(sorted_by_key(found.into_values(), |message| (message.codes.len(), Reverse(message.line))))
 }

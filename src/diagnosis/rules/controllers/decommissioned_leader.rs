@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::EpochLeader;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers that led the quorum",
@@ -12,10 +11,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let mut led: HashMap<i32, Vec<&EpochLeader>> = HashMap::new();
-    for leader in context.image().quorum().leader_history() {
-        led.entry(leader.leader.0).or_default().push(leader);
-    }
+    let led = context.image().quorum().leader_history().iter().into_group_map_by(|leader| leader.leader.0);
     let log = context.log();
     let offset = |record| log.origin(record).map(|origin| origin.offset);
     for (id, decommission) in context.decommissions.iter() {

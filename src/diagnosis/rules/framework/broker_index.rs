@@ -3,7 +3,8 @@
 use super::broker_map::BrokerMap;
 use crate::base::ids::Uuid;
 use crate::image::{BrokerState, Image, METADATA_VERSION, PartitionView};
-use std::collections::{BTreeSet, HashMap};
+use itertools::Itertools as _;
+use std::collections::HashMap;
 
 /// The status of a replica's log directory, according to the metadata.
 // Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
@@ -41,15 +42,16 @@ impl BrokerIndex {
     pub(crate) fn from_image(image: &Image) -> Self {
         let mut all = Self { by_id: BrokerMap::default(), directory_owners: HashMap::default() };
         let mut addresses: HashMap<(String, u16), i32> = HashMap::new();
-        let mut sharing_address = BTreeSet::new();
         for broker in image.cluster().brokers().values() {
             let view = image.broker_view(broker);
             let registration = view.as_ref().map(|view| view.registration);
             let endpoints = registration.iter().flat_map(|record| record.end_points.iter()).filter(|_| !broker.fenced);
+            let mut shares_address = false;
             for address in endpoints.map(|e| (e.host.to_str().to_lowercase(), e.port)) {
                 let first = *addresses.entry(address).or_insert(broker.id);
                 if first != broker.id {
-                    sharing_address.extend([first, broker.id]);
+                    all.by_id.entry(first).shares_address = true;
+                    shares_address = true;
                 }
             }
             let mut features = registration.iter().flat_map(|record| record.features.iter());
@@ -58,13 +60,10 @@ impl BrokerIndex {
             all.directory_owners.extend(directories.iter().map(|id| (*id, broker.id)));
             let max_metadata_version = level.map_or(0, |f| f.max_supported_version);
             *all.by_id.entry(broker.id) =
-                BrokerInfo { state: broker.state(), directories, max_metadata_version, shares_address: false };
+                BrokerInfo { state: broker.state(), directories, max_metadata_version, shares_address };
         }
         // Lookups are faster in a table that is mostly empty.
         all.directory_owners.reserve(all.directory_owners.len());
-        for id in sharing_address {
-            all.by_id.entry(id).shares_address = true;
-        }
         all
     }
 
@@ -89,14 +88,12 @@ impl BrokerIndex {
 
     /// Formats broker ids, with the status of the inactive ones: `1, 2 (fenced)`.
     pub(crate) fn describe_ids(&self, ids: impl IntoIterator<Item = i32>) -> String {
-        let labels = ids.into_iter().map(|id| match self.state(id) {
+        let mut labels = ids.into_iter().map(|id| match self.state(id) {
             BrokerState::Active => id.to_string(),
             state => format!("{id} ({})", state.describe()),
         });
-        match labels.collect::<Vec<_>>() {
-            all if all.is_empty() => "nobody".to_owned(),
-            all => all.join(", "),
-        }
+        let text = labels.join(", ");
+        if text.is_empty() { "nobody".to_owned() } else { text }
     }
 
     /// Each replica of a partition, with the status of its directory.

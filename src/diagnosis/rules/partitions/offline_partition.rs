@@ -1,4 +1,3 @@
-use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diagnosis::rules::framework::*;
 use crate::model::availability::LeaderCandidates;
@@ -45,7 +44,7 @@ impl ElectionPrediction {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let mut first: Vec<(ElectionPrediction, PartitionContext<'_>)> = Vec::new();
+    let mut first_by_prediction = BTreeMap::new();
     for &(topic, state) in &context.unexplained_offline {
         let partition = PartitionContext::new(context, topic, state, context.min_isr.topic_override(topic));
         let object =
@@ -55,13 +54,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         let prediction = ElectionPrediction::predict(&partition);
         violations.increment_consequence(ConsequenceKind::Custom(prediction.name()), 1);
-        if first.iter().all(|(known, _)| *known != prediction) {
-            first.push((prediction, partition));
-        }
+        first_by_prediction.entry(prediction).or_insert(partition);
     }
 
-    sort_by_key(&mut first, |(prediction, _)| *prediction);
-    for (prediction, partition) in first {
+    for (prediction, partition) in first_by_prediction {
         violations.add_fix(fix_for(prediction, &partition));
     }
 }

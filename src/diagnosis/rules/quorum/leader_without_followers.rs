@@ -28,15 +28,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (quorum, elections) = (context.image().quorum(), elections_without_followers(context));
     let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
-    let won: Vec<_> =
-        quorum.leader_history().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader).collect();
+    let won = quorum.leader_history().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader);
     violations.set_summary_if_one(format!(
         "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
     ));
     let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
     violations.add(Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
     // A leader change lists only the votes that made the majority.
-    let granting: BTreeSet<NodeId> = won.iter().flat_map(|won| &won.granting_voters).copied().collect();
+    let granting: BTreeSet<NodeId> = won.flat_map(|won| &won.granting_voters).copied().collect();
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
     let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
     if !voted.is_empty() {
