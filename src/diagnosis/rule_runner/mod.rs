@@ -15,7 +15,7 @@ pub use options::AuditOptions;
 
 use super::causes::links::{demote_rule_symptoms, demote_to_symptom};
 use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
-use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, SERVER_PROPERTIES_RULE};
+use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, static_configs};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
 use crate::base::sort::sort_by_key;
@@ -51,7 +51,7 @@ impl Audit {
 
 /// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
 pub(crate) fn is_node_rule(code: Code) -> bool {
-    code == SERVER_PROPERTIES_RULE.code() || LOG_DIR_RULES.iter().any(|(rule, _)| rule.code() == code)
+    code == Code::SERVER_PROPERTIES || LOG_DIR_RULES.iter().any(|(rule, _)| rule.code() == code)
 }
 
 /// Every code: those of the rules, then those of the files.
@@ -85,8 +85,8 @@ pub(crate) fn run_log_dir_rules(state: &State, identity: (NodeId, Option<Uuid>),
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
 pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> Option<Problem> {
-    run_state_rule(SERVER_PROPERTIES_RULE, &options.new_context(state, state.image().provenance().time), options)?
-        .into_problem()
+    let context = options.new_context(state, state.image().provenance().time);
+    run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
 /// Runs a rule, if it needs only the final state.
@@ -189,12 +189,11 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = observer.decommissions;
     context.acls = Acls::from_image(state.image());
-    let mut all = Vec::new();
-    for (rule, mut violations) in scan.violations {
-        if let Check::Partitions { add_fixes: Some(add_fixes), .. } = rule.check {
-            add_fixes(&context, &mut violations);
+    let mut all = scan.violations;
+    for violations in &mut all {
+        if let Check::Partitions { add_fixes: Some(add_fixes), .. } = violations.rule.check {
+            add_fixes(&context, violations);
         }
-        all.push(violations);
     }
     all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
     for (rule, kept) in &observer.by_rule {

@@ -8,11 +8,11 @@ use rayon::prelude::*;
 /// The result of the partition pass.
 #[derive(Default)]
 pub(super) struct PartitionScan<'a> {
-    pub(super) placements: BrokerPlacements<'a>,
+    pub(super) placements: BTreeMap<i32, BrokerPlacement<'a>>,
     pub(super) down_broker_impact: PartitionImpact,
     pub(super) shared_address_impact: PartitionImpact,
     pub(super) unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
-    pub(super) violations: Vec<(&'static Rule, Violations<'a>)>,
+    pub(super) violations: Vec<Violations<'a>>,
 }
 
 /// Checks all partitions in parallel chunks of topics. Results are ordered by topic name.
@@ -35,9 +35,9 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
         for state in topic.partitions() {
             let partition = &PartitionContext::new(context, topic, state, topic_min_isr);
             let name = PartitionName(topic, state.id());
-            for ((rule, is_violated), violations) in PARTITION_RULES.iter().zip(&mut violations) {
+            for ((_, is_violated), violations) in PARTITION_RULES.iter().zip(&mut violations) {
                 if is_violated(partition) {
-                    report_violation(rule, partition, violations);
+                    report_violation(partition, violations);
                 }
             }
             counter.count_placements(name, partition);
@@ -67,8 +67,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             }
         }
     }
-    let violations = PARTITION_RULES.iter().zip(violations).map(|((rule, _), found)| (*rule, found));
-    PartitionScan { placements: counter.0.into_iter().collect(), violations: violations.collect(), ..scan }
+    PartitionScan { placements: counter.0.into_iter().collect(), violations: violations.into(), ..scan }
 }
 
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
@@ -86,7 +85,7 @@ impl PartitionScan<'_> {
         self.down_broker_impact.merge(next.down_broker_impact);
         self.shared_address_impact.merge(next.shared_address_impact);
         self.unexplained_offline.extend(next.unexplained_offline);
-        for ((_, violations), (_, more)) in self.violations.iter_mut().zip(next.violations) {
+        for (violations, more) in self.violations.iter_mut().zip(next.violations) {
             violations.merge(more);
         }
         self
@@ -114,8 +113,8 @@ const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], 
 }
 
 #[inline(never)]
-fn report_violation(rule: &Rule, partition: &PartitionContext<'_>, violations: &mut Violations<'_>) {
-    let Check::Partitions { describe, categories, .. } = rule.check else { return };
+fn report_violation(partition: &PartitionContext<'_>, violations: &mut Violations<'_>) {
+    let Check::Partitions { describe, categories, .. } = violations.rule.check else { return };
     let is_new = violations.add_lazy(|| {
         let (record, detail) = describe(partition);
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)

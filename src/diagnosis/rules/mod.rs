@@ -163,9 +163,6 @@ pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
     (&topics::reserved_topic::RULE, true),
 ];
 
-/// The rule about a node's own configuration.
-pub(crate) const SERVER_PROPERTIES_RULE: &Rule = &static_configs::server_properties::RULE;
-
 /// Rules that rely on the absence of a registration, topic, voter or feature.
 pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
     // An empty ISR is valid with ELR, which the missing records may have enabled.

@@ -3,7 +3,7 @@
 use super::acls::Acls;
 use super::broker_index::BrokerIndex;
 use super::decommissions::{DecommissionHistory, DecommissionPeriod};
-use super::placement::{BrokerPlacement, BrokerPlacements, PartitionImpact};
+use super::placement::{BrokerPlacement, PartitionImpact};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::Utc;
@@ -20,7 +20,7 @@ use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs};
 use crate::model::nodes::{EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 
 /// A state, plus derived data that the rules share.
@@ -48,8 +48,8 @@ pub struct Context<'a> {
     pub brokers: BrokerIndex,
     /// Whether eligible leader replicas are enabled.
     pub elr_enabled: bool,
-    /// Partition counts per broker. Empty during the partition pass.
-    pub placements: BrokerPlacements<'a>,
+    /// Counts for every broker that a partition references, registered or not. Empty during the partition pass.
+    pub placements: BTreeMap<i32, BrokerPlacement<'a>>,
     /// Partitions affected by brokers that are down. Empty during the partition pass.
     pub down_broker_impact: PartitionImpact,
     /// Partitions affected by brokers that share an address. Empty during the partition pass.
@@ -88,7 +88,7 @@ impl<'a> Context<'a> {
             node_and_directory_id: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
-            placements: BrokerPlacements::default(),
+            placements: BTreeMap::new(),
             down_broker_impact: PartitionImpact::default(),
             shared_address_impact: PartitionImpact::default(),
             unexplained_offline: Vec::new(),

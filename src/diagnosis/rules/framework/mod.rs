@@ -22,7 +22,7 @@ pub(crate) use fixes::{
     retire_controller_fix, unregister_broker_fix,
 };
 pub(crate) use partition_context::{MissingReplicaCause, PartitionContext};
-pub(crate) use placement::{BrokerPlacement, BrokerPlacements, PartitionImpact, PartitionName};
+pub(crate) use placement::{BrokerPlacement, PartitionImpact, PartitionName};
 pub(crate) use rule::{Check, CollectedChanges, Rule, rule};
 pub(crate) use violations::{AcceptedObjects, Summary, Violations};
 

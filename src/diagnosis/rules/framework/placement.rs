@@ -1,7 +1,6 @@
 //! What the pass over all partitions counts for the rules about brokers.
 
 use crate::image::Topic;
-use std::collections::BTreeMap;
 use std::fmt;
 
 /// A partition, by topic and number. It is displayed as `orders-0`.
@@ -62,9 +61,6 @@ impl<'a> BrokerPlacement<'a> {
         self.in_sync > 0 || self.leaderships > 0 || self.in_elr_or_last_known > 0
     }
 }
-
-/// Counts for every broker that a partition references, registered or not.
-pub(crate) type BrokerPlacements<'a> = BTreeMap<i32, BrokerPlacement<'a>>;
 
 /// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
 #[derive(Clone, Copy, Debug, Default)]

@@ -53,7 +53,7 @@ impl<T: Into<String>> From<T> for Fix {
 /// The objects that violate one rule.
 #[derive(Debug)]
 pub struct Violations<'a> {
-    rule: &'static Rule,
+    pub(crate) rule: &'static Rule,
     image: &'a Image,
     max_listed: usize,
     baseline: Option<&'a AcceptedObjects>,
