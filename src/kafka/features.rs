@@ -73,12 +73,6 @@ pub const FEATURES: &[Feature] = &[
 ];
 
 impl Feature {
-    /// The highest level that a release supports; 0 if it lacks the feature.
-    pub(crate) fn latest_level(&self, release: Release) -> i16 {
-        let released = self.levels.iter().filter(|l| l.production_since.is_some_and(|since| since <= release));
-        released.map(|l| l.level).max().unwrap_or(0)
-    }
-
     /// Whether any release has a production level above 0.
     pub(crate) fn is_released(&self) -> bool {
         self.levels.iter().any(|level| level.production_since.is_some())
@@ -105,8 +99,8 @@ pub fn supported_range(name: &str, release: Release) -> Option<(i16, i16)> {
     if name == METADATA_VERSION {
         return Some((levels::lowest_supported_level(release), latest_metadata));
     }
-    let latest = feature(name)?.latest_level(release);
-    (latest > 0).then_some((0, latest))
+    let released = feature(name)?.levels.iter().filter(|l| l.production_since.is_some_and(|since| since <= release));
+    Some((0, released.map(|l| l.level).max()?))
 }
 
 /// All ranges that a release's registrations list, by name.
