@@ -31,27 +31,33 @@ pub(super) fn next_batch<'a>(
         return Err(if rest.is_empty() { Tail::None } else { Tail::Zeros });
     }
     let (offset, size, magic) = prefix.ok_or(Tail::Truncated)?;
+    let garbage = |reason| Tail::Garbage(if begins_with_offset(rest) { reason } else { "no plausible offset".into() });
     if size < MIN_SIZE_FIELD || (magic >= 2 && size < MIN_SIZE_FIELD_V2) {
-        return Err(Tail::Garbage(format!("batch size {size}")));
+        return Err(garbage(format!("batch size {size}")));
     }
     let length = total_length(size);
     if let Some((batch, after)) = rest.split_at_checked(length as usize) {
         // Another magic needs more evidence that this is a batch at all.
         if magic != 2 && !has_valid_crc(batch) && !(offset.0 >= 0 && is_batch_or_end(after)) {
-            return Err(Tail::Garbage(format!("magic {magic}")));
+            return Err(garbage(format!("magic {magic}")));
         }
         let header = BatchHeader::parse_any_magic(batch);
         return Ok((header.map_err(|_| Tail::Garbage("its header does not fit its size".into()))?, batch));
     }
     let expected = previous.filter(|entry| entry.is_valid_v2()).map(BatchEntry::next_offset);
     if magic != 2 || offset.0 < 0 || expected.is_some_and(|expected| expected != offset) {
-        return Err(Tail::Garbage(format!("{length} bytes declared, {} left, at offset {offset}", rest.len())));
+        return Err(garbage(format!("{length} bytes declared, {} left, at offset {offset}", rest.len())));
     }
     Err(match end_of_records(rest, buffer).filter(|end| end.0 < rest.len() as u64) {
         // All its records are present, so the batch is not truncated: its length is wrong.
         Some(end) => Tail::Garbage(format!("{length} bytes declared, but its records end after {end}")),
         None => Tail::Truncated,
     })
+}
+
+/// Only then may a message quote numbers from bytes that no CRC has verified. Others may be part of a secret.
+pub(crate) fn begins_with_offset(bytes: &[u8]) -> bool {
+    bytes.starts_with(&[0; 3])
 }
 
 fn is_batch_or_end(bytes: &[u8]) -> bool {

@@ -10,7 +10,7 @@ use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::{BatchEntry, slice_or_empty};
 use crate::log::batch::header::{BatchHeader, total_length};
 use crate::log::batch::scan::ScannedFile;
-use crate::log::batch::torn_tail::{Tail, uncompressed_records};
+use crate::log::batch::torn_tail::{Tail, begins_with_offset, uncompressed_records};
 use std::sync::Arc;
 
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
@@ -105,8 +105,9 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option
 /// Reports a truncated batch, with those fields of its header that are there.
 fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str, may_grow: bool) -> Defect {
     let rest = file.tail_bytes();
-    let field = |position| Cursor::at(rest, position).i32().ok();
-    let base = Cursor::new(rest).i64().ok().map(Offset);
+    let header = if begins_with_offset(rest) { rest } else { &[] };
+    let field = |position| Cursor::at(header, position).i32().ok();
+    let base = Cursor::new(header).i64().ok().map(Offset);
     let (size, epoch, last_offset_delta, count) = (field(8), field(12).map(Epoch), field(23), field(57));
     let offsets =
         base.zip(last_offset_delta.filter(|delta| *delta >= 0)).map(|(base, delta)| (base, base.plus(delta.into())));

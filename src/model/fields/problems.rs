@@ -141,7 +141,7 @@ fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {
         .with("lastOffset", last)
         .with("epoch", batch.epoch)
         .with("records", batch.complete_record_count)
-        .with("crc", batch.verified_crc.map(i64::from))
+        .with("crcChecked", batch.verified_crc.is_some())
 }
 
 /// Writes a record's value in hex, truncated if long. With a bad CRC the type may be corrupt too, so the value is

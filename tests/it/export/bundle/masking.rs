@@ -118,6 +118,32 @@ fn bundle_does_not_depend_on_the_secrets() {
     assert!(bundles[0] == bundles[1]);
 }
 
+/// A wrong length makes the reader take the password for the offset and length of the next batch.
+#[test]
+fn report_and_export_do_not_depend_on_the_secrets() {
+    let temp = tempfile::tempdir().unwrap();
+    let (dir, out) = (temp.path().join(METADATA), temp.path().join("out"));
+    let outputs = ["hunter2-hunter2-hunter2", "letmein-letmein-letmein"].map(|password| {
+        write(&dir, &cluster());
+        let records = [config(4, "", "ssl.key.password", Some(password))];
+        for (offset, tail_bytes) in [(500, 24), (600, 14)] {
+            let mut batch = batch_bytes(Offset(offset), Epoch(1), WRITE_TIME, &records);
+            let length = (batch.len() - 12 - tail_bytes) as u32;
+            batch[8..12].copy_from_slice(&length.to_be_bytes());
+            let intact = batch_bytes(Offset(offset + 1), Epoch(1), WRITE_TIME, &records);
+            let rest = if tail_bytes > 17 { &intact[..] } else { &[] };
+            fs::write(dir.join(segment_name(Offset(offset))), [&batch, rest].concat()).unwrap();
+        }
+        kraftlens(["export", arg(&dir), "-o", "jsonl", "--cluster-id", "c", "--force", "--out", arg(&out)]);
+        let tables = walk(&out.join("problems")).into_iter().filter(|path| path.is_file());
+        let problems: String = tables.map(|path| fs::read_to_string(path).unwrap()).collect();
+        assert!(["crc-mismatch", "not-a-batch", "cut-batch"].iter().all(|code| problems.contains(code)), "{problems}");
+        (problems, kraftlens(["report", arg(&dir), "--out", "-"]).out)
+    });
+    assert_eq!(outputs[0].0, outputs[1].0);
+    assert!(outputs[0].1 == outputs[1].1 && outputs[0].1.contains("crc-mismatch"));
+}
+
 #[test]
 fn file_with_a_mask_is_recognized_wherever_it_is_copied() {
     let temp = tempfile::tempdir().unwrap();
