@@ -181,11 +181,13 @@ impl Plan {
             Action::Stop { nodes } => Some(format_node_ids(cluster, nodes)),
             _ => None,
         })?;
+        // What a fix by hand does to a node's messages is not predicted.
+        let is_manual = |step: &Step| matches!(&step.action, Action::Fix { nodes, .. } if !nodes.is_empty());
         Some(match self.safety {
             Safety::DoNotStart if self.loss.is_empty() => format!("Do not start {stopped}: no safe plan was found."),
             Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
             Safety::Unknown => format!("Do not start {stopped} yet: what is safe depends on voters that are not here."),
-            Safety::Safe if self.loss.is_empty() => {
+            Safety::Safe if self.loss.is_empty() && !self.steps.iter().any(is_manual) => {
                 format!("Do not start {stopped} yet. With these steps, in this order, nothing is lost.")
             }
             Safety::Safe => {
