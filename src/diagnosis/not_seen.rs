@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The codes of the checks that compare or classify values which a bundle masks.
-const CHECKS_SKIPPED_IF_MASKED: [&str; 4] =
-    ["reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
+const CHECKS_SKIPPED_IF_MASKED: [&str; 5] =
+    ["bad-utf8", "reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
 
 pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.audited_state().image();
@@ -22,11 +22,14 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("the masked values, for which {} were not checked", join_and(CHECKS_SKIPPED_IF_MASKED)));
     }
-    let is_plain = |key: &str| !should_mask_config(ConfigResourceType::BROKER, key, "text");
+    // The only secret that a check reads is the login with the user who must be in super.users.
+    let is_checked = |key: &str| {
+        !should_mask_config(ConfigResourceType::BROKER, key, "text") || key.ends_with(".plain.sasl.jaas.config")
+    };
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
     let unknown =
         configs.clone().flat_map(|file| file.entries()).filter(|(_, value)| is_placeholder_value(Some(value)));
-    let mut unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_plain(key)).collect();
+    let mut unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_checked(key)).collect();
     // These may come from `--override`, so their absence is no problem.
     for file in configs.filter(|file| file.get("zookeeper.connect").is_none()) {
         unknown.extend(["node.id", "process.roles"].into_iter().filter(|key| file.get(key).is_none()));

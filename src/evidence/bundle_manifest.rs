@@ -1,5 +1,6 @@
 //! The manifest of a bundle, and the check that its files are still the ones that were packed.
 
+use crate::base::error::{Error, ErrorKind};
 use crate::base::problem::Defects;
 use crate::base::text::{Hex, join_and};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES};
@@ -26,11 +27,22 @@ pub(crate) struct Manifest {
     pub created: String,
     /// Whether secrets and unreadable bytes were left out. Only a bundle that is not masked is a backup.
     pub masked: bool,
-    /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that could not be read.
+    /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that could not be read, and
+    /// for a directory, whose path ends in a slash.
     pub files: BTreeMap<String, Option<String>>,
     /// For each log directory that has no identity or does not exist, the first log directory of its node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disk_owners: BTreeMap<String, String>,
+}
+
+/// Fails if `path` is in a bundle whose archive is damaged: what that lacks would be reported as missing on the nodes.
+pub(crate) fn check_bundle_archive(files: &Storage, path: &Path) -> Result<(), Error> {
+    let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
+    let Some(damage) = is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten() else {
+        return Ok(());
+    };
+    let message = format!("{}; copy or pack the bundle again", damage.summary);
+    Err(Error::new(ErrorKind::Io(io::Error::other(message)), damage.location))
 }
 
 pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
@@ -40,10 +52,12 @@ pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
 impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
-    /// Where the manifest has to be, if `path` is inside a bundle.
+    /// Where the manifest has to be, if `path` is inside a bundle or is a link into one.
     pub(crate) fn find_above(files: &Storage, path: &Path) -> Option<PathBuf> {
-        let mut parents = std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
-        let top = parents.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))))?;
+        let parents =
+            |path: &Path| std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
+        let mut all = parents(path).chain(parents(&files.canonical(path)));
+        let top = all.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))))?;
         Some(if top == Path::new("") { Path::new(".") } else { &top }.join(BUNDLE_MANIFEST))
     }
 
@@ -76,14 +90,19 @@ impl Manifest {
         let root = own_path.parent().unwrap_or(own_path);
         let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
         while let Some(entry) = pending.pop() {
+            let name = entry.path.strip_prefix(root).unwrap_or(&entry.path).to_string_lossy();
             if entry.kind == EntryKind::Dir {
-                pending.extend(files.entries(&entry.path)?);
+                let children = files.entries(&entry.path)?;
+                // The parents of members need no entry of their own.
+                if self.files.remove(&format!("{name}/")).is_none() && children.is_empty() {
+                    changes.push(format!("{name} was added"));
+                }
+                pending.extend(children);
                 continue;
             }
-            let name = entry.path.strip_prefix(root).unwrap_or(&entry.path).to_string_lossy();
             let change = match self.files.remove(&*name) {
-                // File managers leave hidden files behind.
-                None if entry.path == own_path || crate::log::file_name(&entry.path).starts_with('.') => continue,
+                // The Finder leaves this behind. Other hidden files may mean something to Kafka.
+                None if entry.path == own_path || entry.path.ends_with(".DS_Store") => continue,
                 None => "was added".to_owned(),
                 Some(None) if !files.is_file(&entry.path) || files.head_and_size(&entry.path, 1).is_err() => continue,
                 Some(_) if entry.kind != EntryKind::File => "is no longer a regular file".to_owned(),

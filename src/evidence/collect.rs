@@ -1,6 +1,6 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
-use super::bundle_manifest::Manifest;
+use super::bundle_manifest::{Manifest, check_bundle_archive};
 use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
@@ -51,9 +51,9 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         collector.search(path);
     }
     configs.iter().for_each(|config| collector.search_configured_disks(config));
-    let manifests = std::mem::take(&mut collector.discovery.manifests);
-    let (manifests, mut nodes) = (collector.deduplicate(manifests), collector.load_nodes());
-    collector.apply_manifests(manifests, &mut nodes);
+    let (mut manifests, mut nodes) = (std::mem::take(&mut collector.discovery.manifests), collector.load_nodes());
+    manifests.extend(nodes.iter().filter_map(|node| Manifest::find_above(node.log.storage(), node.path())));
+    collector.apply_manifests(collector.deduplicate(manifests), &mut nodes);
     if let [node] = nodes.as_mut_slice() {
         collector.add_given_empty_disks(node, paths);
     }
@@ -82,15 +82,9 @@ struct Collector<'a> {
 }
 
 impl Collector<'_> {
-    /// Refuses a damaged bundle: what it lacks would be reported as missing on the nodes.
     fn open_unless_damaged_bundle(&self, path: &Path) -> Result<Storage, Error> {
         let files = self.options.open_storage(path)?;
-        let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
-        let Some(damage) = is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten() else {
-            return Ok(files);
-        };
-        let message = format!("{}; copy or pack the bundle again", damage.summary);
-        Err(Error::new(ErrorKind::Io(io::Error::other(message)), damage.location))
+        check_bundle_archive(&files, path).map(|()| files)
     }
 
     /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
@@ -106,7 +100,6 @@ impl Collector<'_> {
             Ok(files) => files,
             Err(error) => return self.evidence.read_errors.push(error),
         };
-        self.discovery.manifests.extend(Manifest::find_above(&files, path));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.server_properties_files.push(path.to_owned());
         }

@@ -62,6 +62,9 @@ impl<'a> ArchiveWriter<'a> {
     }
 
     pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {
+        if name != Path::new("") {
+            self.manifest.files.insert(format!("{}/", name.display()), None);
+        }
         let mut header = self.header(EntryType::Directory, permissions, 0);
         self.tar.append_data(&mut header, self.top_dir.join(name), io::empty())
     }

@@ -220,7 +220,9 @@ impl Archive {
     /// A bundle has no topic data to earn budget with, so its first 1 MiB counts like any other.
     fn detect_bundle(&mut self, head: &[u8]) {
         const GZIP_HEADER_BYTES: usize = 10;
-        if head.get(GZIP_HEADER_BYTES..).is_some_and(|rest| rest.starts_with(BUNDLE_COMMENT)) {
+        // It may be cut within the comment.
+        let rest = head.get(GZIP_HEADER_BYTES..).unwrap_or_default();
+        if self.format != ArchiveFormat::PipedFile && rest.iter().zip(BUNDLE_COMMENT).all(|(a, b)| a == b) {
             (self.is_bundle, self.credited_input_bytes) = (true, 0);
         }
     }

@@ -182,6 +182,15 @@ fn loading_shows_path_and_progress() {
     line_with(&model, &["\\x1b[2J.log"]);
 }
 
+#[test]
+fn overview_names_an_archive_that_cannot_be_read() {
+    let temp = tempfile::tempdir().unwrap();
+    let demo = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/demo");
+    std::os::unix::fs::symlink(demo, temp.path().join("demo")).unwrap();
+    std::fs::write(temp.path().join("node.tgz"), [0x1f, 0x8b, 8, 16]).unwrap();
+    line_with(&open_overview(temp.path().to_str().unwrap(), (200, 40)), &["Not read", "node.tgz"]);
+}
+
 /// The broker's copy ends before the controllers' copies.
 #[test]
 fn several_nodes_open_newest_copy_and_c_switches() {

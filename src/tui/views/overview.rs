@@ -63,6 +63,9 @@ pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
             let tone =
                 if diagnosis.is_state_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
             page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
+            if let Some(error) = ctx.input.copies.iter().find_map(|copy| copy.last_record.as_ref().err()) {
+                page.line(format!("Not read: {error}"), Tone::Error);
+            }
             page.line(&diagnosis.next_step, None);
         }
         (ScreenId::Overview, None) => {

@@ -1,16 +1,16 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
-use super::check_outside_kafka_files;
+use super::{assess_for_sharing, check_outside_kafka_files};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::commands::check::{AssessedClusters, assess_paths};
+use crate::cli::commands::check::AssessedClusters;
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
 use crate::cli::output::console::{Console, Paint};
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::{Cause, DiagnoseOptions};
+use crate::diagnosis::Cause;
 use crate::export::bundle::masked_config;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
@@ -79,8 +79,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
             "export writes many files, so --out must be a directory; `kraftlens list` prints one table",
         ));
     }
-    let options = DiagnoseOptions::default();
-    let assessed = global.leak_if_exiting(assess_paths(&args.paths, &args.server_properties, &options, global)?);
+    let assessed = global.leak_if_exiting(assess_for_sharing(&args.paths, &args.server_properties, global)?);
     check_outside_kafka_files(&args.out, &assessed)?;
     if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
         return Err(usage_error("these are several clusters, but --cluster-id and --server-properties apply to one"));

@@ -1,15 +1,13 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
-use super::check_outside_kafka_files;
+use super::{assess_for_sharing, check_outside_kafka_files};
 use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::commands::check::assess_paths;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::export::bundle::masked_config;
 use crate::export::{OutputFile, OutputOptions};
@@ -58,8 +56,7 @@ pub(crate) struct ReportArgs {
 }
 
 pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let options = DiagnoseOptions::default();
-    let assessed = global.leak_if_exiting(assess_paths(&args.paths, &args.server_properties, &options, global)?);
+    let assessed = global.leak_if_exiting(assess_for_sharing(&args.paths, &args.server_properties, global)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered_if(true)) };
     let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());

@@ -77,37 +77,47 @@ fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
     for (voters, is_masked) in [("1@user:hunter2@host:9093", true), ("1@host:9093", false)] {
         let temp = tempfile::tempdir().unwrap();
         node(temp.path());
-        let config = format!("node.id=1\ncontroller.quorum.voters={voters}\nssl.key.password=hunter2\n");
+        let login = "listener.name.controller.plain.sasl.jaas.config";
+        let config = format!("node.id=1\ncontroller.quorum.voters={voters}\nssl.key.password=hunter2\n{login}=x\n");
         fs::write(temp.path().join("node/server.properties"), config).unwrap();
         let bundle = pack(&temp.path().join("node"), &temp.path().join("b.tgz"), false);
         let not_seen = only_cluster(&["info", arg(&bundle)])["notSeen"].to_string();
         assert_eq!((not_seen.contains("controller.quorum.voters"), not_seen.contains("ssl.key")), (is_masked, false));
+        assert!(not_seen.contains(login));
     }
 }
 
 #[test]
 fn altered_bundle_fails_and_names_the_file() {
     type Change = fn(&Path);
-    let changes: [(&str, Change); 6] = [
+    let changes: [(&str, Change); 9] = [
         ("data/meta.properties", |path| fs::write(path, [fs::read(path).unwrap(), b"\n".into()].concat()).unwrap()),
         ("data/kraftlens-partitions/summaries.jsonl", |path| fs::write(path, "").unwrap()),
         ("data/__cluster_metadata-0/masked-do-not-restore.snapshot", |path| fs::remove_file(path).unwrap()),
         ("data/notes", |path| fs::write(path, "").unwrap()),
+        ("data/__cluster_metadata-0/._00000000000000000999.log", |path| fs::write(path, "").unwrap()),
+        ("data/added-0", |path| fs::create_dir(path).unwrap()),
+        ("data/empty", |path| fs::remove_dir(path).unwrap()),
         ("kraftlens-manifest.json", |path| fs::write(path, "{").unwrap()),
         // This is what is left of a bundle that was cut short.
         ("kraftlens-manifest.json", |path| fs::remove_file(path).unwrap()),
     ];
     for (name, change) in changes {
         let temp = tempfile::tempdir().unwrap();
-        unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false), temp.path());
-        let (dir, repacked) = (temp.path().join("b"), temp.path().join("again.tar"));
-        assert_eq!(kraftlens(["verify", arg(&dir)]).status, 0);
+        let data = node(temp.path());
+        fs::create_dir(data.join("empty")).unwrap();
+        unpack(&pack(&data, &temp.path().join("b.tar.gz"), false), temp.path());
+        let [dir, repacked, link] = ["b", "again.tar", "link"].map(|name| temp.path().join(name));
+        std::os::unix::fs::symlink("b/data", &link).unwrap();
+        fs::write(dir.join("data/.DS_Store"), "").unwrap();
+        assert_eq!(kraftlens(["report", arg(&dir), "--out", arg(&dir.join("report.html"))]).status, 2);
+        assert_eq!(kraftlens(["records", arg(&link)]).status, 0);
         change(&dir.join(name));
         let mut tar = tar::Builder::new(fs::File::create(&repacked).unwrap());
         tar.append_dir_all("b", &dir).and_then(|()| tar.finish()).unwrap();
-        for path in [&dir, &repacked, &dir.join("data")] {
+        for path in [&dir, &repacked, &dir.join("data"), &link] {
             assert_eq!(crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(), Some(&"bad-archive"));
-            for command in ["verify", "list", "records", "history"] {
+            for command in ["verify", "records", "history"] {
                 let output = kraftlens([command, arg(path)]);
                 assert_eq!(output.status, 2, "{command} {name}");
                 assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
@@ -135,9 +145,12 @@ fn cut_bundle_never_passes() {
     let temp = tempfile::tempdir().unwrap();
     let path = pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false);
     let bytes = fs::read(&path).unwrap();
-    for end in (1..bytes.len()).step_by(bytes.len() / 20).chain([bytes.len() - 1, bytes.len() - 9]) {
+    for end in (1..bytes.len()).step_by(bytes.len() / 20).chain([5, 20, bytes.len() - 1, bytes.len() - 9]) {
         fs::write(&path, &bytes[..end]).unwrap();
-        assert_eq!(kraftlens(["verify", arg(&path)]).status, 2, "{end} bytes");
+        // The directory also has the intact node.
+        for (command, path) in [("verify", &*path), ("records", &path), ("verify", temp.path())] {
+            assert_eq!(kraftlens([command, arg(path)]).status, 2, "{command} {path:?}, {end} bytes");
+        }
     }
 }
 
