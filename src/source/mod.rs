@@ -175,8 +175,7 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
         let stdin = std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned();
         return stdin.map(File::from);
     }
-    let metadata = path.metadata()?;
-    if metadata.is_file() || metadata.is_dir() || is_device(&metadata) {
+    if !is_pipe(&path.metadata()?) {
         return File::open(path);
     }
     let (sender, receiver) = mpsc::channel();
@@ -185,6 +184,10 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     std::thread::spawn(move || sender.send(File::open(path)));
     let message = "a pipe that nobody writes to";
     receiver.recv_timeout(PIPE_OPEN_TIMEOUT).map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))?
+}
+
+fn is_pipe(metadata: &std::fs::Metadata) -> bool {
+    !metadata.is_file() && !metadata.is_dir() && !is_device(metadata)
 }
 
 fn is_device(metadata: &std::fs::Metadata) -> bool {

@@ -1,7 +1,7 @@
 //! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
 use super::archive::{Archive, ArchiveOptions, FilePermissions, is_archive};
-use super::{BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, SourceBuffers, is_device, read_or_map};
+use super::{BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, SourceBuffers, is_pipe, read_or_map};
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Defect, Defects};
 use std::borrow::Cow;
@@ -36,9 +36,8 @@ enum ResolvedPath<'a> {
 impl Storage {
     /// Selects the disk, unless the path is an archive or a pipe, or is inside one. Fails if the path does not exist.
     pub(crate) fn for_path(path: &Path, archives: &ArchiveCache, options: ArchiveOptions) -> Result<Self> {
-        let is_container = |path: &Path| {
-            path == Path::new(STDIN) || path.metadata().is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)))
-        };
+        let is_container =
+            |path: &Path| path.metadata().is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)));
         let container = match path.metadata() {
             _ if path.starts_with(STDIN) => Path::new(STDIN),
             Ok(_) if is_container(path) => path,
@@ -67,9 +66,7 @@ impl Storage {
 
     /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own_budget` bytes.
     pub(crate) fn lease_budget(&self, own_budget: u64) -> BudgetLease {
-        BudgetLease::new(
-            self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget().clone()),
-        )
+        BudgetLease::new(self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget.clone()))
     }
 
     fn resolve<'a>(&'a self, path: impl Into<Cow<'a, Path>>) -> ResolvedPath<'a> {
@@ -272,10 +269,6 @@ impl EntryKind {
             _ => Self::Other,
         }
     }
-}
-
-fn is_pipe(metadata: &std::fs::Metadata) -> bool {
-    !metadata.is_file() && !metadata.is_dir() && !is_device(metadata)
 }
 
 /// An open file. It stays readable if it is renamed or deleted.

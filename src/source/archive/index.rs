@@ -201,7 +201,7 @@ impl Archive {
             };
             let (size, data) = match entry.data {
                 Ok(stored) => {
-                    let size = if stored.is_uncompressed() { stored.range.len() as u64 } else { entry.size };
+                    let size = if stored.is_deflated { entry.size } else { stored.range.len() as u64 };
                     (size, MemberData::Deferred(Arc::new(DeferredMember::new(Arc::clone(contents), stored, size))))
                 }
                 Err(reason) => (entry.size, MemberData::Unreadable(reason.into())),

@@ -60,7 +60,7 @@ impl Archive {
             MemberData::Plain { buffer, range, damage } => {
                 Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))
             }
-            MemberData::Deferred(deferred) if deferred.data_location.is_uncompressed() => {
+            MemberData::Deferred(deferred) if !deferred.data_location.is_deflated => {
                 let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.data_location.range.clone());
                 let damage = match limit {
                     None => deferred.data_location.describe_crc_mismatch(&bytes).map(Into::into),

@@ -55,7 +55,8 @@ pub(crate) struct Archive {
     /// The directories that have entries of their own. Others exist only as parents.
     explicit_dirs: BTreeMap<PathBuf, Option<FilePermissions>>,
     defects: Defects,
-    budget: MemoryBudget,
+    /// The memory budget for everything derived from its contents.
+    pub(super) budget: MemoryBudget,
     credited_input_bytes: u64,
     /// The remaining budget for probing deflated members.
     member_probe_budget: MemoryBudget,
@@ -261,11 +262,6 @@ impl Archive {
         self.format == ArchiveFormat::PipedFile
     }
 
-    /// The memory budget for everything derived from its contents.
-    pub(super) fn budget(&self) -> &MemoryBudget {
-        &self.budget
-    }
-
     /// All files in it, in the order of their paths.
     pub(crate) fn member_paths(&self) -> impl Iterator<Item = PathBuf> {
         self.members.keys().map(|name| self.path.join(name))
@@ -299,7 +295,7 @@ impl Archive {
             MemberData::Plain { .. } => {
                 matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::CompressedFile(_))
             }
-            MemberData::Deferred(deferred) => !deferred.data_location.is_uncompressed(),
+            MemberData::Deferred(deferred) => deferred.data_location.is_deflated,
             MemberData::Unreadable(_) => false,
         })
     }

@@ -6,6 +6,7 @@
 use super::retain::{Chunk, ChunkConsumer};
 use super::{ArchiveDamage, FilePermissions, resolve_member_path};
 use crate::source::{fill, fill_until_error};
+use itertools::Itertools as _;
 use std::io::{self, BufRead, Read};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, GnuExtSparseHeader, GnuSparseHeader, Header, PaxExtensions};
@@ -51,7 +52,7 @@ pub(super) enum TarEntryKind {
 
 #[derive(Debug)]
 pub(super) struct TarEntry {
-    /// Where its content begins in the tar.
+    /// Where its content begins in the tar, unless it is sparse.
     pub(super) content_position: u64,
     /// Its path below the root of the archive.
     pub(super) name: PathBuf,
@@ -326,7 +327,6 @@ impl<S: TarInput> TarReader<S> {
             take(block.sparse());
             more = block.is_extended();
         }
-        entry.content_position = self.tar_bytes_consumed;
         let size = gnu.real_size().ok().filter(|_| is_complete);
         set_sparse_regions(entry, size, regions, self.unread_content);
         Ok(())
@@ -364,10 +364,8 @@ impl<S: TarInput> TarReader<S> {
                 }
             }
         }
-        entry.content_position = self.tar_bytes_consumed;
         let is_complete = numbers.len() == wanted;
-        let regions = numbers.get(1..).unwrap_or_default().chunks_exact(2);
-        let regions = regions.filter_map(|pair| Some((*pair.first()?, *pair.get(1)?)));
+        let regions = numbers.into_iter().skip(1).tuples();
         set_sparse_regions(entry, size.filter(|_| is_complete), regions.collect(), self.unread_content);
         Ok(())
     }

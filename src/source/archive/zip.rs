@@ -21,7 +21,7 @@ pub(super) struct ZipEntry {
 #[derive(Clone, Debug)]
 pub(super) struct DataLocation {
     pub(super) range: Range<usize>,
-    is_deflated: bool,
+    pub(super) is_deflated: bool,
     expected_crc: u32,
 }
 
@@ -87,10 +87,6 @@ impl DataLocation {
         let _ = DeflateEncoder::new(plain, Compression::fast()).read_to_end(&mut packed);
         let range = 0..packed.len();
         (packed, Self { range, is_deflated: true, expected_crc: crc.sum() })
-    }
-
-    pub(super) fn is_uncompressed(&self) -> bool {
-        !self.is_deflated
     }
 
     /// Decompresses at most `limit` bytes, and describes any damage.
