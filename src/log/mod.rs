@@ -437,13 +437,6 @@ impl Log {
         self.buffer_owners.get(index).filter(|owner| owner.0 == buffer).map(|owner| owner.1)
     }
 
-    fn batch_index_of(&self, reference: RecordRef) -> Option<usize> {
-        match self.buffer_owner(reference.buffer())? {
-            BufferOwner::Batch(index) => Some(index),
-            BufferOwner::File(file) => self.batch_index_at(self.files.get(file)?, reference.position()),
-        }
-    }
-
     /// The trusted batch of the segments that holds an offset.
     pub(crate) fn trusted_batch_at(&self, offset: Offset) -> Option<Batch<'_>> {
         let first = self.segments().first()?.batch_indexes.start;
@@ -464,7 +457,10 @@ impl Log {
 
     /// The batch that a record is in.
     pub fn batch_of_record(&self, reference: RecordRef) -> Option<Batch<'_>> {
-        self.batch(self.batch_index_of(reference)?)
+        match self.buffer_owner(reference.buffer())? {
+            BufferOwner::Batch(index) => self.batch(index),
+            BufferOwner::File(file) => self.batch(self.batch_index_at(self.files.get(file)?, reference.position())?),
+        }
     }
 
     /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is

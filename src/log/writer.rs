@@ -111,13 +111,8 @@ pub fn update_crc(batch: &mut [u8]) {
 }
 
 fn put_bytes(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
-    match bytes {
-        Some(bytes) => {
-            put_varlong(out, bytes.len() as i64);
-            out.extend(bytes);
-        }
-        None => put_varlong(out, -1),
-    }
+    put_varlong(out, bytes.map_or(-1, |bytes| bytes.len() as i64));
+    out.extend(bytes.unwrap_or_default());
 }
 
 /// Builds a snapshot: a header control batch, data batches, and a footer control batch. Offsets start at 0.

@@ -207,11 +207,6 @@ impl Defect {
         Self { lost: Some(lost), ..self }
     }
 
-    /// Sets the readable but unapplied batches, keeping at most [`Defect::MAX_SALVAGEABLE`].
-    pub(crate) fn with_salvageable_batches(self, salvageable: impl IntoIterator<Item = SalvageableBatch>) -> Self {
-        Self { salvageable_batches: salvageable.into_iter().take(Self::MAX_SALVAGEABLE).collect(), ..self }
-    }
-
     pub(crate) fn kafka_behavior(self, behavior: impl Into<String>) -> Self {
         Self { kafka_behavior: Some(behavior.into()), ..self }
     }

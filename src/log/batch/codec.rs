@@ -32,11 +32,7 @@ pub fn decompress(codec: Codec, bytes: &[u8], limit: u64) -> Result<Vec<u8>, Dec
         Codec::None if bytes.len() as u64 <= limit => Ok(bytes.to_vec()),
         Codec::None => Err(DecompressError::TooLarge(limit)),
         Codec::Gzip => read_limited(|| Ok(flate2::read::MultiGzDecoder::new(bytes)), limit),
-        Codec::Snappy => {
-            let mut out = Vec::new();
-            decompress_snappy(bytes, limit, &mut out)?;
-            Ok(out)
-        }
+        Codec::Snappy => decompress_snappy(bytes, limit),
         Codec::Lz4 => read_limited(|| Lz4FrameReader::new(bytes), limit),
         Codec::Zstd => read_limited(|| open_zstd_decoder(bytes), limit),
         Codec::Unknown(id) => Err(DecompressError::UnknownCodec(id)),
@@ -84,9 +80,10 @@ const XERIAL_MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
 const XERIAL_HEADER_SIZE: usize = 16;
 
 // Kafka: SnappyInputStream of snappy-java treats unframed input as one raw block, and concatenated streams as one.
-fn decompress_snappy(bytes: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {
+fn decompress_snappy(bytes: &[u8], limit: u64) -> Result<Vec<u8>, DecompressError> {
+    let mut out = Vec::new();
     if !bytes.starts_with(&XERIAL_MAGIC) {
-        return decompress_snappy_block(bytes, limit, out);
+        return decompress_snappy_block(bytes, limit, &mut out).map(|()| out);
     }
     let mut cursor = Cursor::new(bytes);
     while cursor.remaining() > 0 {
@@ -96,9 +93,9 @@ fn decompress_snappy(bytes: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), 
         }
         let length = cursor.i32().map_err(corrupt)?;
         let length = usize::try_from(length).map_err(corrupt)?;
-        decompress_snappy_block(cursor.take(length).map_err(corrupt)?, limit, out)?;
+        decompress_snappy_block(cursor.take(length).map_err(corrupt)?, limit, &mut out)?;
     }
-    Ok(())
+    Ok(out)
 }
 
 fn decompress_snappy_block(block: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {

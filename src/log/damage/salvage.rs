@@ -92,7 +92,7 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option
         Tail::Garbage(reason) => garbage_defect(file, location, applied, reason),
     };
     defect.lost.get_or_insert_default().bytes = Some(bytes);
-    let defect = defect.with_salvageable_batches(file.first_salvageable.iter().copied());
+    defect.salvageable_batches = file.first_salvageable.iter().take(Defect::MAX_SALVAGEABLE).copied().collect();
     Some(if is_last {
         defect.kafka_behavior("truncates the segment here at start")
     } else {
@@ -140,13 +140,10 @@ fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str,
 
 /// Reports bytes that are no batch, and the intact batches after them.
 fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason: &str) -> Defect {
+    let defect = |summary: String| Defect::new(Code::NotABatch, location.clone(), summary);
     let in_tail = format!("in the {} bytes up to the end", file.tail_bytes().len());
     let Some((first, last)) = file.first_salvageable.first().zip(file.first_salvageable.last()) else {
-        return Defect::new(
-            Code::NotABatch,
-            location,
-            format!("no batch here ({reason}); nothing can be read {in_tail}"),
-        );
+        return defect(format!("no batch here ({reason}); nothing can be read {in_tail}"));
     };
     let batches = match file.salvageable_count {
         1 => format!("a batch with a valid CRC, {applied}, is"),
@@ -156,8 +153,8 @@ fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason:
     let (next, end) = (first.first_and_last_offset.0, last.first_and_last_offset.1);
     let found = format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {
-        return Defect::new(Code::NotABatch, location, format!("no batch here ({reason}); {found}"));
+        return defect(format!("no batch here ({reason}); {found}"));
     };
     let summary = format!("offsets {expected} to {} are missing: no batch here ({reason}), but {found}", next.plus(-1));
-    Defect::new(Code::NotABatch, location, summary).lost(DataLoss::from_offsets(expected..next))
+    defect(summary).lost(DataLoss::from_offsets(expected..next))
 }

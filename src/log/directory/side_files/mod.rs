@@ -378,10 +378,7 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
     if parse_number::<i64>(version, "version")? != 0 {
         return Err(format!("version {version} is unknown"));
     }
-    let Some(count) = lines.next() else {
-        return Ok(LeaderEpochs { path, entries: Vec::new() });
-    };
-    let count: u64 = parse_number(count, "entry count")?;
+    let count: u64 = parse_number(lines.next().unwrap_or("0"), "entry count")?;
     let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
     for line in lines {
         // Like Java's split: leading whitespace yields an empty first field.
