@@ -112,7 +112,8 @@ impl FileKind {
     }
 }
 
-fn split_digits(text: &str, count: usize) -> Option<(i64, &str)> {
+/// The number that the first `count` characters spell, if they are all digits, and the rest.
+pub(super) fn split_digits(text: &str, count: usize) -> Option<(i64, &str)> {
     let (number, rest) = text.split_at_checked(count)?;
     number.bytes().all(|b| b.is_ascii_digit()).then_some(())?;
     Some((number.parse().ok()?, rest))

@@ -8,7 +8,7 @@ use crate::evidence::log_dirs::{
     LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_MARKER,
 };
 use crate::evidence::{Evidence, Node};
-use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR};
+use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR, file_name};
 use crc32c::crc32c_append;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
@@ -120,8 +120,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
 /// Whether some of a directory's entries may be in a backup directory, where a repair would not see them.
 fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     let Ok(files) = options.open_storage(dir) else { return false };
-    let is_backup =
-        |path: &&PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(BACKUP_DIR_PREFIX));
+    let is_backup = |path: &&PathBuf| file_name(path).starts_with(BACKUP_DIR_PREFIX);
     let entries = files.list(dir).unwrap_or_default();
     entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)))
 }

@@ -117,7 +117,7 @@ impl<'a> NodePlanner<'a> {
         }
         let configured =
             self.disk_indexes_by_node.keys().filter_map(|id| self.server_properties(*id)?.static_voters().ok());
-        voters.extend(configured.flatten().collect::<Vec<_>>());
+        voters.extend(configured.flatten());
         let is_missing = |id: &&i32| !self.disk_indexes_by_node.contains_key(id) && !options.lost_nodes.contains(id);
         let missing: Vec<&i32> = brokers.union(&voters).filter(is_missing).collect();
         if !missing.is_empty() {

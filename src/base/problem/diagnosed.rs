@@ -4,6 +4,7 @@ use super::{Code, DataLoss, Defect, Severity, StartupEffect};
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use crate::base::text::shell_quote;
+use itertools::Itertools as _;
 use serde::Serialize;
 use std::borrow::{Borrow, BorrowMut};
 use std::fmt;
@@ -187,8 +188,7 @@ impl Command {
 
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let message: Vec<_> = self.argv.iter().map(|word| shell_quote(word)).collect();
-        f.write_str(&message.join(" "))
+        f.write_str(&self.argv.iter().map(|word| shell_quote(word)).join(" "))
     }
 }
 

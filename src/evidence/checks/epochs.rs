@@ -69,7 +69,7 @@ impl EpochTracker {
             }
             (Some(leader), Some(before)) if is_same_epoch && leader != before => {
                 let defect = mismatch(format!("epoch {epoch} has a second leader, {leader}, after {before}"));
-                defects.push(defect.expected_found(before.to_string(), leader.to_string()).severity(Severity::Error));
+                defects.push(defect.expected_found(before, leader).severity(Severity::Error));
             }
             (Some(_), before) if is_same_epoch && (before.is_some() || self.epoch_starts.len() > 1) => {
                 defects.push(mismatch(format!("a leader change inside epoch {epoch}, which has begun already")));
@@ -82,7 +82,7 @@ impl EpochTracker {
         self.leader = if is_same_epoch { leader.or(self.leader) } else { leader };
         self.epoch = Some(epoch);
         self.highest_epoch = self.highest_epoch.max(self.epoch);
-        self.expected_next_offset = Some(header.last_offset().plus(1));
+        self.expected_next_offset = Some(header.next_offset());
     }
 
     // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
@@ -138,7 +138,7 @@ impl EpochTracker {
                 format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
             defects.push(
                 defect(message)
-                    .expected_found(format!("at least {epoch}"), file.leader_epoch.0.to_string())
+                    .expected_found(format!("at least {epoch}"), file.leader_epoch)
                     .kafka_behavior("takes the epoch of the log, and forgets the vote"),
             );
         }
@@ -151,7 +151,7 @@ impl EpochTracker {
                 );
                 defects.push(
                     defect(message)
-                        .expected_found(leader.leader.0.to_string(), file.leader_id.0.to_string())
+                        .expected_found(leader.leader, file.leader_id)
                         .conflicts_with(location.clone(), format!("leader change to {}", leader.leader))
                         .kafka_behavior("does not compare them: one epoch then has two leaders"),
                 );

@@ -43,12 +43,12 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         );
         defects.push(
             Defect::new(Code::SnapshotMismatch, file.location(), message)
-                .expected_found(found.0.to_string(), epoch.0.to_string())
+                .expected_found(found, epoch)
                 .conflicts_with(batch.location(), format!("a batch of epoch {found}"))
                 .kafka_behavior("does not compare them; the newest name wins"),
         );
     }
-    let is_on_boundary = batch.header.last_offset().plus(1) == end;
+    let is_on_boundary = batch.header.next_offset() == end;
     let time = batch.header.max_timestamp;
     // A leader of Kafka 3.5 writes a slightly later time than its batch has.
     if let Some(header) = file.last_contained_time.filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
@@ -61,7 +61,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         defects.push(
             Defect::new(Code::SnapshotMismatch, file.location(), message)
                 .severity(Severity::Warning)
-                .expected_found(time.0.to_string(), header.0.to_string())
+                .expected_found(time.0, header.0)
                 .conflicts_with(batch.location(), "the batch that holds its last offset")
                 .kafka_behavior("does not compare them"),
         );

@@ -5,15 +5,15 @@ use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::log::Log;
-use crate::log::file::file_name;
+use crate::log::file::{file_name, split_digits};
 use std::path::{Path, PathBuf};
 
 /// The file with one of these extensions that has the greatest offset in its name.
 fn highest_offset_file<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset, &'a Path)> {
     let parse = |path: &Path| {
         let name = file_name(path);
-        let (digits, _) = name.split_once('.').filter(|(_, extension)| extensions.contains(extension))?;
-        digits.parse().ok().filter(|_| digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit()))
+        let (offset, rest) = split_digits(&name, 20)?;
+        extensions.contains(&rest.strip_prefix('.')?).then_some(offset)
     };
     paths.iter().rev().filter_map(|path| Some((Offset(parse(path)?), &**path))).max_by_key(|(offset, _)| *offset)
 }

@@ -126,7 +126,7 @@ impl EpochCache {
     fn add_segment(&mut self, segment: &SegmentSummary) {
         for &(epoch, start) in &segment.epoch_start_offsets {
             if self.latest().is_none_or(|latest| epoch > latest) {
-                while self.0.pop_if(|(_, before)| *before >= start).is_some() {}
+                self.truncate_from(start);
                 self.0.push((epoch, start));
             }
         }

@@ -112,8 +112,7 @@ impl ServerProperties {
     pub(crate) fn static_voters(&self) -> Result<Vec<i32>> {
         parse_voter_ids(self.get(STATIC_VOTERS_KEY).unwrap_or_default()).map_err(|message| {
             let message = format!("{STATIC_VOTERS_KEY}: {message}");
-            let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
-            Error::new(ErrorKind::Io(error), Location::file(&*self.path))
+            Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), &self.path)
         })
     }
 }
