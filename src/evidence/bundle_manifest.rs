@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::problem::Defects;
 use crate::base::text::{Hex, join_and};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES};
-use crate::source::{EntryKind, SourceBuffers, Storage};
+use crate::source::{EntryKind, SourceBuffers, Storage, default_to_current_dir};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
@@ -58,7 +58,7 @@ impl Manifest {
             |path: &Path| std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
         let mut all = parents(path).chain(parents(&files.canonical(path)));
         let top = all.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))))?;
-        Some(if top == Path::new("") { Path::new(".") } else { &top }.join(BUNDLE_MANIFEST))
+        Some(default_to_current_dir(&top).join(BUNDLE_MANIFEST))
     }
 
     /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.

@@ -9,7 +9,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR, ServerProperties, discover};
-use crate::source::Storage;
+use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::collections::HashSet;
@@ -274,8 +274,7 @@ impl Collector<'_> {
     /// The log directory around a metadata directory, unless that is only a copy of the metadata.
     fn parent_log_dir(&self, metadata: &Path) -> Option<PathBuf> {
         let files = self.storage_for(metadata);
-        let parent = files.parent(metadata).filter(|_| files.is_dir(metadata))?;
-        let parent = if parent == Path::new("") { PathBuf::from(".") } else { parent };
+        let parent = default_to_current_dir(&files.parent(metadata).filter(|_| files.is_dir(metadata))?).to_owned();
         let is_named = metadata.file_name().is_none_or(|name| name.to_string_lossy().starts_with("__cluster_metadata"));
         (is_named && files.is_file(&parent.join("meta.properties"))).then_some(parent)
     }
@@ -284,8 +283,8 @@ impl Collector<'_> {
     fn sibling_log_dirs(&self, dir: &Path) -> Vec<PathBuf> {
         let files = self.storage_for(dir);
         let canonical = files.canonical(dir);
-        let parent = files.parent(dir).map(|parent| if parent == Path::new("") { PathBuf::from(".") } else { parent });
-        let mut paths = parent.and_then(|parent| files.list(&parent).ok()).unwrap_or_default();
+        let listed = files.parent(dir).and_then(|parent| files.list(default_to_current_dir(&parent)).ok());
+        let mut paths = listed.unwrap_or_default();
         paths.retain(|path| files.is_file(&path.join("meta.properties")) && files.canonical(path) != canonical);
         paths.sort();
         paths

@@ -18,7 +18,7 @@ pub(crate) use archive::{
 };
 pub(crate) use budget::{BudgetLease, MemoryBudget};
 pub(crate) use growing::GrowingFile;
-pub(crate) use storage::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage};
+pub(crate) use storage::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage, default_to_current_dir};
 
 use crate::base::ids::Position;
 use std::fs::File;

@@ -242,6 +242,11 @@ impl Storage {
     }
 }
 
+/// The parent of `x` is the empty path, which cannot be listed or shown. This makes it `.`.
+pub(crate) fn default_to_current_dir(dir: &Path) -> &Path {
+    if dir == Path::new("") { Path::new(".") } else { dir }
+}
+
 /// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DirEntry {

@@ -5,6 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
 use crate::log::{BUNDLE_TOP_FILES, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover, may_be_log_file};
+use crate::source::default_to_current_dir;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -109,7 +110,7 @@ impl BundleContents {
             _ => {}
         }
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
-            self.add(PartKind::TopLevelFiles, if parent == Path::new("") { Path::new(".") } else { &parent });
+            self.add(PartKind::TopLevelFiles, default_to_current_dir(&parent));
         }
         let Some(config) = &node.config else {
             let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();

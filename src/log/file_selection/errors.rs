@@ -8,7 +8,7 @@ use crate::log::directory::file_type::{
     BZIP2_DESCRIPTION, FileContent, XZ_DESCRIPTION, ZIP_DESCRIPTION, sniff_content,
 };
 use crate::log::file::METADATA_DIR;
-use crate::source::{Archive, Storage, TOPIC_DATA_REASON};
+use crate::source::{Archive, Storage, TOPIC_DATA_REASON, default_to_current_dir};
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
@@ -79,9 +79,7 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
     if storage.archive().is_some_and(|archive| archive.member_paths().nth(MAX_SEARCHED_FILES).is_some()) {
         return format!("name a metadata directory ({METADATA_DIR}) in the archive, a segment (.log) or a snapshot");
     }
-    let parents = path.ancestors().skip(usize::from(!storage.is_dir(path))).take(3);
-    // The path "x" has the parent "".
-    let parents = parents.map(|parent| if parent.as_os_str().is_empty() { Path::new(".") } else { parent });
+    let parents = path.ancestors().skip(usize::from(!storage.is_dir(path))).take(3).map(default_to_current_dir);
     let mut nearby = parents.flat_map(|parent| [parent.to_owned(), parent.join(METADATA_DIR)]);
     match nearby.find(|dir| dir != path && contains_metadata(storage, dir)) {
         Some(dir) => format!("open the metadata directory {}", dir.display()),
