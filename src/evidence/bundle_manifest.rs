@@ -3,7 +3,7 @@
 use crate::base::error::{Error, ErrorKind};
 use crate::base::problem::Defects;
 use crate::base::text::{Hex, join_and};
-use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES};
+use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES, LogOptions};
 use crate::source::{EntryKind, SourceBuffers, Storage, default_to_current_dir};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -35,11 +35,12 @@ pub(crate) struct Manifest {
     pub disk_owners: BTreeMap<String, String>,
 }
 
-/// Fails if `path` is in a bundle whose archive is damaged: what that lacks would be reported as missing on the nodes.
-pub(crate) fn check_bundle_archive(files: &Storage, path: &Path) -> Result<(), Error> {
+/// Refuses a bundle whose archive is damaged: what it lacks would be reported as missing on the nodes.
+pub(crate) fn open_unless_damaged_bundle(path: &Path, options: &LogOptions) -> Result<Storage, Error> {
+    let files = options.open_storage(path)?;
     let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
     let Some(damage) = is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten() else {
-        return Ok(());
+        return Ok(files);
     };
     let message = format!("{}; copy or pack the bundle again", damage.summary);
     Err(Error::new(ErrorKind::Io(io::Error::other(message)), damage.location))
@@ -51,6 +52,11 @@ pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
 
 impl Manifest {
     pub(crate) const VERSION: u32 = 1;
+
+    /// The key of a path in `files`. Bytes that are not UTF-8 are escaped, so that different names stay different.
+    pub(crate) fn key(name: &Path) -> String {
+        name.to_str().map_or_else(|| name.as_os_str().as_encoded_bytes().escape_ascii().to_string(), str::to_owned)
+    }
 
     /// Where the manifest has to be, if `path` is inside a bundle or is a link into one.
     pub(crate) fn find_above(files: &Storage, path: &Path) -> Option<PathBuf> {
@@ -90,7 +96,7 @@ impl Manifest {
         let root = own_path.parent().unwrap_or(own_path);
         let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
         while let Some(entry) = pending.pop() {
-            let name = entry.path.strip_prefix(root).unwrap_or(&entry.path).to_string_lossy();
+            let name = Self::key(entry.path.strip_prefix(root).unwrap_or(&entry.path));
             if entry.kind == EntryKind::Dir {
                 let children = files.entries(&entry.path)?;
                 // The parents of members need no entry of their own.
@@ -100,7 +106,7 @@ impl Manifest {
                 pending.extend(children);
                 continue;
             }
-            let change = match self.files.remove(&*name) {
+            let change = match self.files.remove(&name) {
                 // The Finder leaves this behind. Other hidden files may mean something to Kafka.
                 None if entry.path == own_path || entry.path.ends_with(".DS_Store") => continue,
                 None => "was added".to_owned(),

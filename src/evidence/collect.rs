@@ -1,6 +1,6 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
-use super::bundle_manifest::{Manifest, check_bundle_archive};
+use super::bundle_manifest::{Manifest, open_unless_damaged_bundle};
 use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
 use super::{Cluster, Node};
 use crate::base::error::{Error, ErrorKind, Location};
@@ -82,11 +82,6 @@ struct Collector<'a> {
 }
 
 impl Collector<'_> {
-    fn open_unless_damaged_bundle(&self, path: &Path) -> Result<Storage, Error> {
-        let files = self.options.open_storage(path)?;
-        check_bundle_archive(&files, path).map(|()| files)
-    }
-
     /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
     fn preload_archives(&self, paths: &[PathBuf]) {
         if paths.len() > 1 {
@@ -96,7 +91,7 @@ impl Collector<'_> {
     }
 
     fn search(&mut self, path: &Path) {
-        let files = match self.open_unless_damaged_bundle(path) {
+        let files = match open_unless_damaged_bundle(path, self.options) {
             Ok(files) => files,
             Err(error) => return self.evidence.read_errors.push(error),
         };
@@ -111,7 +106,7 @@ impl Collector<'_> {
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
             // Most archives near a Kafka installation are something else.
-            match self.open_unless_damaged_bundle(&archive).and_then(|files| discover(&files, &archive)) {
+            match open_unless_damaged_bundle(&archive, self.options).and_then(|files| discover(&files, &archive)) {
                 Ok(inside) => found.append(inside),
                 Err(error) => self.evidence.read_errors.push(error),
             }

@@ -15,7 +15,7 @@ pub mod log_dirs;
 mod node;
 mod node_names;
 
-pub(crate) use bundle_manifest::{Manifest, check_bundle_archive, sha256_hex};
+pub(crate) use bundle_manifest::{Manifest, open_unless_damaged_bundle, sha256_hex};
 pub use cluster_membership::ClusterRelation;
 pub(crate) use cluster_membership::IdCollision;
 pub use collect::{Evidence, collect};

@@ -4,7 +4,7 @@ use super::global::GlobalArgs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::problem::Defects;
 use crate::base::text::{Utc, counted, join_and};
-use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, check_bundle_archive, collect};
+use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, collect, open_unless_damaged_bundle};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
 use std::path::{Path, PathBuf};
@@ -61,10 +61,10 @@ impl GlobalArgs {
     /// Opens a log; fails if the path has several.
     fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         let options = LogOptions { base, ..self.log_options() };
+        let files = open_unless_damaged_bundle(path, &options)?;
         let log = Log::open(path, &options)?;
-        check_bundle_archive(log.storage(), path)?;
-        if let Some(manifest) = Manifest::find_above(log.storage(), log.dir().unwrap_or(log.path())) {
-            let checked = Manifest::load_checked(log.storage(), &manifest);
+        if let Some(manifest) = Manifest::find_above(&files, log.dir().unwrap_or(log.path())) {
+            let checked = Manifest::load_checked(&files, &manifest);
             checked.map_err(|message| Error::io(std::io::Error::other(message), path))?;
         }
         self.check_offset_in_range(&log)?;

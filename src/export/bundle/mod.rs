@@ -260,6 +260,8 @@ impl Packer<'_> {
         for file in LOG_DIR_ONLY_FILES {
             match self.load(&dir.join(file)) {
                 Err(error) if error.is_not_found() => {}
+                // It is packed as an unexpected directory.
+                _ if self.storage.is_dir(&dir.join(file)) => {}
                 // A diagnosis does not follow these links.
                 _ if file.ends_with("-checkpoint") && self.storage.is_link(&dir.join(file)) => {}
                 loaded => self.pack_file(&dir.join(file), &name.join(file), loaded)?,

@@ -36,6 +36,12 @@ impl Archive {
         true
     }
 
+    fn add_dir(&mut self, name: PathBuf, permissions: Option<FilePermissions>) {
+        if self.budget.try_take(member_cost(&name)) {
+            self.explicit_dirs.insert(name, permissions);
+        }
+    }
+
     /// Indexes a tar. Members are borrowed from `contents` if given; otherwise the relevant ones are copied from the
     /// stream.
     pub(super) fn index_tar<S: TarInput>(&mut self, mut tar: TarReader<S>, contents: Option<&Arc<Bytes>>) {
@@ -48,9 +54,7 @@ impl Archive {
             let data = match entry.kind {
                 TarEntryKind::Ignored => continue,
                 TarEntryKind::Directory => {
-                    if self.budget.try_take(member_cost(&entry.name)) {
-                        self.explicit_dirs.insert(entry.name, entry.permissions);
-                    }
+                    self.add_dir(entry.name, entry.permissions);
                     continue;
                 }
                 TarEntryKind::Link { target, is_symbolic } => {
@@ -199,6 +203,10 @@ impl Archive {
             let Some(name) = resolve_member_path(Path::new(""), Path::new(&entry.name)) else {
                 return true;
             };
+            if entry.name.ends_with('/') {
+                self.add_dir(name, None);
+                return true;
+            }
             let (size, data) = match entry.data {
                 Ok(stored) => {
                     let size = if stored.is_deflated { entry.size } else { stored.range.len() as u64 };

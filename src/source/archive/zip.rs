@@ -9,7 +9,7 @@ use std::ops::Range;
 
 #[derive(Debug)]
 pub(super) struct ZipEntry {
-    /// Its path as stored in the zip.
+    /// Its path as stored in the zip. That of a directory ends in a slash.
     pub(super) name: String,
     /// The file size in bytes.
     pub(super) size: u64,
@@ -41,9 +41,6 @@ pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> 
         message: format!("its directory cannot be parsed after {seen} members ({error})"),
     })? {
         seen = seen.saturating_add(1);
-        if header.is_dir() {
-            continue;
-        }
         let method = header.compression_method();
         let data = if header.flags().is_encrypted() {
             Err("it is encrypted".to_owned())

@@ -127,6 +127,33 @@ fn altered_bundle_fails_and_names_the_file() {
 }
 
 #[test]
+fn intact_bundle_with_odd_directories_matches_its_manifest_in_every_form() {
+    use std::os::unix::ffi::OsStrExt as _;
+    let temp = tempfile::tempdir().unwrap();
+    let data = node(temp.path());
+    // Docker makes a directory of a mounted file that is missing.
+    for name in ["empty", "cleaner-offset-checkpoint"] {
+        fs::create_dir(data.join(name)).unwrap();
+    }
+    let [dir, zip] = ["b", "b.zip"].map(|name| temp.path().join(name));
+    unpack(&pack(&data, &temp.path().join("b.tgz"), false), temp.path());
+    let named = |file: &PathBuf| (arg(file.strip_prefix(&dir).unwrap()).to_owned(), fs::read(file).unwrap());
+    let mut members: Vec<_> = walk(&dir).iter().map(named).collect();
+    members.extend(["data/empty/", "data/cleaner-offset-checkpoint/"].map(|name| (name.to_owned(), Vec::new())));
+    fs::write(&zip, crate::zip::zip(members, true)).unwrap();
+    let output = kraftlens(["verify", arg(&zip)]);
+    assert_eq!(output.status, 1, "{}", output.err);
+
+    fs::remove_dir_all(&dir).unwrap();
+    for name in [b"\xfe", b"\xff"].map(|name| std::ffi::OsStr::from_bytes(name)) {
+        fs::write(data.join("__cluster_metadata-0").join(name), "").unwrap();
+    }
+    unpack(&pack(&data, &temp.path().join("b.tgz"), false), temp.path());
+    assert_eq!(kraftlens(["verify", arg(&dir)]).status, 1);
+    assert_eq!(walk(&dir).iter().filter(|path| path.to_str().is_none()).count(), 2);
+}
+
+#[test]
 fn summary_cannot_name_a_path_outside_its_log_directory() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), true), temp.path());
