@@ -35,10 +35,7 @@ impl<'a> Pager<'a> {
                 self.out.write_all(&buffer)?;
                 self.out.flush()
             }
-            Destination::Pager(mut child) => {
-                drop(child.stdin.take());
-                child.wait().map(drop)
-            }
+            Destination::Pager(mut child) => child.wait().map(drop),
         }
     }
 }
