@@ -117,9 +117,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
     }
 
+    /// Those before the first object event are dropped.
     fn emit_log_events(&mut self, up_to: Option<Offset>) {
         while let Some(note) = self.log_events.next_if(|note| up_to.is_none_or(|up_to| note.offset <= up_to)) {
-            if self.bounds.contains(note.offset, note.time) {
+            if self.seen_event_count > 0 && self.bounds.contains(note.offset, note.time) {
                 (self.sink)(&note);
             }
         }
@@ -135,12 +136,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     ) {
         let origin = self.log.origin(record_ref);
         let (offset, time) = origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
-        if origin.as_ref().is_some_and(|o| o.in_snapshot) {
-            // Snapshot records precede all log events, so there is nothing to emit yet.
-        } else if self.seen_event_count > 0 {
+        // Snapshot records precede all log events, so there is nothing to emit before them.
+        if origin.as_ref().is_none_or(|o| !o.in_snapshot) {
             self.emit_log_events(Some(offset));
-        } else {
-            while self.log_events.next_if(|note| note.offset <= offset).is_some() {}
         }
         self.seen_event_count += 1;
         if !self.bounds.contains(offset, time) {
