@@ -194,7 +194,7 @@ fn forward_input(events: &Sender<Event>) {
 /// No binding uses Alt, so they are taken as two keys.
 fn split_alt_into_escape(mut key: KeyEvent) -> [Option<Key>; 2] {
     let is_prefixed = matches!(key.code, KeyCode::Char(_) | KeyCode::Enter | KeyCode::Tab | KeyCode::Backspace);
-    let has_escape = cfg!(unix) && is_prefixed && key.modifiers.contains(KeyModifiers::ALT);
+    let has_escape = is_prefixed && key.modifiers.contains(KeyModifiers::ALT);
     if has_escape {
         key.modifiers.remove(KeyModifiers::ALT);
     }

@@ -22,7 +22,7 @@ impl ListCursor {
         let by = match command {
             Command::NextMatch => Some(1),
             Command::PreviousMatch => Some(-1),
-            _ => line_delta(command, height.saturating_sub(self.header_lines)),
+            _ => line_delta(command, self.page_height(height)),
         };
         self.step(by.unwrap_or(0));
         by.is_some()
