@@ -189,7 +189,7 @@ impl Interpreter for KafkaShell<'_> {
     }
 
     fn complete(&self, line: &str) -> (usize, Vec<Pair>) {
-        let (before, from, last) = complete::split_last_token(&tokens::split_like_kafka_shell(line), line);
+        let (before, from, last) = complete::split_last_token(tokens::split_like_kafka_shell(line), line);
         let candidates = match complete::classify_next_token(&before) {
             CompletionTarget::Command => complete::name_candidates(COMMANDS.iter().map(|c| c.name), &last),
             CompletionTarget::TreePath => {

@@ -18,15 +18,10 @@ pub(super) enum CompletionTarget {
 }
 
 /// The tokens before the one that is completed, the byte where that starts, and its text.
-pub(super) fn split_last_token(tokens: &[Token], line: &str) -> (Vec<String>, usize, String) {
-    let mut before: Vec<String> = tokens.iter().map(|token| token.text.clone()).collect();
-    match tokens.last() {
-        Some(token) if token.reaches_line_end => {
-            before.pop();
-            (before, token.start, token.text.clone())
-        }
-        _ => (before, line.len(), String::new()),
-    }
+pub(super) fn split_last_token(mut tokens: Vec<Token>, line: &str) -> (Vec<String>, usize, String) {
+    let last = tokens.pop_if(|token| token.reaches_line_end);
+    let (start, text) = last.map_or((line.len(), String::new()), |token| (token.start, token.text));
+    (tokens::into_texts(tokens), start, text)
 }
 
 /// What the word after these tokens is.
@@ -68,12 +63,11 @@ pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], la
 /// Completes a tree path.
 pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str) -> Vec<Pair> {
     let (dir, name) = split_partial_path(path);
-    let mut nodes = cwd.tree.find(&cwd.absolute_path(dir));
-    let node = match (nodes.pop(), nodes.pop()) {
-        (Some(node), None) if node.is_directory() => node,
+    let matching = match cwd.tree.find(&cwd.absolute_path(dir)).as_slice() {
+        [node] if node.is_directory() => cwd.tree.complete(node, &name, MAX_CANDIDATES),
         _ => return Vec::new(),
     };
-    entry_candidates(cwd.tree.complete(&node, &name, MAX_CANDIDATES), dir, quote_component)
+    entry_candidates(matching, dir, quote_component)
 }
 
 /// The names in the typed directory that have this prefix.
@@ -128,7 +122,7 @@ mod tests {
             ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
             ("cat a  ", 2, 7, ""),
         ] {
-            let (tokens, position, last) = split_last_token(&tokens::split_keeping_double_quotes(line), line);
+            let (tokens, position, last) = split_last_token(tokens::split_keeping_double_quotes(line), line);
             assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
         }
     }
@@ -144,7 +138,7 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, _, last) = split_last_token(&tokens::split_keeping_double_quotes(line), line);
+            let (before, _, last) = split_last_token(tokens::split_keeping_double_quotes(line), line);
             let found = argument_candidates(&program, &before, &last);
             let found: Vec<&str> = found.iter().map(|pair| &*pair.replacement).collect();
             assert_eq!(found.join("|"), expected, "{line}");

@@ -181,7 +181,7 @@ impl Interpreter for NativeShell<'_> {
     }
 
     fn complete(&self, line: &str) -> (usize, Vec<Pair>) {
-        let (before, from, last) = complete::split_last_token(&tokens::split_keeping_double_quotes(line), line);
+        let (before, from, last) = complete::split_last_token(tokens::split_keeping_double_quotes(line), line);
         let candidates = match complete::classify_next_token(&before) {
             CompletionTarget::Command => complete::name_candidates(self.command_names().into_iter(), &last),
             CompletionTarget::TreePath => {
