@@ -224,14 +224,10 @@ fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &OwnedValue, p
         (Type::Int64, OwnedValue::Int(n)) => out.extend(n.to_be_bytes()),
         (Type::Float64, OwnedValue::Float(n)) => out.extend(n.to_be_bytes()),
         (Type::Uuid, OwnedValue::Uuid(id)) => out.extend(id.0),
-        (Type::String, OwnedValue::Text(bytes)) => {
-            if bytes.len() > MAX_STRING_BYTES as usize {
-                return Err(error(path, EncodeErrorKind::TooLong));
-            }
-            put_length(out, bytes.len(), 1, path)?;
-            out.extend(bytes);
+        (Type::String, OwnedValue::Text(bytes)) if bytes.len() > MAX_STRING_BYTES as usize => {
+            return Err(error(path, EncodeErrorKind::TooLong));
         }
-        (Type::Bytes, OwnedValue::Bytes(bytes)) => {
+        (Type::String, OwnedValue::Text(bytes)) | (Type::Bytes, OwnedValue::Bytes(bytes)) => {
             put_length(out, bytes.len(), 1, path)?;
             out.extend(bytes);
         }
@@ -241,9 +237,7 @@ fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &OwnedValue, p
                 put_value(out, item, version, value, path)?;
             }
         }
-        (Type::Struct(layout), OwnedValue::Struct(fields)) => {
-            put_struct(out, layout, version, fields, path)?;
-        }
+        (Type::Struct(layout), OwnedValue::Struct(fields)) => put_struct(out, layout, version, fields, path)?,
         (_, OwnedValue::Null) => return Err(error(path, EncodeErrorKind::UnexpectedNull)),
         _ => return Err(error(path, EncodeErrorKind::WrongType)),
     }
