@@ -325,7 +325,7 @@ impl Model {
             }
             (.., Command::Help) => self.mode = Mode::Help { top: 0, shows_all_keys: false },
             (_, None, _) => return (command == Command::Close).then_some(Effect::Quit),
-            (Mode::Filter { .. }, ..) => return self.handle_in_filter(command),
+            (Mode::Filter { .. }, ..) => self.handle_in_filter(command),
             (Mode::Prompt { .. }, ..) => return self.handle_in_prompt(command),
             (Mode::Panes, ..) => return self.handle_in_panes(command),
         }

@@ -19,10 +19,8 @@ impl Model {
         self.mode = Mode::Prompt { line: Input::default(), hint: Some(PROMPT_EXAMPLES.to_owned()), history_index: 0 };
     }
 
-    pub(crate) fn handle_in_filter(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Filter { line }, Some(browser)) = (&mut self.mode, &mut self.browser) else {
-            return None;
-        };
+    pub(crate) fn handle_in_filter(&mut self, command: Command) {
+        let (Mode::Filter { line }, Some(browser)) = (&mut self.mode, &mut self.browser) else { return };
         let (view, ctx) = browser.active_view_mut();
         match command {
             _ if command == Command::Accept || cancels_input(command, line) => {
@@ -35,7 +33,6 @@ impl Model {
             }
             _ => drop(view.handle(command, ctx, 1)),
         }
-        None
     }
 
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
