@@ -48,12 +48,8 @@ fn write_block(entries: &[ListingEntry], format: NameFormat, console: &mut Conso
     let width = widths.filter(|width| *width <= MAX_NAME_WIDTH).max().unwrap_or(0);
     entries.iter().try_for_each(|ListingEntry { name, note }| match note {
         Some((tone, note)) => {
-            writeln!(
-                console.out,
-                "{}  {}",
-                PadRight(&format(name), width),
-                console.paint.colorize(*tone, Escaped(note))
-            )
+            let note = console.paint.colorize(*tone, Escaped(note));
+            writeln!(console.out, "{}  {note}", PadRight(&format(name), width))
         }
         None => writeln!(console.out, "{}", format(name)),
     })

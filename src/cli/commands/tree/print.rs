@@ -224,13 +224,8 @@ impl<'a> TextWriter<'a> {
     fn write_leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
         match (self.tree.object(node), node) {
             (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
-                self.write_fields(
-                    &object,
-                    &Vec::from_iter(object.id().kind().compared_fields()),
-                    depth,
-                    line_start,
-                    out,
-                );
+                let fields = Vec::from_iter(object.id().kind().compared_fields());
+                self.write_fields(&object, &fields, depth, line_start, out);
             }
             // The name or the id of a topic, or our version.
             _ => out.add(&escape(&self.tree.annotation(node).text)).push('\n'),
