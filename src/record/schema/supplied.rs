@@ -59,8 +59,7 @@ impl SuppliedSchemas {
         let mut skipped = Vec::new();
         for file in paths {
             if !is_json(&file) && is_dir {
-                let message = "no .json file".to_owned();
-                skipped.push(SkippedFile { path: file, reason: message });
+                skipped.push(SkippedFile { path: file, reason: "no .json file".to_owned() });
                 continue;
             }
             let found = match load(&read_schema_text(&files, &file)?) {
@@ -165,13 +164,6 @@ impl Schemas {
     /// `(low, high, overrides)`. `overrides` is true in the second case.
     pub fn added_or_overridden_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
         let built_in = self.builtin_metadata(supplied.type_id);
-        let overrides_builtin = |version: i16| match built_in {
-            Some(builtin) if builtin.versions.contains(version) => {
-                let overrides = !self.uses_builtin_layout(supplied.type_id, version);
-                overrides.then_some(true)
-            }
-            _ => Some(false),
-        };
         let mut ranges: Vec<(i16, i16, bool)> = Vec::new();
         let highest = built_in.map_or(-1, |builtin| builtin.versions.highest());
         let mut add = |low: i16, high: i16, overrides: bool| match ranges.last_mut() {
@@ -180,8 +172,8 @@ impl Schemas {
         };
         let (low, high) = (supplied.versions.lowest(), supplied.versions.highest());
         for version in low..=high.min(highest) {
-            if let Some(overrides) = overrides_builtin(version) {
-                add(version, version, overrides);
+            if !self.uses_builtin_layout(supplied.type_id, version) {
+                add(version, version, built_in.is_some_and(|builtin| builtin.versions.contains(version)));
             }
         }
         let above = low.max(highest.saturating_add(1));
