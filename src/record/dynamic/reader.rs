@@ -78,11 +78,11 @@ impl Reader {
             let tag = cursor.uvarint()?;
             let size = cursor.uvarint()?;
             let start = cursor.position();
-            let known = layout.field_by_tag(tag);
+            let known = layout.fields.iter().find(|field| field.tag == Some(tag));
             if known.is_none() || self.strictness == Strictness::Strict {
                 cursor.take(size as usize)?;
             }
-            let Some((_, field)) = known else {
+            let Some(field) = known else {
                 visit(TaggedField { tag, span: start..cursor.position(), is_known: false });
                 continue;
             };

@@ -177,11 +177,6 @@ impl Struct {
     pub fn field(&self, name: &str) -> Option<(usize, &Field)> {
         self.fields.iter().enumerate().find(|(_, f)| f.name == name)
     }
-
-    /// The tagged field with this tag at any version.
-    pub(crate) fn field_by_tag(&self, tag: u32) -> Option<(usize, &Field)> {
-        self.fields.iter().enumerate().find(|(_, f)| f.tag == Some(tag))
-    }
 }
 
 /// A field of a struct.
