@@ -42,7 +42,7 @@ pub(crate) struct ConfigLayer {
 }
 
 /// A broker's value for a key, as far as it may be shown.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum ConfigValue {
     Text(String),
     /// Secrets are not compared, so that not even their equality shows.
@@ -252,10 +252,7 @@ fn definition(key: &str) -> Option<&'static Config> {
 
 /// Groups brokers by value: known values first, then the largest group, then Kafka's default.
 fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup> {
-    let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (broker, value) in values {
-        by_value.entry(value).or_default().push(broker);
-    }
+    let by_value = values.into_iter().map(|(broker, value)| (value, broker)).into_group_map();
     let groups = by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers });
     sorted_by_key(groups, |ValueGroup { value, brokers }| {
         let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
