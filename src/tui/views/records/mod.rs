@@ -259,8 +259,7 @@ impl View for RecordsView {
             self.list.step(isize::MAX);
         }
         self.list.resize(self.rows.len(), height);
-        // The first line has the names of the columns.
-        self.build_visible_rows(ctx, height.saturating_sub(1));
+        self.build_visible_rows(ctx, self.list.page_height(height));
         let origin = self.selected_row().and_then(|row| log(ctx).origin(row.record_ref?));
         self.selected_offset = origin.filter(|o| !o.in_snapshot).map(|o| o.offset);
     }
