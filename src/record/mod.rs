@@ -23,6 +23,7 @@ mod value;
 
 pub use control::{ControlRecord, control_type, read_control, read_control_with_spans};
 pub(crate) use control::{ControlRecordError, ParsedControlRecord};
+pub(crate) use dynamic::decode_with_newest_layout;
 pub use dynamic::kafka_compat::decode_as_kafka;
 pub(crate) use encode::EncodeError;
 pub use encode::{RecordBuilder, control_key, encode_body, put_frame, record};
@@ -32,7 +33,7 @@ pub use generated::control::*;
 pub use generated::metadata::*;
 pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
-pub(crate) use reencode::{decode_with_newest_layout, reencode_as_builtin};
+pub(crate) use reencode::reencode_as_builtin;
 pub(crate) use value::{Array, Decode, Text};
 pub use value::{Field, SpanSink};
 

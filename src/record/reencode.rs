@@ -1,8 +1,7 @@
 //! Re-encodes records into layouts that the typed readers support, matching fields by name.
 
-use super::dynamic::{DynamicRecord, Strictness, Struct, Value, decode_body};
+use super::dynamic::{DynamicRecord, Struct, Value};
 use crate::record::encode::{EncodeError, encode_body, put_frame};
-use crate::record::frame::Frame;
 use crate::record::owned::{Fields, OwnedValue};
 use crate::record::schema::{self, Schemas, Type};
 use crate::record::value::Field;
@@ -27,19 +26,6 @@ pub(crate) fn reencode_as_builtin(
     put_frame(&mut out, target.type_id, version);
     out.extend(encode_body(target, version, &matching_fields(&target.layout, version, &record.data))?);
     Ok(Some(out))
-}
-
-/// Decodes a record of an unknown higher version with the newest known layout. Returns `None` if the body
-/// cannot be decoded or has trailing bytes.
-pub(crate) fn decode_with_newest_layout<'a>(
-    schemas: &'a Schemas,
-    frame: Frame<'a>,
-    value: &'a [u8],
-) -> Option<DynamicRecord<'a>> {
-    let newest =
-        schemas.newest_metadata_schema(frame.api_key).filter(|newest| newest.versions.highest() < frame.version)?;
-    let known = Frame { version: newest.versions.highest(), ..frame };
-    decode_body(newest, known, value, Strictness::Strict).ok().filter(|decoded| decoded.leftover.is_empty())
 }
 
 /// Collects the source's values for the target's fields, including the source schema's defaults.

@@ -29,7 +29,7 @@ pub struct BundleContents {
     /// reader assigns disks and configs to the same nodes.
     pub(super) source_path_by_part: BTreeMap<(PartKind, PathBuf), PathBuf>,
     /// The places of each log directory that is missing or has no identity, and of the first log directory of its node.
-    pub(super) disk_and_owner_paths: Vec<[PathBuf; 2]>,
+    pub(super) unformatted_and_first_dirs: Vec<[PathBuf; 2]>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -96,7 +96,7 @@ impl BundleContents {
             self.first_masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
         node.log_dirs.iter().filter(|dir| dir.exists).for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
-            self.disk_and_owner_paths.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
+            self.unformatted_and_first_dirs.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
         match (log.dir(), log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
@@ -134,7 +134,7 @@ impl BundleContents {
             let levels = if *part == PartKind::LogFile { 2 } else { 1 };
             bundled_path.ancestors().take(levels + 1).last().unwrap_or(bundled_path)
         });
-        let mut parents = parents.chain(self.disk_and_owner_paths.iter().filter_map(|[disk, _]| disk.parent()));
+        let mut parents = parents.chain(self.unformatted_and_first_dirs.iter().filter_map(|[disk, _]| disk.parent()));
         let first = parents.next().unwrap_or(Path::new(""));
         let common =
             parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));

@@ -98,7 +98,7 @@ pub fn write_bundle(
             PartKind::Config => packer.pack_config(path, name)?,
         }
     }
-    for places in &contents.disk_and_owner_paths {
+    for places in &contents.unformatted_and_first_dirs {
         let [disk, owner] = places.each_ref().map(|place| place.strip_prefix(&base).unwrap_or(place).to_string_lossy());
         packer.archive.manifest.disk_owners.insert(disk.into(), owner.into());
     }

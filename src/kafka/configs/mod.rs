@@ -80,7 +80,8 @@ pub struct Config {
     #[serde(rename = "validator")]
     pub has_validator: bool,
     /// The default as Kafka prints it; `None` if it is null or the config is required.
-    pub default: Option<&'static str>,
+    #[serde(rename = "default")]
+    pub printed_default: Option<&'static str>,
     /// Whether a value must be given.
     #[serde(default)]
     pub required: bool,
@@ -124,7 +125,7 @@ impl Config {
     }
 
     /// Whether a release is known to have dropped this config.
-    pub(crate) fn is_removed_in(&self, release: Release) -> bool {
+    pub(crate) fn is_removed_as_of(&self, release: Release) -> bool {
         // Between two sampled releases, it is unknown which one dropped it.
         let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
         !self.is_in_latest_release()
@@ -133,7 +134,7 @@ impl Config {
 
     /// The default as a user would set it: [`Self::default`] without the brackets around lists.
     pub fn default_value(&self) -> Option<&'static str> {
-        let default = self.default?;
+        let default = self.printed_default?;
         let items = default.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
         Some(items.filter(|_| self.kind == Type::List).unwrap_or(default))
     }
@@ -285,7 +286,7 @@ mod tests {
         let password = exact_definition(Scope::Broker, "ssl.key.password").unwrap();
         assert_eq!(password.kind, Type::Password);
         let retention = exact_definition(Scope::Topic, "retention.ms").unwrap();
-        assert_eq!((retention.kind, retention.default), (Type::Long, Some("604800000")));
+        assert_eq!((retention.kind, retention.printed_default), (Type::Long, Some("604800000")));
         assert_eq!(retention.broker_synonyms, ["log.retention.ms", "log.retention.minutes", "log.retention.hours"]);
         assert_eq!(exact_definition(Scope::Broker, "retention.ms"), None);
         assert_eq!(exact_definition(Scope::Topic, ""), None);

@@ -37,7 +37,7 @@ const DIFFERS_FROM_DEFAULT: Field =
         to.put(definition(o).map(|known| match value_with_secrecy(o) {
             // No secret has a default.
             Some((value, is_secret)) => is_secret || !known.is_default(&value),
-            None => known.default.is_some(),
+            None => known.printed_default.is_some(),
         }));
     });
 

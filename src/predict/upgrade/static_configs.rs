@@ -115,7 +115,7 @@ impl StaticConfigCheck {
             value: if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned(),
             reason,
         };
-        if definition.is_removed_in(release) && !definition.is_default(value) {
+        if definition.is_removed_as_of(release) && !definition.is_default(value) {
             self.removed.push(problem(None));
         } else if let Some(reason) = configs::static_value_error(definition, value, release) {
             self.refused.push(problem(Some(reason)));

@@ -7,8 +7,6 @@ pub(crate) mod kafka_compat;
 mod reader;
 pub(crate) mod unknown_tags;
 
-pub(super) use reader::Strictness;
-
 use super::ParseError;
 use super::control::{ControlRecordError, control_schema_version, control_type};
 use super::frame::Frame;
@@ -17,7 +15,7 @@ use super::value::{Field, Text};
 use crate::base::bytes::Cursor;
 use crate::base::ids::Uuid;
 use crate::record::schema::{self, DefaultValue, Record, Schemas, Type};
-use reader::{Reader, TaggedField};
+use reader::{Reader, Strictness, TaggedField};
 use std::ops::Range;
 
 /// A metadata record and the bytes after it.
@@ -55,7 +53,7 @@ pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord
     decode_body(schema, frame, value, Strictness::Strict)
 }
 
-pub(super) fn decode_body<'a>(
+fn decode_body<'a>(
     schema: &'a Record,
     frame: Frame<'a>,
     value: &'a [u8],
@@ -66,6 +64,19 @@ pub(super) fn decode_body<'a>(
         .read_struct(&schema.layout, &mut cursor)
         .map_err(|error| ParseError::MalformedBody(frame, error))?;
     Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
+}
+
+/// Decodes a record of an unknown higher version with the newest known layout. Returns `None` if the body
+/// cannot be decoded or has trailing bytes.
+pub(crate) fn decode_with_newest_layout<'a>(
+    schemas: &'a Schemas,
+    frame: Frame<'a>,
+    value: &'a [u8],
+) -> Option<DynamicRecord<'a>> {
+    let newest =
+        schemas.newest_metadata_schema(frame.api_key).filter(|newest| newest.versions.highest() < frame.version)?;
+    let known = Frame { version: newest.versions.highest(), ..frame };
+    decode_body(newest, known, value, Strictness::Strict).ok().filter(|decoded| decoded.leftover.is_empty())
 }
 
 /// Reads a control record by schema; `None` for a type that has none.

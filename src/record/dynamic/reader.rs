@@ -9,7 +9,7 @@ use std::ops::Range;
 
 /// What counts as well-formed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Strictness {
+pub(super) enum Strictness {
     /// All declared sizes must match.
     Strict,
     /// What Kafka's generated readers accept: known tagged fields are read by type whatever their size.

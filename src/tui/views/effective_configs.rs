@@ -61,7 +61,7 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
     let definition = configs::definition(kind, key);
     let is_default = match &setting.value {
         Some(value) => definition.is_some_and(|known| known.is_default(value)),
-        None => definition.is_none_or(|known| known.default.is_none()),
+        None => definition.is_none_or(|known| known.printed_default.is_none()),
     };
     let source = match setting.source {
         ConfigSource::Topic => "this topic",

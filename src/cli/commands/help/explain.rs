@@ -44,7 +44,8 @@ impl Explanation {
         page.blank_line();
         page.line(self.meaning, None);
         page.blank_line();
-        let rows = [("Kafka", self.behaviour), ("what to do", Some(&*self.advice)), ("in Kafka", self.kafka)];
+        let rows =
+            [("Kafka", self.behaviour), ("what to do", Some(&*self.advice)), ("in Kafka", self.kafka_references)];
         page.rows(rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect());
         page
     }
