@@ -44,7 +44,8 @@ const FILES: &[(&str, &str)] = &[
 const CRC: Range<u64> = 17..u64::MAX;
 
 struct Damaged {
-    dir: tempfile::TempDir,
+    /// Has only the directory of `file`: opening a log lists its parent too, and the system's may be large.
+    _parent: tempfile::TempDir,
     file: PathBuf,
     bytes: Vec<u8>,
     batches: Vec<Range<u64>>,
@@ -53,19 +54,21 @@ struct Damaged {
 impl Damaged {
     fn new(dir: &str, name: &str) -> Self {
         let project = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let copy = tempfile::tempdir().unwrap();
+        let parent = tempfile::tempdir().unwrap();
+        let copy = parent.path().join("copy");
+        std::fs::create_dir(&copy).unwrap();
         for entry in std::fs::read_dir(project.join(dir)).unwrap() {
             let path = entry.unwrap().path();
             if path.is_file() {
-                std::fs::copy(&path, copy.path().join(path.file_name().unwrap())).unwrap();
+                std::fs::copy(&path, copy.join(path.file_name().unwrap())).unwrap();
             }
         }
-        let file = copy.path().join(name);
+        let file = copy.join(name);
         let bytes = std::fs::read(&file).unwrap();
         let intact = Log::open(&file, &LogOptions::default()).unwrap();
         assert!(!mentions(&intact, Code::CrcMismatch, None), "{dir} is sound");
         let batches = intact.batches().map(|b| b.position().0..b.position().0 + b.bytes().len() as u64).collect();
-        Self { dir: copy, file, bytes, batches }
+        Self { _parent: parent, file, bytes, batches }
     }
 
     /// Reads the directory with these bytes in the file, as far as a reader can: state, and if `deep` every
@@ -73,7 +76,7 @@ impl Damaged {
     fn read(&self, bytes: &[u8], deep: bool) -> Option<Arc<Log>> {
         std::fs::write(&self.file, bytes).unwrap();
         // What is no metadata at all any more is an error with words, and that is an answer.
-        let log = Arc::new(Log::open(self.dir.path(), &LogOptions::default()).ok()?);
+        let log = Arc::new(Log::open(self.file.parent().unwrap(), &LogOptions::default()).ok()?);
         let state = State::read(Arc::clone(&log));
         if deep {
             let tree = Tree::new(&state, Secrets::Masked);
@@ -98,9 +101,8 @@ fn mentions(log: &Log, code: Code, position: Option<Position>) -> bool {
 
 #[test]
 fn every_bit_flip_is_reported() {
-    let (mut tried, mut covered) = (0u64, 0u64);
-    for (dir, name) in FILES {
-        let damaged = Damaged::new(dir, name);
+    let flip_all = |(dir, name): &(&str, &str)| {
+        let (damaged, mut tried) = (Damaged::new(dir, name), 0u64);
         for byte in 0..damaged.bytes.len() {
             for bit in 0..8 {
                 let mut bytes = damaged.bytes.clone();
@@ -109,7 +111,6 @@ fn every_bit_flip_is_reported() {
                 tried += 1;
                 let batch = damaged.batch_at(byte as u64).unwrap();
                 if CRC.contains(&(byte as u64 - batch.start)) {
-                    covered += 1;
                     let reported = log.as_ref().is_none_or(|log| {
                         mentions(log, Code::CrcMismatch, Some(Position(batch.start)))
                             || log.ignored_files().iter().any(|p| p.path.ends_with(name))
@@ -118,8 +119,13 @@ fn every_bit_flip_is_reported() {
                 }
             }
         }
-    }
-    println!("{tried} flips, {covered} of them under a CRC");
+        tried
+    };
+    let tried: u64 = std::thread::scope(|scope| {
+        let threads: Vec<_> = FILES.iter().map(|file| scope.spawn(move || flip_all(file))).collect();
+        threads.into_iter().map(|thread| thread.join().unwrap()).sum()
+    });
+    println!("{tried} flips");
     assert!(tried > 100_000, "only {tried} flips");
 }
 
