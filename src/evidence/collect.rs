@@ -95,6 +95,7 @@ impl Collector<'_> {
             Ok(files) => files,
             Err(error) => return self.evidence.read_errors.push(error),
         };
+        self.discovery.manifests.extend(Manifest::find_above(&files, path));
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.server_properties_files.push(path.to_owned());
         }

@@ -65,7 +65,7 @@ impl GlobalArgs {
         let log = Log::open(path, &options)?;
         if let Some(manifest) = Manifest::find_above(&files, log.dir().unwrap_or(log.path())) {
             let checked = Manifest::load_checked(&files, &manifest);
-            checked.map_err(|message| Error::io(std::io::Error::other(message), path))?;
+            checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
         }
         self.check_offset_in_range(&log)?;
         log.damage_handling_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.queue_note(note));

@@ -42,7 +42,7 @@ pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Ca
             (Severity::Warning, "loses contact with the quorum whenever that controller is the leader")
         };
         let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
-        let fix = Fix::new(format!("correct the ports in {key}"));
+        let fix = Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
         Some(Cause::new(problem.severity(severity).kafka_behavior(kafka).fix(fix), Scope::Node, [node]))
     };
     cluster.one_copy_per_node().into_iter().filter_map(check).collect()

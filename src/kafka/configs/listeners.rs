@@ -56,7 +56,10 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
     let written = BTreeSet::from_iter(file.get_list(CONTROLLER_NAMES)?);
     let controller_count = own.iter().filter(|name| written.contains(name.as_str())).count();
     if controllers.is_empty() || is_controller != (controller_count > 0) || !is_broker && controller_count < own.len() {
-        return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} (in upper case) do not fit process.roles"));
+        if is_controller && written.iter().any(|name| name.contains(char::is_lowercase)) {
+            return Some(format!("a controller needs {CONTROLLER_NAMES} in upper case"));
+        }
+        return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"));
     }
     let (public_key, public) =
         if file.get(ADVERTISED).is_none() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };

@@ -127,6 +127,18 @@ fn altered_bundle_fails_and_names_the_file() {
 }
 
 #[test]
+fn config_from_an_altered_bundle_is_refused() {
+    let temp = tempfile::tempdir().unwrap();
+    let data = node(temp.path());
+    fs::write(temp.path().join("node/server.properties"), "node.id=1\n").unwrap();
+    unpack(&pack(&temp.path().join("node"), &temp.path().join("b.tgz"), false), temp.path());
+    let config = temp.path().join("b/server.properties");
+    assert_ne!(kraftlens(["verify", arg(&data), arg(&config)]).status, 2);
+    fs::write(&config, "node.id=2\n").unwrap();
+    assert_eq!(kraftlens(["verify", arg(&data), arg(&config)]).status, 2);
+}
+
+#[test]
 fn intact_bundle_with_odd_directories_matches_its_manifest_in_every_form() {
     use std::os::unix::ffi::OsStrExt as _;
     let temp = tempfile::tempdir().unwrap();
