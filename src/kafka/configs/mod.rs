@@ -10,7 +10,9 @@ mod valid_values;
 
 pub(crate) use dynamic::why_broker_ignores;
 pub(crate) use listeners::listener_error;
-pub(crate) use valid_values::{parse_java_double, static_value_error, topic_value_error, value_error_since_release};
+pub(crate) use valid_values::{
+    is_known_word, parse_java_double, static_value_error, topic_value_error, value_error_since_release,
+};
 
 use super::codes::ConfigResourceType;
 use super::releases::Release;

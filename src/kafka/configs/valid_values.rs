@@ -5,7 +5,6 @@
 
 use super::{Config, Scope, Type, exact_definition};
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::REDACTED;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -92,12 +91,20 @@ pub(crate) fn value_error_since_release(key: &str, value: &str, oldest: Release)
 /// Only the type, range and allowed words are checked, and not how configs depend on each other.
 pub(crate) fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
-    // A masked text may be valid. A number or a boolean is only masked if it is invalid.
-    let is_masked_text = matches!(definition.kind, Type::String | Type::List) && value.contains(REDACTED);
-    if !definition.exists_in_release(release) || value.contains("${") || is_masked_text {
+    // A masked value needs no exception: what is checked here is only masked if it is invalid.
+    if !definition.exists_in_release(release) || value.contains("${") {
         return None;
     }
     find_value_error(definition, value, &Validator::for_broker(definition.name, Some(release)))
+}
+
+/// Whether the default of a broker config has this word, or some release allows it there, in any case.
+pub(crate) fn is_known_word(definition: &Config, word: &str) -> bool {
+    let validators = BROKER_VALIDATORS.get(definition.name).into_iter().flat_map(BTreeMap::values);
+    let allowed =
+        validators.flat_map(|validator| if let Validator::OneOf(allowed) = validator { &allowed[..] } else { &[] });
+    let defaults = definition.default_value().unwrap_or_default().split(',');
+    allowed.copied().chain(defaults).any(|known| known.trim().eq_ignore_ascii_case(word))
 }
 
 /// Like [`topic_value_error`], for a dynamic broker config.

@@ -1,19 +1,44 @@
 //! What bundles, reports and exports keep of a `server.properties`.
 //!
 //! People write remarks after values, and a stray backslash joins lines. Java takes both as a part of the value. Neither
-//! can be recognized, so a value is kept only if it has the shape of its type.
+//! can be recognized, so a value is kept only if it has the shape of its type. Any word could be a password, so a text is
+//! kept only if it is a path, a URL, a class, a word that Kafka knows, or a name that the checks compare with the metadata.
 
 use super::{REDACTED, should_mask_config};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Type, parse_java_double};
 use itertools::Itertools as _;
+use regex::Regex;
+use std::sync::LazyLock;
+
+/// The configs whose values name listeners, hosts, directories and racks.
+static NAMING_KEY: LazyLock<Regex> = LazyLock::new(|| {
+    regex(r"listeners$|listener\.names?$|protocol\.map$|^controller\.quorum\.|log\.dirs?$|\.(rack|connect)$")
+});
+
+/// A path, a variable, a URL, a class, a Kafka version, or a standard name of TLS or SASL.
+static HARMLESS_TEXT: LazyLock<Regex> = LazyLock::new(|| {
+    regex(
+        r"(?x) ^( / | \$\{ | [a-z]+:// | ([a-z][a-z0-9_]*\.){2,}[A-Z] | [0-9]\.[0-9.]{1,4}(-IV[0-9])?$
+            | TLS(v1[.0-3]*|_[A-Z0-9_]+)?$ | (?i:PKCS12|PEM|PLAIN|SCRAM-SHA-(256|512)|OAUTHBEARER)$ )",
+    )
+});
+
+fn regex(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("the patterns are part of the program, and a test uses them")
+}
 
 /// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that lacks its backslash.
 pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
-    let kind = configs::definition(ConfigResourceType::BROKER, key).map(|config| config.kind);
+    let definition = configs::definition(ConfigResourceType::BROKER, key);
+    let kind = definition.map(|config| config.kind);
     if kind.is_none() && (!has_config_key_syntax(key) || value.is_empty()) {
         return None;
     }
+    let is_harmless = |text: &str| {
+        let is_known = text.is_empty() || definition.is_none_or(|config| configs::is_known_word(config, text));
+        is_token(text) && (is_known || NAMING_KEY.is_match(key) || HARMLESS_TEXT.is_match(text))
+    };
     let text = value.trim();
     let is_list = kind == Some(Type::List) || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
     let is_valid = match kind.filter(|_| !text.starts_with("${")) {
@@ -21,21 +46,21 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         _ if should_mask_config(ConfigResourceType::BROKER, key, value) => false,
         Some(Type::Int | Type::Short | Type::Long | Type::Double) => parse_java_double(text).is_some(),
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
-        _ if is_list => return Some(mask_list(value)),
+        _ if is_list => return Some(mask_list(value, &is_harmless)),
         _ if key == "super.users" => text.split_terminator(';').all(|principal| is_principal(principal.trim())),
-        _ => is_token(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
+        _ => is_harmless(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
     };
     Some(if is_valid { value } else { REDACTED }.to_owned())
 }
 
 /// Masks the entries from the first one with free text on. Their number stays, since checks count them.
-fn mask_list(list: &str) -> String {
-    let plain_count = list.split(',').take_while(|entry| is_token(entry.trim())).count();
+fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
+    let plain_count = list.split(',').take_while(|entry| is_harmless(entry.trim())).count();
     let mask = |(index, entry): (usize, &str)| match entry.split_once('#') {
         _ if index < plain_count => entry.to_owned(),
         _ if index > plain_count => REDACTED.to_owned(),
         // The remark breaks the value, and the checks need to see that.
-        Some((value, _)) if is_token(value.trim()) => format!("{value}#"),
+        Some((value, _)) if is_harmless(value.trim()) => format!("{value}#"),
         _ => REDACTED.to_owned(),
     };
     list.split(',').enumerate().map(mask).join(",")
@@ -112,11 +137,34 @@ mod tests {
     }
 
     #[test]
+    fn unknown_word_is_kept_only_as_a_name_that_the_metadata_has_too() {
+        let keys =
+            configs::all().iter().filter(|config| config.scope == configs::Scope::Broker).map(|config| config.name);
+        let keeps = |key: &&str| mask_property(key, "Hunter2").unwrap().contains("Hunter2");
+        assert_eq!(
+            keys.filter(keeps).join(" "),
+            "advertised.listeners broker.rack control.plane.listener.name controller.listener.names \
+             controller.quorum.bootstrap.servers controller.quorum.voters cordoned.log.dirs early.start.listeners \
+             inter.broker.listener.name listener.security.protocol.map listeners log.dir log.dirs metadata.log.dir \
+             remote.log.metadata.manager.listener.name zookeeper.connect"
+        );
+        assert_eq!(mask_property("process.roles", "controller,Hunter2").unwrap(), "controller,[redacted]");
+    }
+
+    #[test]
     fn valid_values_are_kept() {
         let defaults = configs::all().iter().filter(|config| config.scope == configs::Scope::Broker);
         let defaults = defaults.filter_map(|config| Some((config.name, config.default_value()?)));
-        let others =
-            [("password.encoder.iterations", "4096"), ("num.io.threads", "${env:THREADS}"), ("my.threads", "-1")];
+        let others = [
+            ("password.encoder.iterations", "4096"),
+            ("num.io.threads", "${env:THREADS}"),
+            ("my.threads", "-1"),
+            ("process.roles", "Broker, controller"),
+            ("listener.name.a.ssl.keystore.type", "PKCS12"),
+            ("sasl.enabled.mechanisms", "SCRAM-SHA-512,GSSAPI"),
+            ("inter.broker.protocol.version", "3.6-IV2"),
+            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+        ];
         for (key, value) in defaults.chain(others) {
             assert_eq!(mask_property(key, value).as_deref(), Some(value), "{key}");
         }
