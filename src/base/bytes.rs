@@ -6,7 +6,6 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 use crate::base::ids::Uuid;
-use crate::base::text::counted;
 
 /// A decoding error and its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -18,12 +17,12 @@ pub struct CursorError {
     pub kind: CursorErrorKind,
 }
 
-/// The kind of decoding error.
+/// The kind of decoding error. Its message quotes no length: after a wrong one, a secret may be taken for the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CursorErrorKind {
     /// More bytes are needed than remain.
-    #[error("{} wanted, {left} left", counted(*.wanted, "byte", "bytes"))]
+    #[error("the bytes end inside a field")]
     UnexpectedEnd {
         /// The bytes needed.
         wanted: u64,
@@ -34,16 +33,16 @@ pub enum CursorErrorKind {
     #[error("varint longer than its type")]
     VarintTooLong,
     /// A length below the valid range.
-    #[error("invalid length {0}")]
-    BadLength(i64),
+    #[error("invalid length")]
+    BadLength,
     /// Null in a non-nullable field.
     #[error("null in a non-nullable field")]
     UnexpectedNull,
     /// A string longer than 32767 bytes.
-    #[error("string of {0} bytes exceeds the limit of 32767")]
-    StringTooLong(u32),
+    #[error("a string exceeds the limit of 32767 bytes")]
+    StringTooLong,
     /// A tagged field whose value does not match its declared size.
-    #[error("tagged field {tag} declares {} but uses {used}", counted(*.size, "byte", "bytes"))]
+    #[error("tagged field {tag} does not have the size that it declares")]
     TagSizeMismatch {
         /// The field's tag.
         tag: u32,
@@ -147,7 +146,7 @@ impl<'a> Cursor<'a> {
     }
 
     #[inline]
-    fn unexpected_end(&self, wanted: u64) -> CursorError {
+    pub(crate) fn unexpected_end(&self, wanted: u64) -> CursorError {
         self.error(CursorErrorKind::UnexpectedEnd { wanted, left: self.remaining() as u64 })
     }
 

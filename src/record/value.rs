@@ -199,7 +199,7 @@ impl<'a> Decode<'a> for Option<Text<'a>> {
             return Ok(None);
         };
         if length > MAX_STRING_BYTES {
-            return Err(CursorError { position, kind: CursorErrorKind::StringTooLong(length) });
+            return Err(CursorError { position, kind: CursorErrorKind::StringTooLong });
         }
         let text = Text(cursor.take(length as usize)?);
         if S::CHECKS_UTF8 && !text.is_valid_utf8() {
@@ -442,7 +442,7 @@ mod tests {
         bytes[0] = 0x81; // one more
         bytes.push(b'x');
         let fault = <Text<'_>>::read(&mut Cursor::new(&bytes), 0, &mut ()).unwrap_err();
-        assert_eq!(fault, CursorError { position: 0, kind: CursorErrorKind::StringTooLong(32768) });
+        assert_eq!(fault, CursorError { position: 0, kind: CursorErrorKind::StringTooLong });
         let null = <Text<'_>>::read(&mut Cursor::new(&[0]), 0, &mut ()).unwrap_err();
         assert_eq!(null, CursorError { position: 0, kind: CursorErrorKind::UnexpectedNull });
     }

@@ -117,23 +117,27 @@ impl BatchHeader {
     /// # Errors
     /// When there are fewer than 61 bytes.
     pub fn parse(bytes: &[u8]) -> Result<Self, CursorError> {
-        let mut cursor = Cursor::new(bytes);
-        let base_offset = Offset(cursor.i64()?);
-        let size = cursor.i32()?;
+        let Some(header) = bytes.first_chunk::<HEADER_SIZE>() else {
+            return Err(Cursor::new(bytes).unexpected_end(HEADER_SIZE as u64));
+        };
+        // Every visit of a batch comes here, and in a debug build a cursor takes four times as long.
+        macro_rules! read {
+            ($number:ty: $($position:literal)+) => { <$number>::from_be_bytes([$(header[$position]),+]) };
+        }
         Ok(Self {
-            base_offset,
-            length: total_length(size),
-            epoch: Epoch(cursor.i32()?),
-            magic: cursor.i8()?,
-            crc: cursor.u32()?,
-            attributes: cursor.i16()?,
-            last_offset_delta: cursor.i32()?,
-            base_timestamp: Timestamp(cursor.i64()?),
-            max_timestamp: Timestamp(cursor.i64()?),
-            producer_id: cursor.i64()?,
-            producer_epoch: cursor.i16()?,
-            base_sequence: cursor.i32()?,
-            record_count: cursor.i32()?,
+            base_offset: Offset(read!(i64: 0 1 2 3 4 5 6 7)),
+            length: total_length(read!(i32: 8 9 10 11)),
+            epoch: Epoch(read!(i32: 12 13 14 15)),
+            magic: read!(i8: 16),
+            crc: read!(u32: 17 18 19 20),
+            attributes: read!(i16: 21 22),
+            last_offset_delta: read!(i32: 23 24 25 26),
+            base_timestamp: Timestamp(read!(i64: 27 28 29 30 31 32 33 34)),
+            max_timestamp: Timestamp(read!(i64: 35 36 37 38 39 40 41 42)),
+            producer_id: read!(i64: 43 44 45 46 47 48 49 50),
+            producer_epoch: read!(i16: 51 52),
+            base_sequence: read!(i32: 53 54 55 56),
+            record_count: read!(i32: 57 58 59 60),
         })
     }
 
@@ -147,7 +151,8 @@ impl BatchHeader {
         let mut cursor = Cursor::new(bytes);
         let (base_offset, size, crc) = (Offset(cursor.i64()?), cursor.i32()?, cursor.u32()?);
         let (magic, attributes) = (cursor.i8()?, cursor.i8()?);
-        let time = Timestamp(if magic == 1 { cursor.i64()? } else { -1 });
+        // If the magic is what is damaged, the CRC of magic 2 is in the place of the time.
+        let time = Timestamp(if magic == 1 && crc == compute_legacy_crc(bytes) { cursor.i64()? } else { -1 });
         Ok(Self {
             base_offset,
             length: total_length(size),
@@ -167,12 +172,7 @@ impl BatchHeader {
 
     /// Computes the CRC of this header's batch, as its magic defines it.
     pub(crate) fn compute_crc(&self, batch: &[u8]) -> u32 {
-        if self.magic >= 2 {
-            return crc32c(batch.get(CRC_START..).unwrap_or_default());
-        }
-        let mut crc = flate2::Crc::new();
-        crc.update(batch.get(MAGIC_POSITION..).unwrap_or_default());
-        crc.sum()
+        if self.magic >= 2 { crc32c(batch.get(CRC_START..).unwrap_or_default()) } else { compute_legacy_crc(batch) }
     }
 
     /// Offset of the last record.
@@ -238,6 +238,12 @@ impl BatchHeader {
             .checked_add(delta)
             .unwrap_or_else(|| delta.wrapping_sub(i32::MAX.wrapping_sub(self.base_sequence)).wrapping_sub(1))
     }
+}
+
+fn compute_legacy_crc(message: &[u8]) -> u32 {
+    let mut crc = flate2::Crc::new();
+    crc.update(message.get(MAGIC_POSITION..).unwrap_or_default());
+    crc.sum()
 }
 
 /// Bytes on disk of a batch with this size field; 12 when the field is negative.

@@ -56,7 +56,7 @@ impl<'a> Record<'a> {
 
 fn read_header<'a>(cursor: &mut Cursor<'a>) -> Result<(&'a [u8], Option<&'a [u8]>), CursorError> {
     let length = cursor.varint()?;
-    let length = usize::try_from(length).map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(length))))?;
+    let length = usize::try_from(length).map_err(|_| cursor.error(CursorErrorKind::BadLength))?;
     let key = cursor.take(length)?;
     Ok((key, read_nullable_bytes(cursor)?))
 }
@@ -248,7 +248,7 @@ impl RecordParser {
         let mut cursor = Cursor::at(bytes, position);
         let size = cursor.varint().map_err(|cause| error(RecordErrorKind::BadLength(cause), None))?;
         let body = usize::try_from(size)
-            .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(size))))
+            .map_err(|_| cursor.error(CursorErrorKind::BadLength))
             .and_then(|n| cursor.take(n))
             .map_err(|cause| error(RecordErrorKind::BadLength(cause), None))?;
         let end = cursor.position();
@@ -271,16 +271,14 @@ impl RecordParser {
         let value = read_nullable_bytes(cursor)?;
 
         let header_count = cursor.varint()?;
-        let header_count = u32::try_from(header_count)
-            .map_err(|_| cursor.error(CursorErrorKind::BadLength(i64::from(header_count))))?;
+        let header_count = u32::try_from(header_count).map_err(|_| cursor.error(CursorErrorKind::BadLength))?;
         let headers = cursor.rest();
         // A header takes two bytes at least.
         cursor.require_remaining(u64::from(header_count).saturating_mul(2), cursor.position())?;
         for _ in 0..header_count {
             read_header(cursor)?;
         }
-        let reference =
-            RecordRef::new(self.buffer, start).ok_or(cursor.error(CursorErrorKind::BadLength(start.0 as i64)))?;
+        let reference = RecordRef::new(self.buffer, start).ok_or(cursor.error(CursorErrorKind::BadLength))?;
         Ok(Record {
             reference,
             offset: self.base_offset.plus(i64::from(offset_delta)),

@@ -10,14 +10,14 @@ use crate::base::ids::{Offset, Position};
 use crate::source::BufferId;
 
 /// What comes after the last batch of a file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tail {
     None,
     Zeros,
     /// The beginning of a batch.
     Truncated,
-    /// Other bytes, and why they are not a batch.
-    Garbage(String),
+    /// Other bytes, and why they are not a batch. The reason quotes none of them: they may be part of a secret or a CRC.
+    Garbage(&'static str),
 }
 
 /// Returns the batch at the start of `rest`, or what is there instead. `previous` is the batch before it.
@@ -31,33 +31,24 @@ pub(super) fn next_batch<'a>(
         return Err(if rest.is_empty() { Tail::None } else { Tail::Zeros });
     }
     let (offset, size, magic) = prefix.ok_or(Tail::Truncated)?;
-    let garbage = |reason| Tail::Garbage(if begins_with_offset(rest) { reason } else { "no plausible offset".into() });
     if size < MIN_SIZE_FIELD || (magic >= 2 && size < MIN_SIZE_FIELD_V2) {
-        return Err(garbage(format!("batch size {size}")));
+        return Err(Tail::Garbage("the declared length is too small"));
     }
-    let length = total_length(size);
-    if let Some((batch, after)) = rest.split_at_checked(length as usize) {
+    if let Some((batch, after)) = rest.split_at_checked(total_length(size) as usize) {
         // Another magic needs more evidence that this is a batch at all.
         if magic != 2 && !has_valid_crc(batch) && !(offset.0 >= 0 && is_batch_or_end(after)) {
-            return Err(garbage(format!("magic {magic}")));
+            return Err(Tail::Garbage("the magic is not 2"));
         }
         let header = BatchHeader::parse_any_magic(batch);
-        return Ok((header.map_err(|_| Tail::Garbage("its header does not fit its size".into()))?, batch));
+        return Ok((header.map_err(|_| Tail::Garbage("its header does not fit its size"))?, batch));
     }
     let expected = previous.filter(|entry| entry.is_valid_v2()).map(BatchEntry::next_offset);
     if magic != 2 || offset.0 < 0 || expected.is_some_and(|expected| expected != offset) {
-        return Err(garbage(format!("{length} bytes declared, {} left, at offset {offset}", rest.len())));
+        return Err(Tail::Garbage("the declared length exceeds the file"));
     }
-    Err(match end_of_records(rest, buffer).filter(|end| end.0 < rest.len() as u64) {
-        // All its records are present, so the batch is not truncated: its length is wrong.
-        Some(end) => Tail::Garbage(format!("{length} bytes declared, but its records end after {end}")),
-        None => Tail::Truncated,
-    })
-}
-
-/// Only then may a message quote numbers from bytes that no CRC has verified. Others may be part of a secret.
-pub(crate) fn begins_with_offset(bytes: &[u8]) -> bool {
-    bytes.starts_with(&[0; 3])
+    // If all its records are present, the batch is not truncated: its length is wrong.
+    let is_complete = end_of_records(rest, buffer).is_some_and(|end| end.0 < rest.len() as u64);
+    Err(if is_complete { Tail::Garbage("the records end before the declared length") } else { Tail::Truncated })
 }
 
 fn is_batch_or_end(bytes: &[u8]) -> bool {

@@ -10,7 +10,7 @@ use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::{BatchEntry, slice_or_empty};
 use crate::log::batch::header::{BatchHeader, total_length};
 use crate::log::batch::scan::ScannedFile;
-use crate::log::batch::torn_tail::{Tail, begins_with_offset, uncompressed_records};
+use crate::log::batch::torn_tail::{Tail, uncompressed_records};
 use std::sync::Arc;
 
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
@@ -27,8 +27,7 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
     for (position, header) in resync::find_intact_batches(bytes, (file.tail_start.0 as usize).saturating_add(1)) {
         // If another batch follows, the one before it is not truncated: its length is wrong.
         if file.tail == Tail::Truncated {
-            file.tail =
-                Tail::Garbage(format!("the declared length exceeds the file, and a batch begins at byte {position}"));
+            file.tail = Tail::Garbage("the declared length exceeds the file");
         }
         file.salvageable_count = file.salvageable_count.saturating_add(1);
         if file.first_salvageable.len() < MAX_LISTED_BATCHES {
@@ -105,7 +104,8 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option
 /// Reports a truncated batch, with those fields of its header that are there.
 fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str, may_grow: bool) -> Defect {
     let rest = file.tail_bytes();
-    let header = if begins_with_offset(rest) { rest } else { &[] };
+    // Bytes that do not begin like an offset may be part of a secret, and are not quoted.
+    let header = if rest.starts_with(&[0; 3]) { rest } else { &[] };
     let field = |position| Cursor::at(header, position).i32().ok();
     let base = Cursor::new(header).i64().ok().map(Offset);
     let (size, epoch, last_offset_delta, count) = (field(8), field(12).map(Epoch), field(23), field(57));

@@ -150,7 +150,7 @@ impl Reader {
             return Ok(Value::Null);
         };
         if length > MAX_STRING_BYTES {
-            return Err(CursorError { position, kind: CursorErrorKind::StringTooLong(length) });
+            return Err(CursorError { position, kind: CursorErrorKind::StringTooLong });
         }
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }

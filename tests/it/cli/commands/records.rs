@@ -228,7 +228,7 @@ fn text_marks_damage() {
     }
     let (out, ..) = text("cut-batch");
     // Its offset was had already, so it is not the one that is due.
-    assert!(has_facts(&out, &["! error:", "106", "40"]));
+    assert!(has_facts(&out, &["! error:", "40", "[not-a-batch]"]));
 }
 
 #[test]

@@ -52,7 +52,8 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     let config = format!(
         "node.id=1\nlog.dirs=/data\n#ssl.key.password={}\nssl.keystore.password={}\nplugin.x={}\n\
          sasl.jaas.config=Module \\\n  user_a=\"{}\"\n  user_b=\"{}\";\n{}\nnum.partitions=1 # was {}\n\
-         zookeeper.connect=u:{}@zk:2181\nssl.keystore.location=/k.jks ({})\nsuper.users=User:a pw {}\n",
+         zookeeper.connect=u:{}@zk:2181\nssl.keystore.location=/k.jks ({})\nsuper.users=User:a pw {}\n\
+         ssl.keystore.type={}\nprocess.roles=controller,{}\nprincipal.builder.class={}\n",
         plant("comment"),
         plant("property"),
         plant("plugin"),
@@ -63,6 +64,9 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
         plant("address"),
         plant("after-path"),
         plant("after-principal"),
+        plant("word"),
+        plant("role"),
+        plant("class"),
     );
     let files = [
         (dir.join(segment_name(Offset(100))), log),
@@ -79,6 +83,15 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     planted
 }
 
+/// The report, and all exported tables.
+fn report_and_export(path: &Path, out: &Path) -> [String; 2] {
+    kraftlens(["export", arg(path), "-o", "jsonl", "--cluster-id", "c", "--out", arg(out)]);
+    let tables = walk(out).into_iter().filter(|path| path.is_file()).map(|path| fs::read_to_string(path).unwrap());
+    let tables = tables.collect();
+    fs::remove_dir_all(out).unwrap();
+    [kraftlens(["report", arg(path), "--out", "-"]).out, tables]
+}
+
 #[test]
 fn planted_secrets_are_only_in_an_exact_bundle() {
     let temp = tempfile::tempdir().unwrap();
@@ -89,11 +102,13 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
     let printed = kraftlens(["records", arg(&masked), "--reveal", "--untrusted", "-o", "jsonl"]).out;
     assert!(printed.contains("ssl.keystore.password"));
     let (original, packed) = (assess_path(&node), assess_path(&masked));
-    let masked = decompress(&masked);
+    let (masked, shared) = (decompress(&masked), report_and_export(&node, &temp.path().join("tables")).concat());
     for word in &planted {
         // A file that Kafka did not write is in no bundle.
         assert_eq!(contains(&exact, word), !word.contains("notes"), "{word}");
         assert!(!contains(&masked, word) && !contains(printed.as_bytes(), word), "{word} leaks");
+        // Like a terminal, these show a dynamic config unless its key or its value looks secret (SECURITY.md).
+        assert_eq!(contains(shared.as_bytes(), word), word.contains("unknown-key"), "{word}");
     }
     let codes = |answer: &kraftlens::Assessment| {
         let defects = answer.cluster.nodes[0].defects().stored().iter();
@@ -118,30 +133,40 @@ fn bundle_does_not_depend_on_the_secrets() {
     assert!(bundles[0] == bundles[1]);
 }
 
-/// A wrong length makes the reader take the password for the offset and length of the next batch.
+/// Wrong lengths make the reader take the password or the CRC for a length, an offset or a time.
 #[test]
 fn report_and_export_do_not_depend_on_the_secrets() {
+    fn shorten(batch: &mut [u8], by: usize) {
+        let length = (batch.len() - 12 - by) as u32;
+        batch[8..12].copy_from_slice(&length.to_be_bytes());
+    }
+    type Damage = fn(&mut Vec<u8>);
+    let damages: [(&str, Damage); 5] = [
+        ("not-a-batch", |batch| shorten(batch, 24)),
+        ("cut-batch", |batch| shorten(batch, 14)),
+        ("unsupported-magic", |batch| batch[16] = 1),
+        ("not-a-batch", |batch| drop(batch.splice(..0, [0, 0, 0, 0, 0, 0, 0, 1, 0x7f]))),
+        // The key swallows the length of the value, whose first letter is then read as a length.
+        ("bad-record", |batch| {
+            let key = memchr::memmem::find(batch, b"ssl.key").unwrap();
+            batch[key - 1] += 1;
+            update_crc(batch);
+        }),
+    ];
     let temp = tempfile::tempdir().unwrap();
-    let (dir, out) = (temp.path().join(METADATA), temp.path().join("out"));
-    let outputs = ["hunter2-hunter2-hunter2", "letmein-letmein-letmein"].map(|password| {
-        write(&dir, &cluster());
-        let records = [config(4, "", "ssl.key.password", Some(password))];
-        for (offset, tail_bytes) in [(500, 24), (600, 14)] {
-            let mut batch = batch_bytes(Offset(offset), Epoch(1), WRITE_TIME, &records);
-            let length = (batch.len() - 12 - tail_bytes) as u32;
-            batch[8..12].copy_from_slice(&length.to_be_bytes());
-            let intact = batch_bytes(Offset(offset + 1), Epoch(1), WRITE_TIME, &records);
-            let rest = if tail_bytes > 17 { &intact[..] } else { &[] };
-            fs::write(dir.join(segment_name(Offset(offset))), [&batch, rest].concat()).unwrap();
-        }
-        kraftlens(["export", arg(&dir), "-o", "jsonl", "--cluster-id", "c", "--force", "--out", arg(&out)]);
-        let tables = walk(&out.join("problems")).into_iter().filter(|path| path.is_file());
-        let problems: String = tables.map(|path| fs::read_to_string(path).unwrap()).collect();
-        assert!(["crc-mismatch", "not-a-batch", "cut-batch"].iter().all(|code| problems.contains(code)), "{problems}");
-        (problems, kraftlens(["report", arg(&dir), "--out", "-"]).out)
-    });
-    assert_eq!(outputs[0].0, outputs[1].0);
-    assert!(outputs[0].1 == outputs[1].1 && outputs[0].1.contains("crc-mismatch"));
+    let dir = temp.path().join(METADATA);
+    write(&dir, &cluster());
+    for (code, damage) in damages {
+        let outputs = ["hunter2-hunter2-hunter2", "letmein-letmein-letmein"].map(|password| {
+            let mut batch =
+                batch_bytes(Offset(500), Epoch(1), WRITE_TIME, &[config(4, "", "ssl.key.password", Some(password))]);
+            damage(&mut batch);
+            fs::write(dir.join(segment_name(Offset(500))), batch).unwrap();
+            report_and_export(&dir, &temp.path().join("out"))
+        });
+        assert!(outputs[0][1].contains(&format!("\"{code}\"")), "{code}");
+        assert_eq!(outputs[0], outputs[1]);
+    }
 }
 
 #[test]
