@@ -118,9 +118,7 @@ impl Collector<'_> {
         self.discovery.server_properties_files.append(&mut found.server_properties_files);
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
-            Ok(log) => {
-                self.discovery.standalone_snapshots.push(log.files().first().map_or(path, |file| &file.path).to_owned())
-            }
+            Ok(log) => self.discovery.single_files.push(log.files().first().map_or(path, |file| &file.path).to_owned()),
             Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored_input_errors.push(error),
             Err(error) => self.evidence.read_errors.push(error),
         }
@@ -142,8 +140,7 @@ impl Collector<'_> {
         let found = std::mem::take(&mut self.discovery);
         let denied = found.unreadable_dirs.iter().map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
         self.evidence.read_errors.extend(denied);
-        let mut logs =
-            self.deduplicate([found.metadata_dirs, found.empty_metadata_dirs, found.standalone_snapshots].concat());
+        let mut logs = self.deduplicate([found.metadata_dirs, found.empty_metadata_dirs, found.single_files].concat());
         if let Some(first) = logs.get(MAX_NODES) {
             let message = format!("more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest");
             self.evidence.read_errors.push(Error::io(io::Error::other(message), first));

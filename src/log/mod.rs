@@ -33,14 +33,15 @@ pub(crate) use damage::kafka_truncation::Truncation;
 pub use damage::trust_mode::TrustMode;
 pub(crate) use directory::discovery::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE,
-    DiscoveredPaths, LOG_DIR_ONLY_FILES, discover, is_discovery_marker,
+    DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX, discover, is_discovery_marker,
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;
 pub(crate) use directory::server_properties::{GIVEN_CONFIG_IN_BUNDLE, STATIC_VOTERS_KEY};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::{
-    EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SideFileError, SideFiles, is_valid_side_file,
+    EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SIDE_FILE_NAMES, SideFileError, SideFiles, enclosing_metadata_dir,
+    is_valid_side_file,
 };
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};

@@ -40,7 +40,7 @@ impl GlobalArgs {
             Ok(found)
                 if found.metadata_dirs.len() > 1
                     || found.metadata_dirs.is_empty()
-                        && !(found.standalone_snapshots.is_empty() && found.archives.is_empty()) =>
+                        && !(found.single_files.is_empty() && found.archives.is_empty()) =>
             {
                 self.choose_copy_cached(path)
             }

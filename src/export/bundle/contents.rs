@@ -4,7 +4,10 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
-use crate::log::{BUNDLE_TOP_FILES, GIVEN_CONFIG_IN_BUNDLE, LogOptions, ServerProperties, discover, may_be_log_file};
+use crate::log::{
+    BUNDLE_TOP_FILES, GIVEN_CONFIG_IN_BUNDLE, Log, LogFile, LogOptions, METADATA_DIR, SIDE_FILE_NAMES,
+    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
+};
 use crate::source::default_to_current_dir;
 use std::collections::BTreeMap;
 use std::io;
@@ -19,6 +22,8 @@ pub(super) enum PartKind {
     TopLevelFiles,
     /// A segment or snapshot by itself.
     LogFile,
+    /// A small file that is read with it.
+    SideFile,
     Config,
 }
 
@@ -62,9 +67,14 @@ impl BundleContents {
             found.metadata_dirs.iter().for_each(|dir| contents.add(PartKind::MetadataDir, dir));
             found.log_dirs.iter().for_each(|dir| contents.add(PartKind::LogDir, dir));
         }
+        let parts = contents.source_path_by_part.clone();
+        let is_packed = |path: &Path| parts.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
+        // A second copy beside the metadata directory would be taken for a fault of the node.
+        contents.source_path_by_part.retain(|(part, _), path| {
+            !matches!(part, PartKind::LogFile | PartKind::SideFile)
+                || !is_packed(&path.join("..")) && !is_packed(&path.with_file_name(METADATA_DIR))
+        });
         evidence.read_errors.retain(|error| {
-            let is_packed =
-                |path| contents.source_path_by_part.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
             !matches!(error.kind(), ErrorKind::NotMetadata { .. })
                 || !error.location().file.as_deref().is_some_and(is_packed)
         });
@@ -98,15 +108,10 @@ impl BundleContents {
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
             self.unformatted_and_first_dirs.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
+        let mut config_dir = node.bundled_config_dir().map(Path::to_owned);
         match (log.dir(), log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
-            (None, Some(file)) if node.log_dirs.is_empty() => {
-                // Standard input has no name, and a search finds a single file by its extension.
-                let mut bundled_path = normalize_path(&file.path).into_os_string();
-                let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
-                bundled_path.push(if may_be_log_file(&file.path) { "" } else { extension });
-                self.source_path_by_part.insert((PartKind::LogFile, bundled_path.into()), file.path.to_path_buf());
-            }
+            (None, Some(file)) if node.log_dirs.is_empty() => config_dir = Some(self.add_single_file(log, file)),
             _ => {}
         }
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
@@ -121,11 +126,31 @@ impl BundleContents {
                 .extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
         };
         self.nodes_with_config_count += 1;
-        let bundled_path = match node.bundled_config_dir().filter(|_| given_configs.contains(config)) {
+        let bundled_path = match config_dir.filter(|_| given_configs.contains(config)) {
             Some(dir) => dir.join(GIVEN_CONFIG_IN_BUNDLE),
             None => config.path.to_path_buf(),
         };
         self.source_path_by_part.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
+    }
+
+    /// Adds a segment or snapshot that is read by itself, with its side files. Returns the place of their directory.
+    fn add_single_file(&mut self, log: &Log, file: &LogFile) -> PathBuf {
+        let path = normalize_path(&file.path);
+        let dir = path.parent().unwrap_or(&path);
+        let place = dir.with_file_name(format!("{}{SINGLE_FILES_SUFFIX}", file_name(dir)));
+        // Standard input has no name, and a search finds a single file by its extension.
+        let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
+        let name = format!("{}{}", file_name(&path), if may_be_log_file(&path) { "" } else { extension });
+        self.source_path_by_part.insert((PartKind::LogFile, place.join(name)), file.path.to_path_buf());
+        let read = log.side_files().meta_properties.iter().map(|file| &file.path);
+        let mut read_or_damaged = read.chain(log.defects().stored().iter().flat_map(|defect| &defect.location.file));
+        let identity = read_or_damaged.find(|file| file.ends_with("meta.properties")).map(|file| file.to_path_buf());
+        let others =
+            enclosing_metadata_dir(log.storage(), &file.path).map(|dir| SIDE_FILE_NAMES.map(|name| dir.join(name)));
+        for side in others.into_iter().flatten().chain(identity).filter(|side| log.storage().is_file(side)) {
+            self.source_path_by_part.insert((PartKind::SideFile, place.join(&*file_name(&side))), side);
+        }
+        place
     }
 
     /// The directory that becomes the top of the bundle: the deepest one above all nodes.

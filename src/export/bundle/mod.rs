@@ -18,8 +18,8 @@ use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
     BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind, GIVEN_CONFIG_IN_BUNDLE,
-    LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, ScannedFile, ServerProperties, file_name, may_be_log_file,
-    parse_log_file_offset, scan_file,
+    LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, SIDE_FILE_NAMES, ScannedFile, ServerProperties, file_name,
+    may_be_log_file, parse_log_file_offset, scan_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
@@ -95,6 +95,7 @@ pub fn write_bundle(
             PartKind::LogDir => packer.pack_log_dir(path, name)?,
             PartKind::TopLevelFiles => packer.pack_top_level_files(path, name)?,
             PartKind::LogFile => packer.pack_log_file(path, name)?,
+            PartKind::SideFile => packer.pack_file(path, name, packer.load(path))?,
             PartKind::Config => packer.pack_config(path, name)?,
         }
     }
@@ -173,10 +174,9 @@ impl Packer<'_> {
     }
 
     fn load(&self, path: &Path) -> Result<LoadedFile> {
-        const SIDE_FILES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
-        let is_known = is_index || LOG_DIR_ONLY_FILES.contains(&&*name) || SIDE_FILES.contains(&&*name);
+        let is_known = is_index || LOG_DIR_ONLY_FILES.contains(&&*name) || SIDE_FILE_NAMES.contains(&&*name);
         if self.storage.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {

@@ -1,6 +1,6 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
 
-use super::file_type::{FileContent, sniff_content};
+use super::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::listing::DirListing;
 use super::side_files::is_data_partition;
 use crate::base::error::{Error, Result};
@@ -35,6 +35,9 @@ pub(crate) const BUNDLE_TOP_FILES: [&str; 2] = [BUNDLE_MANIFEST, BUNDLE_START_MA
 pub(crate) const BUNDLED_PARTITIONS_DIR: &str = "kraftlens-partitions";
 pub(crate) const BUNDLED_PARTITIONS_FILE: &str = "summaries.jsonl";
 
+/// What a bundle appends to the name of a directory whose segments or snapshots were given one by one.
+pub(crate) const SINGLE_FILES_SUFFIX: &str = ".single-files";
+
 const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
 
 /// Support bundles are deep, but a search that was started at `/` has to end.
@@ -44,7 +47,10 @@ const MAX_DEPTH: u32 = 32;
 /// Whether a search draws conclusions from an entry of this name.
 pub(crate) fn is_discovery_marker(name: &str) -> bool {
     let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_DIR];
-    LOG_DIR_ONLY_FILES.contains(&name) || others.contains(&name) || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
+    LOG_DIR_ONLY_FILES.contains(&name)
+        || others.contains(&name)
+        || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
+        || name.ends_with(SINGLE_FILES_SUFFIX)
 }
 
 /// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
@@ -72,8 +78,8 @@ pub(crate) struct DiscoveredPaths {
     pub empty_metadata_dirs: Vec<PathBuf>,
     /// Directories as `log.dirs` names them.
     pub log_dirs: Vec<PathBuf>,
-    /// Snapshots outside all of these.
-    pub standalone_snapshots: Vec<PathBuf>,
+    /// Snapshots outside all of these, and the files that went into a bundle one by one.
+    pub single_files: Vec<PathBuf>,
     /// Files that are named like archives. They were not searched.
     pub archives: Vec<PathBuf>,
     /// Files named `server.properties`.
@@ -90,7 +96,7 @@ impl DiscoveredPaths {
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
             &mut self.log_dirs,
-            &mut self.standalone_snapshots,
+            &mut self.single_files,
             &mut self.archives,
             &mut self.server_properties_files,
             &mut self.manifests,
@@ -104,7 +110,7 @@ impl DiscoveredPaths {
 
     /// Whether it has metadata or a log directory.
     pub(crate) fn has_kafka_data(&self) -> bool {
-        [&self.metadata_dirs, &self.empty_metadata_dirs, &self.log_dirs, &self.standalone_snapshots]
+        [&self.metadata_dirs, &self.empty_metadata_dirs, &self.log_dirs, &self.single_files]
             .iter()
             .any(|list| !list.is_empty())
     }
@@ -112,6 +118,10 @@ impl DiscoveredPaths {
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
     fn visit_dir(&mut self, storage: &Storage, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
+        if file_name(dir).ends_with(SINGLE_FILES_SUFFIX) {
+            self.single_files.extend(entries.into_iter().map(|entry| entry.path).filter(|path| may_be_log_file(path)));
+            return Vec::new();
+        }
         if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
             && contains_metadata(storage, dir)
         {
@@ -159,7 +169,7 @@ impl DiscoveredPaths {
                 && name.ends_with(".checkpoint")
                 && matches!(sniff_content(storage, &entry.path), Ok(FileContent::Snapshot))
             {
-                self.standalone_snapshots.push(entry.path);
+                self.single_files.push(entry.path);
             } else if !is_log_dir
                 && storage.archive().is_none()
                 && ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))

@@ -123,6 +123,7 @@ impl SideFiles {
         let load_meta = |dir: &Path, defects: &mut Defects| {
             load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
         };
+        let is_single_file = dir.is_none();
         let Some(dir) = dir.or_else(|| enclosing_metadata_dir(storage, path)) else {
             let log_dir = path.parent().filter(|_| path.ends_with("bootstrap.checkpoint"));
             return Self { meta_properties: log_dir.and_then(|dir| load_meta(dir, defects)), ..Self::default() };
@@ -132,7 +133,7 @@ impl SideFiles {
         if let Some(file) = &meta_properties {
             check_meta_properties(file, defects);
         }
-        if let Some(log_dir) = log_dir {
+        if let Some(log_dir) = log_dir.filter(|_| !is_single_file) {
             load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
         }
         Self {
@@ -185,6 +186,9 @@ fn read_checked_partition_metadata(storage: &Storage, dir: &Path, defects: &mut 
     }
     Some(file)
 }
+
+/// The side files inside a metadata directory.
+pub(crate) const SIDE_FILE_NAMES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;

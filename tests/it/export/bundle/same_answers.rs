@@ -2,11 +2,12 @@
 
 use super::{pack, unpack};
 use crate::assessed::{assess_all, assess_path, assess_paths, codes};
-use crate::support::{all_cases, case, copy_dir, samples, subdirs};
+use crate::cli::{arg, kraftlens};
+use crate::support::{all_cases, case, copy_dir, samples, subdirs, walk};
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
 use kraftlens::{Action, Assessment, DiagnoseOptions, FileEdit, LogOptions, collect};
 use rayon::prelude::*;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 fn assess(path: &Path) -> Vec<Assessment> {
     assess_all(collect(&[path.to_owned()], &[], &LogOptions::default()), &DiagnoseOptions::default())
@@ -42,7 +43,10 @@ fn plans(answers: &[Assessment]) -> String {
 #[test]
 fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let samples = subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
-    let inputs: Vec<_> = all_cases().into_iter().chain(samples).collect();
+    let is_log_file = |path: &PathBuf| path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
+    let single_files = ["every-record", "transactions", "demo"].map(|name| walk(&crate::support::samples().join(name)));
+    let single_files = single_files.into_iter().flatten().filter(is_log_file);
+    let inputs: Vec<_> = all_cases().into_iter().chain(samples).chain(single_files).collect();
     let compared = inputs.par_iter().filter(|path| {
         let (temp, expected) = (tempfile::tempdir().unwrap(), assess(path));
         for reveal in [false, true].into_iter().filter(|_| !expected.is_empty()) {
@@ -67,7 +71,7 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
     let unchecked: Vec<&str> =
         mixed.diagnosis.evidence_gaps[0].split([' ', ',']).filter(|word| word.contains('-')).collect();
     assert!(unchecked.contains(&"static-config-drift"));
-    assert!(unchecked.iter().all(|code| crate::cli::kraftlens(["explain", code]).status == 0), "{unchecked:?}");
+    assert!(unchecked.iter().all(|code| kraftlens(["explain", code]).status == 0), "{unchecked:?}");
 }
 
 #[test]
@@ -136,4 +140,33 @@ fn malformed_identity_stays_malformed() {
     let packed = assess(&pack(&data, &temp.path().join("b.tar.gz"), false));
     assert!(packed[0].cluster.nodes[0].log_dirs[0].meta_properties.is_err());
     assert_eq!(facts(&packed), facts(&assess(&data)));
+}
+
+#[test]
+fn files_that_were_given_one_by_one_stay_apart() {
+    let temp = tempfile::tempdir().unwrap();
+    let segment = samples().join("every-record/00000000000000000000.log");
+    let paths = ["00000000000000000000.log", "monday"].map(|name| temp.path().join(name));
+    for path in &paths {
+        std::fs::copy(&segment, path).unwrap();
+    }
+    let out = tempfile::tempdir().unwrap();
+    let bundle = out.path().join("b.tgz");
+    assert_eq!(kraftlens(["bundle", arg(&paths[0]), arg(&paths[1]), "--reveal", "--out", arg(&bundle)]).status, 0);
+    unpack(&bundle, out.path());
+    let expected = [assess_paths(&paths)];
+    assert_eq!(expected[0].cluster.nodes.len(), 2);
+    for path in [bundle, out.path().join("b")] {
+        assert_eq!((facts(&assess(&path)), plans(&assess(&path))), (facts(&expected), plans(&expected)), "{path:?}");
+    }
+}
+
+#[test]
+fn file_that_is_given_with_its_directory_raises_no_alarm() {
+    let (temp, node) = (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic/broker-1"));
+    let segment =
+        walk(&node).into_iter().find(|path| arg(path).contains("metadata-0") && arg(path).ends_with(".log")).unwrap();
+    let bundle = temp.path().join("b.tgz");
+    assert_eq!(kraftlens(["bundle", arg(&node), arg(&segment), "--out", arg(&bundle)]).status, 0);
+    assert_eq!(facts(&assess(&bundle)), facts(&assess(&node)));
 }
