@@ -133,6 +133,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                 Event::Resume => model.update(screen.resume()?),
                 Event::Terminate(signal) => break 'browse signal,
             };
+            let had_effect = effect.is_some();
             match effect {
                 None => {}
                 Some(Effect::Quit) => break 'browse None,
@@ -150,6 +151,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
             }
             // Handle queued events before drawing the next frame.
             next = match MAX_FRAME_DELAY.checked_sub(started.elapsed()) {
+                _ if had_effect => Some(Event::Action(Action::TaskDone)),
                 Some(remaining) if model.is_busy() => events.recv_timeout(remaining).ok(),
                 Some(_) => events.try_recv().ok(),
                 None => None,

@@ -204,7 +204,7 @@ impl Model {
         self.browser.as_ref().is_none_or(Browser::is_busy) || self.prompt_search.is_busy()
     }
 
-    /// Does an action.
+    /// Does an action, and then the keys that were typed ahead, up to the first effect. The next call goes on from there.
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
         let effect = match action {
             Action::Command(command) => {
@@ -231,12 +231,13 @@ impl Model {
         };
         let effect = effect.or_else(|| self.load_requested_node_copy());
         self.refresh();
-        if self.type_ahead.is_empty() || !self.has_loaded_rows() || self.is_traveling() || self.prompt_search.is_busy()
-        {
+        if effect.is_some() || !self.has_loaded_rows() || self.is_traveling() || self.prompt_search.is_busy() {
             return effect;
         }
-        let type_ahead = std::mem::take(&mut self.type_ahead).into_iter();
-        type_ahead.fold(effect, |effect, key| effect.or(self.handle_key(key)))
+        let mut keys = std::mem::take(&mut self.type_ahead).into_iter();
+        let effect = keys.find_map(|key| self.handle_key(key));
+        self.type_ahead.extend(keys);
+        effect
     }
 
     fn is_traveling(&self) -> bool {
