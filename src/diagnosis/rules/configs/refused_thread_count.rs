@@ -27,6 +27,7 @@ fn sets_thread_count(change: &Change) -> bool {
 }
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
+    let mut reported = std::collections::HashSet::new();
     for (key, broker) in THREAD_COUNT_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|b| b.id)) {
         let settings = context.configs.broker_settings(broker, key);
         let Some(setting) = settings.first() else { continue };
@@ -44,7 +45,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
         let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
         let id = Id::Config(resource, key.into());
-        if (start / 2..=start.saturating_mul(2)).contains(&requested) || violations.first_ids().contains(&id) {
+        if (start / 2..=start.saturating_mul(2)).contains(&requested) || !reported.insert(id.clone()) {
             continue;
         }
         let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));

@@ -74,6 +74,15 @@ fn thread_count_is_checked_against_server_properties() {
 }
 
 #[test]
+fn refused_default_thread_count_is_reported_once() {
+    let keys = ["background.threads", "num.io.threads", "num.network.threads", "num.replica.fetchers"];
+    let records: Vec<_> =
+        (0..).zip(cluster().into_iter().chain(keys.map(|key| config(4, "", key, Some("500"))))).collect();
+    let found = audit_records(&records, &AuditOptions::default());
+    assert_eq!(problem(&found, "refused-thread-count").affected.as_ref().unwrap().count, keys.len() as u64);
+}
+
+#[test]
 fn connection_limit_must_leave_room_for_nodes() {
     for (broker, key, value, is_lockout) in [
         ("", "max.connections", "1", true),
