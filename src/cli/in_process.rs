@@ -1,8 +1,15 @@
-//! Runs a command inside this process, for fuzzing.
+//! Runs a command inside this process, for fuzzing and for tests that run thousands.
 
 use super::output::console::Console;
 use super::{Cli, command, exit_status, first_path, is_text_format, run_with_warnings};
 use clap::{ArgMatches, FromArgMatches as _};
+
+/// Runs the arguments after the name of the program. Returns the exit status, and stdout and stderr as a pipe gets them.
+pub fn run_in_process(args: Vec<std::ffi::OsString>) -> (u8, Vec<u8>, Vec<u8>) {
+    let (mut out, mut err) = (Vec::new(), Vec::new());
+    let args = std::iter::once("kraftlens".into()).chain(args);
+    (super::run(args, &mut Console::new(&mut out, &mut err, false), false), out, err)
+}
 
 /// A command line that is parsed once and run many times.
 #[derive(Debug)]

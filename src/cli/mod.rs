@@ -72,7 +72,7 @@ fn command() -> clap::Command {
 }
 
 pub use commands::help::pages as help_pages;
-pub use in_process::InProcessCommand;
+pub use in_process::{InProcessCommand, run_in_process};
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
@@ -85,10 +85,10 @@ pub fn main() -> ExitCode {
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);
-    ExitCode::from(run(std::env::args_os(), &mut console))
+    ExitCode::from(run(std::env::args_os(), &mut console, true))
 }
 
-fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u8 {
+fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>, exits_after_command: bool) -> u8 {
     let args: Vec<OsString> = args.into_iter().collect();
     let tokens: Vec<String> = args.iter().skip(1).map(|arg| arg.to_string_lossy().into()).collect();
     let program = command();
@@ -99,7 +99,7 @@ fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>) -> u
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
-    cli.global.exits_after_command = true;
+    cli.global.exits_after_command = exits_after_command;
     console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
     let resolved =

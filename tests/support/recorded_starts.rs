@@ -11,7 +11,8 @@ pub(crate) struct RecordedStart {
     pub(crate) path: PathBuf,
     pub(crate) kafka: Value,
     /// Holds a damaged copy.
-    _copy: Option<tempfile::TempDir>,
+    #[allow(dead_code, reason = "it only keeps the directory")]
+    pub(crate) temp_dir: Option<tempfile::TempDir>,
 }
 
 pub(crate) fn starts() -> Vec<RecordedStart> {
@@ -25,7 +26,7 @@ pub(crate) fn starts() -> Vec<RecordedStart> {
     };
     let intact = rows("starts.jsonl").into_iter().map(|kafka| {
         let name = kafka["path"].as_str().unwrap().to_owned();
-        RecordedStart { path: path_of(&name), name, kafka, _copy: None }
+        RecordedStart { path: path_of(&name), name, kafka, temp_dir: None }
     });
     let damaged = rows("damaged.jsonl").into_iter().enumerate().map(|(n, kafka)| {
         let copy = tempfile::tempdir().unwrap();
@@ -33,7 +34,7 @@ pub(crate) fn starts() -> Vec<RecordedStart> {
         copy_dir(&path_of(kafka["from"].as_str().unwrap()), &path);
         kafka["damage"].as_array().unwrap().iter().for_each(|damage| apply_damage(&path, damage));
         let name = format!("damaged.jsonl:{}: {} {}", n + 1, kafka["from"], kafka["damage"]);
-        RecordedStart { name, path, kafka, _copy: Some(copy) }
+        RecordedStart { name, path, kafka, temp_dir: Some(copy) }
     });
     intact.chain(damaged).collect()
 }

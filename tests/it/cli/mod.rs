@@ -11,9 +11,10 @@ pub(crate) mod secrets;
 
 use crate::support::project;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::cli::run_in_process;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use serde_json::Value;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::process::{Command, Output};
 
@@ -30,13 +31,36 @@ pub(super) fn command() -> Command {
     command
 }
 
+/// Runs a command. Starting the binary takes longer than most commands, so those that only read files run in this process.
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
-    let Output { status, stdout, stderr } = command().args(args).output().unwrap();
-    RunOutput {
-        status: status.code().expect("it ends by itself, not by a signal"),
-        out: String::from_utf8(stdout).unwrap(),
-        err: String::from_utf8(stderr).unwrap(),
-    }
+    const ONLY_READING: [&str; 13] = [
+        "info",
+        "audit",
+        "verify",
+        "compare",
+        "list",
+        "diff",
+        "history",
+        "ls",
+        "cat",
+        "tree",
+        "find",
+        "preflight",
+        "explain",
+    ];
+    let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().into()).collect();
+    let is_pipe =
+        |arg: &OsString| arg == "-" || Path::new(arg).metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
+    let (status, out, err) = if ONLY_READING.iter().any(|name| args.first().is_some_and(|first| first == name))
+        && !args.iter().any(is_pipe)
+    {
+        let (status, out, err) = run_in_process(args);
+        (status.into(), out, err)
+    } else {
+        let Output { status, stdout, stderr } = command().args(args).output().unwrap();
+        (status.code().expect("it ends by itself, not by a signal"), stdout, stderr)
+    };
+    RunOutput { status, out: String::from_utf8(out).unwrap(), err: String::from_utf8(err).unwrap() }
 }
 
 /// The JSON answer of a command.

@@ -72,7 +72,9 @@ static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
         let evidence = collect(std::slice::from_ref(&start.path), &[], &LogOptions::default());
         // Kafka was started on one node, so the answer for several says nothing about that start.
         let is_one = matches!(evidence.clusters.as_slice(), [cluster] if cluster.nodes.len() == 1);
-        is_one.then(|| (start, assess_only(evidence, &DiagnoseOptions::default())))
+        let assessment = is_one.then(|| assess_only(evidence, &DiagnoseOptions::default()))?;
+        // A static is never dropped, so it would leave the copy behind.
+        Some((RecordedStart { temp_dir: None, ..start }, assessment))
     };
     let all = starts();
     let count = all.len();
