@@ -413,7 +413,9 @@ pub fn record(value: &[u8]) {
     let as_kafka = record::decode_as_kafka(schemas, value);
     let mut planned = String::new();
     let frame = record::Frame::parse(value).ok();
-    match frame.and_then(|frame| record::JsonTemplate::for_frame(&frame)?.try_write(frame.body, &mut planned)) {
+    match frame
+        .and_then(|frame| record::JsonTemplate::for_frame(&frame)?.try_write_with_tag_mask(frame.body, &mut planned))
+    {
         None => assert_eq!(planned, ""),
         Some(tags) => {
             let (data, mut exact) =
@@ -540,10 +542,10 @@ pub fn properties(data: &[u8]) {
 /// A server log: what is recognized is in the line that it names.
 pub fn server_log(data: &[u8]) {
     for message in kraftlens::internal::diagnosis::explain::find_known_messages(data).expect("memory can be read") {
-        let line = data.split(|byte| *byte == b'\n').nth(message.line as usize - 1).expect("the line exists");
+        let line = data.split(|byte| *byte == b'\n').nth(message.last_line as usize - 1).expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");
-        assert!(!message.codes.is_empty() && (1..=message.line).contains(&message.count), "{message:?}");
+        assert!(!message.codes.is_empty() && (1..=message.last_line).contains(&message.count), "{message:?}");
     }
 }
 

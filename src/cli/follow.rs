@@ -35,7 +35,7 @@ impl FollowSession {
     pub(crate) fn next_update(&mut self) -> Result<Option<LiveUpdate>, Failure> {
         while !self.interrupted.load(Ordering::Relaxed) {
             let update = self.live_state.poll()?;
-            if update.is_some() || !wait_unless_stdout_closed(LiveState::POLL_INTERVAL) {
+            if update.is_some() || !is_stdout_open_after(LiveState::POLL_INTERVAL) {
                 return Ok(update);
             }
         }
@@ -50,7 +50,7 @@ impl FollowSession {
 
 /// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
 /// would reveal that, may be hours away.
-fn wait_unless_stdout_closed(pause: Duration) -> bool {
+fn is_stdout_open_after(pause: Duration) -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let stdout = std::io::stdout();
     // poll reports errors and hang-ups without being asked.

@@ -15,7 +15,7 @@ mod signal;
 mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
-use crate::base::text::{Utc, escape_keeping_commands};
+use crate::base::text::{Utc, escape_keeping_shell_quotes};
 use crate::log::Moment;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
@@ -24,7 +24,7 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
 use exit_status::{CommandResult, Failure, Outcome};
 use output::console::Console;
-use output::messages::WarningWriter;
+use output::messages::WarningsFirstWriter;
 use output::pager::Pager;
 use output::pipe::DiscardingWriter;
 use std::ffi::OsString;
@@ -194,7 +194,7 @@ fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Comm
     if !is_text {
         return dispatch(cli, console);
     }
-    let mut out = WarningWriter { out: &mut *console.out, warnings: Some(cli.global.warnings.clone()) };
+    let mut out = WarningsFirstWriter { out: &mut *console.out, warnings: Some(cli.global.warnings.clone()) };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = dispatch(cli, &mut inner);
     out.print_warnings()?;
@@ -213,7 +213,7 @@ fn is_text_format(matches: &ArgMatches) -> bool {
 
 fn print_usage_hint(tokens: &[String], console: &mut Console<'_>) {
     if let Some(hint) = usage_hints::usage_hint(&Cli::command(), tokens) {
-        let _ = writeln!(console.err, "hint: {}", escape_keeping_commands(&hint));
+        let _ = writeln!(console.err, "hint: {}", escape_keeping_shell_quotes(&hint));
     }
 }
 

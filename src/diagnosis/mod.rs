@@ -28,7 +28,7 @@ use crate::evidence::checks::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::partition_dirs::ReplicaInventory;
-use crate::predict::{Election, StartupPrediction};
+use crate::predict::{QuorumElection, StartupPrediction};
 use causes::{cause, links, severity_ranking};
 use node_files::metadata_files;
 use rule_runner::{Audit, AuditOptions};
@@ -78,7 +78,7 @@ pub struct Diagnosis {
 pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
     let best = cluster.best_node();
     let (mut audit, replayed) = audit_longest_replay(best, &audit_options_for(best, options), progress)?;
-    let election = Election::new(cluster);
+    let election = QuorumElection::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
     for (index, (report, mut dir_problems)) in node_files::check_log_dirs(cluster).into_iter().enumerate() {
         let node = &cluster.nodes[index];
@@ -108,7 +108,7 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     causes.iter_mut().for_each(|cause| severity_ranking::adjust_severity(cause, cluster, &situation));
     let mut causes = links::move_symptoms_under_causes(causes);
     sort_by_key(&mut causes, |cause| {
-        (Reverse(severity_ranking::urgency(cause)), severity_ranking::rank_within_urgency(cause))
+        (Reverse(severity_ranking::severity_for_sorting(cause)), severity_ranking::rank_within_severity(cause))
     });
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
@@ -156,7 +156,7 @@ fn audit_longest_replay(
 }
 
 fn node_causes(
-    election: &Election<'_>,
+    election: &QuorumElection<'_>,
     node: NodeIndex,
     file_problems: &Problems,
     dir_problems: &Problems,

@@ -7,7 +7,7 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{is_placeholder_value, should_mask_config};
+use crate::kafka::secrets::{bundle_masks_config, is_placeholder_value};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -24,7 +24,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     }
     // The only secret that a check reads is the login with the user who must be in super.users.
     let is_checked = |key: &str| {
-        !should_mask_config(ConfigResourceType::BROKER, key, "text") || key.ends_with(".plain.sasl.jaas.config")
+        !bundle_masks_config(ConfigResourceType::BROKER, key, "text") || key.ends_with(".plain.sasl.jaas.config")
     };
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
     let unknown =
@@ -56,7 +56,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     let lacks_dirs = |index: &NodeIndex| {
         let (node, own) = (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
         own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
-            || node.config.as_ref().is_some_and(|file| file.all_dirs().len() > node.log_dirs.len().max(1))
+            || node.config.as_ref().is_some_and(|file| file.metadata_and_log_dirs().len() > node.log_dirs.len().max(1))
     };
     let partial = cluster.node_indexes().filter(lacks_dirs).filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
@@ -64,7 +64,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
     }
     let renamed =
-        cluster.nodes.iter().filter(|node| has_dirs_unknown_to_config(node)).filter_map(|node| Some(node.id()?.0));
+        cluster.nodes.iter().filter(|node| has_no_dir_named_in_config(node)).filter_map(|node| Some(node.id()?.0));
     let renamed: Vec<i32> = renamed.dedup().collect();
     if !renamed.is_empty() {
         phrases.push(format!("whether log.dirs leads to the files of {}", join_with_noun("node", &renamed)));
@@ -96,7 +96,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
 }
 
 /// Whether its configuration has only other names than its log directories: a renamed copy, or a typo.
-fn has_dirs_unknown_to_config(node: &Node) -> bool {
+fn has_no_dir_named_in_config(node: &Node) -> bool {
     let is_own = |named: &&Path| {
         is_placeholder_value(named.to_str())
             || node.log_dirs.iter().any(|dir| {
@@ -104,5 +104,6 @@ fn has_dirs_unknown_to_config(node: &Node) -> bool {
                     || dir.path.file_name() == named.file_name()
             })
     };
-    !node.log_dirs.is_empty() && node.config.as_ref().is_some_and(|file| !file.all_dirs().iter().any(is_own))
+    !node.log_dirs.is_empty()
+        && node.config.as_ref().is_some_and(|file| !file.metadata_and_log_dirs().iter().any(is_own))
 }

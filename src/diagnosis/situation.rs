@@ -61,10 +61,10 @@ pub enum Situation {
         /// The last record.
         last: PointInTime,
         /// How many brokers were up.
-        #[serde(rename = "brokersUp")]
-        brokers: usize,
+        brokers_up: usize,
         /// Whether this node closed its log cleanly. If not, it was copied while running, or killed.
-        closed: bool,
+        #[serde(rename = "closed")]
+        stopped_cleanly: bool,
         /// Whether the log continues past `last`, because an earlier state was requested.
         #[serde(skip)]
         has_later_records: bool,
@@ -114,8 +114,8 @@ impl Situation {
         let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
         Self::Running {
             last,
-            brokers,
-            closed: NodeExit::detect(log) == NodeExit::CleanlyStopped,
+            brokers_up: brokers,
+            stopped_cleanly: NodeExit::detect(log) == NodeExit::CleanlyStopped,
             has_later_records: log.has_records_past_cutoff(),
         }
     }
@@ -125,7 +125,7 @@ impl Situation {
         let count = counted(problems, "problem", "problems");
         match self {
             Self::Running { last, .. } | Self::SingleFile { last } => {
-                format!("{count} {}", on_date_at_time(last))
+                format!("{count} {}", format_date_and_time(last))
             }
             Self::LogMissing | Self::NeverStarted => count,
             _ => format!("{count}. {}", self.describe()),
@@ -136,7 +136,7 @@ impl Situation {
     pub fn describe(&self) -> String {
         match self {
             Self::LogMissing => "The metadata log is gone.".to_owned(),
-            Self::LogTruncated { last } => format!("What is left of the log ends {}.", on_date_at_time(last)),
+            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_date_and_time(last)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -151,44 +151,44 @@ impl Situation {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
             }
             Self::SingleFile { last } if last.offset < Offset(0) => {
-                format!("This is the state {}.", on_date_at_time(last))
+                format!("This is the state {}.", format_date_and_time(last))
             }
             Self::SingleFile { last } => {
-                format!("This is the state {} (up to offset {}).", on_date_at_time(last), last.offset)
+                format!("This is the state {} (up to offset {}).", format_date_and_time(last), last.offset)
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
                  the next start.",
-                on_date_at_time(since)
+                format_date_and_time(since)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
-                on_date_at_time(since),
+                format_date_and_time(since),
                 Utc(last.time)
             ),
             Self::Stopped { since, how: StopKind::Clean, .. } => {
-                format!("Shut down cleanly {}.", on_date_at_time(since))
+                format!("Shut down cleanly {}.", format_date_and_time(since))
             }
             Self::Stopped { since, how: StopKind::Unknown, .. } => {
-                format!("Stopped {}.", on_date_at_time(since))
+                format!("Stopped {}.", format_date_and_time(since))
             }
             Self::Starting { since } => {
-                format!("The cluster was starting {}: no broker was serving clients yet.", on_date_at_time(since))
+                format!("The cluster was starting {}: no broker was serving clients yet.", format_date_and_time(since))
             }
-            Self::Running { last, brokers: 0, has_later_records: false, .. } => {
-                format!("The log ends {}.", on_date_at_time(last))
+            Self::Running { last, brokers_up: 0, has_later_records: false, .. } => {
+                format!("The log ends {}.", format_date_and_time(last))
             }
-            Self::Running { last, brokers: 0, has_later_records: true, .. } => {
-                format!("No broker was up {}.", on_date_at_time(last))
+            Self::Running { last, brokers_up: 0, has_later_records: true, .. } => {
+                format!("No broker was up {}.", format_date_and_time(last))
             }
-            Self::Running { last, brokers, closed, has_later_records } => {
+            Self::Running { last, brokers_up: brokers, stopped_cleanly: closed, has_later_records } => {
                 let were = counted(brokers, "broker was", "brokers were");
                 let when = match (has_later_records, closed) {
                     (true, _) => "",
                     (_, true) => "when this node was stopped ",
                     _ => "when this node was copied or killed ",
                 };
-                format!("{were} up {when}{}.", on_date_at_time(last))
+                format!("{were} up {when}{}.", format_date_and_time(last))
             }
         }
     }
@@ -203,7 +203,7 @@ fn last_record_point(log: &Log) -> Option<PointInTime> {
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.
-fn on_date_at_time(PointInTime { time, .. }: &PointInTime) -> String {
+fn format_date_and_time(PointInTime { time, .. }: &PointInTime) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }

@@ -28,12 +28,12 @@ fn share_any_id(before: &Image, after: &Image) -> bool {
 }
 
 /// Whether objects of a kind mean anything in another cluster.
-pub(super) fn is_comparable_kind(kind: Kind) -> bool {
+pub(super) fn is_cross_cluster_kind(kind: Kind) -> bool {
     !matches!(kind, Kind::ProducerIds | Kind::Token | Kind::EpochLeader | Kind::Provenance)
 }
 
 /// Whether a field, or a subfield, means anything in another cluster.
-pub(super) fn is_comparable_field(kind: Kind, name: &str) -> bool {
+pub(super) fn is_cross_cluster_field(kind: Kind, name: &str) -> bool {
     const ID_FIELDS: [&str; 5] = ["directoryId", "epoch", "incarnationId", "logDirs", "cordonedLogDirs"];
     const STATUS_FIELDS: [&str; 3] = ["fenced", "inControlledShutdown", "zkMigrationReady"];
     match kind {
@@ -51,13 +51,13 @@ pub(super) fn is_comparable_field(kind: Kind, name: &str) -> bool {
 pub(super) fn strip_cluster_specific(mut difference: Difference) -> Option<Difference> {
     let kind = difference.kind();
     let is_node_config = matches!(&difference.id, Id::StaticConfig(_, key) if is_node_specific(key));
-    if !is_comparable_kind(kind) || is_node_config || difference.action == Action::IdChanged {
+    if !is_cross_cluster_kind(kind) || is_node_config || difference.action == Action::IdChanged {
         return None;
     }
     let count = |value: &Option<Value>| if let Some(Value::List(all)) = value { all.len() } else { 0 };
     // The number of replicas is comparable, but their placement is not.
     difference.fields.retain(|field| {
-        is_comparable_field(kind, &field.name)
+        is_cross_cluster_field(kind, &field.name)
             && (kind != Kind::Partition || count(&field.before) != count(&field.after))
     });
     if difference.action == Action::Recreated {

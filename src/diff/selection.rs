@@ -1,6 +1,6 @@
 //! Selections of objects and fields: the meaning of `--only` and `--ignore`.
 
-use super::cross_cluster::{is_comparable_field, is_comparable_kind};
+use super::cross_cluster::{is_cross_cluster_field, is_cross_cluster_kind};
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::Image;
@@ -153,7 +153,7 @@ impl Selection {
             _ => term == ignored,
         };
         let is_comparable =
-            |kind| is_comparable_kind(kind) && !matches!(term, Field(name) if !is_comparable_field(kind, name));
+            |kind| is_cross_cluster_kind(kind) && !matches!(term, Field(name) if !is_cross_cluster_field(kind, name));
         match term {
             _ if self.ignore.iter().any(is_ignored) => Some("--ignore leaves it out"),
             _ if self.is_cross_cluster && !kinds().any(is_comparable) => {

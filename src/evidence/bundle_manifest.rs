@@ -54,7 +54,7 @@ impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
     /// The key of a path in `files`. Bytes that are not UTF-8 are escaped, so that different names stay different.
-    pub(crate) fn key(name: &Path) -> String {
+    pub(crate) fn file_key(name: &Path) -> String {
         name.to_str().map_or_else(|| name.as_os_str().as_encoded_bytes().escape_ascii().to_string(), str::to_owned)
     }
 
@@ -68,7 +68,7 @@ impl Manifest {
     }
 
     /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
-    pub(crate) fn load_checked(files: &Storage, path: &Path) -> Result<Self, String> {
+    pub(crate) fn load_and_verify_files(files: &Storage, path: &Path) -> Result<Self, String> {
         if files.is_missing(path) {
             return Err("the bundle is cut short: its manifest is missing; copy or pack it again".to_owned());
         }
@@ -96,7 +96,7 @@ impl Manifest {
         let root = own_path.parent().unwrap_or(own_path);
         let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
         while let Some(entry) = pending.pop() {
-            let name = Self::key(entry.path.strip_prefix(root).unwrap_or(&entry.path));
+            let name = Self::file_key(entry.path.strip_prefix(root).unwrap_or(&entry.path));
             if entry.kind == EntryKind::Dir {
                 let children = files.entries(&entry.path)?;
                 // The parents of members need no entry of their own.

@@ -78,7 +78,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut groups: Vec<NodeGroup> = groups.into_iter().flat_map(split_clones).collect();
     for index in (0..groups.len()).rev() {
         let nodes = groups.remove(index);
-        match groups.iter_mut().find(|cluster| awaits_reformatted_nodes(cluster, &nodes)) {
+        match groups.iter_mut().find(|cluster| are_reformatted_members(cluster, &nodes)) {
             Some(cluster) => cluster.extend(nodes),
             None => groups.insert(index, nodes),
         }
@@ -132,7 +132,7 @@ fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
 
 /// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id say otherwise. That
 /// is how a node looks that was formatted again.
-fn awaits_reformatted_nodes(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
+fn are_reformatted_members(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
     let Some(newest) = cluster.iter().filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| node.log_end())
     else {
         return false;

@@ -8,7 +8,9 @@ use crate::base::problem::{Code, Defect};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
-use crate::log::{DiscoveredPaths, GIVEN_CONFIG_IN_BUNDLE, Log, LogOptions, METADATA_DIR, ServerProperties, discover};
+use crate::log::{
+    BUNDLED_USER_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover,
+};
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use rayon::prelude::*;
@@ -129,7 +131,7 @@ impl Collector<'_> {
         let found: HashSet<_> = self.discovery.log_dirs.iter().map(|dir| Storage::Disk.canonical(dir)).collect();
         let is_formatted = |dir: &&Path| dir.is_absolute() && Storage::Disk.is_file(&dir.join("meta.properties"));
         let (given, others): (Vec<_>, Vec<_>) = config
-            .all_dirs()
+            .metadata_and_log_dirs()
             .into_iter()
             .filter(is_formatted)
             .partition(|dir| found.contains(&Storage::Disk.canonical(dir)));
@@ -182,8 +184,9 @@ impl Collector<'_> {
 
     /// Gives the nodes of a bundle their unformatted disks. If the bundle was changed, that is their first problem.
     fn apply_manifests(&mut self, manifests: Vec<PathBuf>, nodes: &mut [Node]) {
-        let load =
-            |path: PathBuf| (Manifest::load_checked(&self.storage_for(path.parent().unwrap_or(&path)), &path), path);
+        let load = |path: PathBuf| {
+            (Manifest::load_and_verify_files(&self.storage_for(path.parent().unwrap_or(&path)), &path), path)
+        };
         for (manifest, path) in manifests.into_par_iter().map(load).collect::<Vec<_>>() {
             let root = path.parent().unwrap_or(&path);
             let files = self.storage_for(root);
@@ -314,7 +317,7 @@ impl Collector<'_> {
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
         if let Ok(given) =
-            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(GIVEN_CONFIG_IN_BUNDLE))
+            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(BUNDLED_USER_CONFIG_FILE))
         {
             return Some(given);
         }
@@ -328,7 +331,7 @@ impl Collector<'_> {
         let may_be_own = |named: &&Path| {
             named.file_name() == files.canonical(dir).file_name() || is_placeholder_value(named.to_str())
         };
-        let is_named = config.all_dirs().iter().any(may_be_own);
+        let is_named = config.metadata_and_log_dirs().iter().any(may_be_own);
         let is_alone = || is_named && self.sibling_log_dirs(dir).iter().all(is_own);
         // The directory was renamed, or the file has a typo. The one in `config` may just be Kafka's example.
         let is_absent = |named: &&Path| {
@@ -336,7 +339,8 @@ impl Collector<'_> {
                 && files.is_missing(&dir.with_file_name(named.file_name().unwrap_or_default()))
         };
         let has_same_id = config.node_id() == node.id().map(|id| id.0);
-        (has_same_id && (is_named || config.all_dirs().iter().all(is_absent)) || is_alone()).then_some(config)
+        (has_same_id && (is_named || config.metadata_and_log_dirs().iter().all(is_absent)) || is_alone())
+            .then_some(config)
     }
 
     /// Whether a directory exists, and has nothing but what a new or wiped disk has.
@@ -352,7 +356,7 @@ impl Collector<'_> {
         };
         let files = self.storage_for(&first);
         let dirs: Vec<PathBuf> = config
-            .all_dirs()
+            .metadata_and_log_dirs()
             .into_iter()
             .filter(|dir| !is_placeholder_value(dir.to_str()))
             .map(Path::to_owned)
@@ -374,7 +378,7 @@ impl Collector<'_> {
     fn add_unformatted_node(&mut self, path: &Path, nodes: &mut Vec<Node>) {
         let files = self.storage_for(path);
         let Ok(config) = ServerProperties::load(&files, path) else { return };
-        let dir = config.all_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
+        let dir = config.metadata_and_log_dirs().first().and_then(|dir| Some(path.with_file_name(dir.file_name()?)));
         let is_new = |dir: &PathBuf| self.is_blank_disk(dir) && nodes.iter().all(|node| node.path() != dir);
         // A node with other disks gets its blank ones in `add_configured_disks`.
         let is_taken = nodes

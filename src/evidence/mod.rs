@@ -30,4 +30,4 @@ pub use divergence::snapshot_mismatch::compare_snapshots;
 pub(crate) use incomplete_state::IncompleteState;
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
 pub use node::{Node, NodeIndex};
-pub(crate) use node_names::short_path;
+pub(crate) use node_names::strip_common_prefix;

@@ -49,7 +49,7 @@ impl Node {
     pub(super) fn load(metadata: Option<&Path>, log_dirs: Vec<LogDir>, options: &LogOptions) -> Result<Self> {
         let log = match metadata {
             Some(path) => Log::open(path, options)?,
-            None => Log::open_bare_log_dir(log_dirs.first().map_or(Path::new(""), |dir| &dir.path), options)?,
+            None => Log::open_without_metadata_dir(log_dirs.first().map_or(Path::new(""), |dir| &dir.path), options)?,
         };
         Ok(Self { log_dirs, ..Self::from_log(Arc::new(log)) })
     }
@@ -64,7 +64,7 @@ impl Node {
         let exists = |path: &PathBuf| options.open_storage(path).is_ok_and(|files| files.is_dir(path));
         let metadata = log_dirs.first().and_then(|dir| dir.metadata_dir.clone()).or(own.filter(exists));
         if metadata.is_none() && log_dirs.is_empty() {
-            return Ok(Self::from_log(Arc::new(Log::open_bare_log_dir(self.path(), options)?)));
+            return Ok(Self::from_log(Arc::new(Log::open_without_metadata_dir(self.path(), options)?)));
         }
         Ok(Self { config: self.config.clone(), ..Self::load(metadata.as_deref(), log_dirs, options)? })
     }
@@ -199,7 +199,7 @@ impl Node {
         let (mut errors, mut warnings) = (0, 0);
         for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_data_damage()) {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
-            if severity == Severity::Error || code == Code::SnapshotMismatch {
+            if severity == Severity::Error || code == Code::SnapshotIdMismatch {
                 errors += count;
             } else if severity == Severity::Warning {
                 warnings += count;

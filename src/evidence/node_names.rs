@@ -7,7 +7,7 @@ use std::path::Path;
 impl Cluster {
     /// A node's path, without the directories that all nodes have in common.
     pub(crate) fn path_label(&self, node: NodeIndex) -> String {
-        short_path(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))
+        strip_common_prefix(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))
     }
 
     /// `node 1`, or the label if the id is unknown or several copies have it.
@@ -33,7 +33,7 @@ impl Cluster {
 }
 
 /// `path` without the leading directories that it shares with all of `others`, or in full if nothing would be left.
-pub(crate) fn short_path<'a>(path: &Path, others: impl Iterator<Item = &'a Path>) -> String {
+pub(crate) fn strip_common_prefix<'a>(path: &Path, others: impl Iterator<Item = &'a Path>) -> String {
     let shared = |other: &Path| path.iter().zip(other).take_while(|(a, b)| a == b).count();
     let rest: std::path::PathBuf = path.iter().skip(others.map(shared).min().unwrap_or(0)).collect();
     if rest == Path::new("") { path } else { &rest }.to_string_lossy().into_owned()

@@ -24,7 +24,7 @@ pub(crate) enum DecodedRecord<'a> {
     /// assume compatibility.
     AssumedCompatible(ParsedRecord<'a>, Box<DynamicRecord<'a>>, Frame<'a>),
     /// A type that only a user-supplied schema knows. It has no effect on the image.
-    SuppliedOnlyType(Box<DynamicRecord<'a>>),
+    SuppliedNewType(Box<DynamicRecord<'a>>),
     /// Decoded with a user-supplied schema, but the values do not fit the built-in fields.
     SuppliedIncompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
     /// Decoded with a user-supplied schema, with trailing bytes.
@@ -37,7 +37,7 @@ impl<'a> DecodedRecord<'a> {
     /// Decodes a record with the log's schemas.
     pub(crate) fn decode(log: &'a Log, record: &Record<'a>) -> Self {
         let value = record.value.unwrap_or_default();
-        if log.uses_only_typed_readers() {
+        if log.uses_only_builtin_schemas() {
             return Self::decode_builtin(value);
         }
         let Ok(frame) = Frame::parse(value) else { return Self::decode_builtin(value) };
@@ -64,7 +64,7 @@ impl<'a> DecodedRecord<'a> {
             Some(reencoded) => reencoded,
             None => match reencode_as_builtin(schemas, &decoded) {
                 Ok(Some(bytes)) => log.get_or_set_reencoded(handle, bytes),
-                Ok(None) => return Self::SuppliedOnlyType(decoded),
+                Ok(None) => return Self::SuppliedNewType(decoded),
                 Err(error) => return Self::SuppliedIncompatible(decoded, Box::new(error)),
             },
         };
@@ -98,7 +98,7 @@ impl<'a> DecodedRecord<'a> {
         match self {
             Self::SuppliedSchema(_, decoded)
             | Self::AssumedCompatible(_, decoded, _)
-            | Self::SuppliedOnlyType(decoded)
+            | Self::SuppliedNewType(decoded)
             | Self::SuppliedIncompatible(decoded, _)
             | Self::SuppliedTrailingBytes(decoded) => Some(decoded),
             Self::Builtin(_) | Self::Undecodable(_) => None,
@@ -111,7 +111,7 @@ impl<'a> DecodedRecord<'a> {
             Self::Builtin(parsed) => Some(parsed.frame),
             Self::AssumedCompatible(_, _, frame) => Some(*frame),
             Self::SuppliedSchema(_, decoded)
-            | Self::SuppliedOnlyType(decoded)
+            | Self::SuppliedNewType(decoded)
             | Self::SuppliedIncompatible(decoded, _)
             | Self::SuppliedTrailingBytes(decoded) => Some(decoded.frame),
             Self::Undecodable(ParseError::Frame(_)) => None,
@@ -137,7 +137,7 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
         let (code, message) = match self {
-            Self::Builtin(_) | Self::SuppliedSchema(..) | Self::SuppliedOnlyType(_) => {
+            Self::Builtin(_) | Self::SuppliedSchema(..) | Self::SuppliedNewType(_) => {
                 let tags = self.unknown_tag_count();
                 return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
             }
@@ -167,8 +167,8 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Whether the record cannot be applied even though it might affect the image.
-    pub(crate) fn is_lost_to_image(&self) -> bool {
-        !matches!(self, Self::SuppliedOnlyType(_)) && self.parsed().is_none()
+    pub(crate) fn is_data_loss(&self) -> bool {
+        !matches!(self, Self::SuppliedNewType(_)) && self.parsed().is_none()
     }
 
     /// The typed record, even if it has trailing bytes.
@@ -201,7 +201,7 @@ const KAFKA_STOPS_EVERY_NODE: &str =
 /// Builds the defect for a record that cannot be decoded.
 pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
     let stops = |defect: Defect, kafka| {
-        Defect { loads_if_record_skipped: Some(true), ..defect }.startup_effect(StartupEffect::FailsReading, kafka)
+        Defect { loads_if_record_skipped: Some(true), ..defect }.startup_effect(StartupEffect::FailsAtBatch, kafka)
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
@@ -213,10 +213,10 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { left: 0, .. } },
         )) => {
             // Kafka: RecordsIterator throws before the value is decoded.
-            let defect = Defect::new(Code::BadFrame, location, "a record without a value");
+            let defect = Defect::new(Code::BadValueFrame, location, "a record without a value");
             return stops(defect, "its Raft reader stops at this record");
         }
-        ParseError::Frame(error) => Defect::new(Code::BadFrame, location, format!("record value: {error}")),
+        ParseError::Frame(error) => Defect::new(Code::BadValueFrame, location, format!("record value: {error}")),
         &ParseError::UnknownType(Frame { api_key, version, .. }) => {
             let retired = describe_retired_type(api_key).map_or_else(String::new, |text| format!(": {text}"));
             let message = format!("unknown record type {api_key} (version {version}){retired}");

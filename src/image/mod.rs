@@ -238,6 +238,6 @@ impl Image {
 
     /// Decommissioned controllers by id, each with the record that decommissioned it.
     pub(crate) fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, RecordRef)> {
-        self.cluster.controllers().values().filter_map(|c| Some((c, c.decommission?)))
+        self.cluster.controllers().values().filter_map(|c| Some((c, c.decommission_record?)))
     }
 }

@@ -175,13 +175,13 @@ pub(crate) fn level_by_name(name: &str) -> Option<&'static Level> {
 
 /// The latest production level of a release given as text, `4.3.1` or `4.3`.
 // Kafka: MetadataVersion.fromVersionString ignores what follows the second dot.
-pub(crate) fn parse_release_level(text: &str) -> Option<i16> {
+pub(crate) fn max_level_of_release(text: &str) -> Option<i16> {
     text.parse().ok().and_then(latest_production_level)
 }
 
 /// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
 pub(crate) fn latest_production_level(release: Release) -> Option<i16> {
-    latest_levels_with_next().find(|(r, _)| *r == release).map(|(_, level)| level)
+    latest_levels_with_upcoming().find(|(r, _)| *r == release).map(|(_, level)| level)
 }
 
 /// The lowest level that a release reads.
@@ -194,7 +194,7 @@ pub fn first_production_release(level: i16) -> Option<Release> {
     if level < 1 {
         return None;
     }
-    latest_levels_with_next().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
+    latest_levels_with_upcoming().find(|(_, latest)| *latest >= level).map(|(release, _)| release)
 }
 
 /// The first release that knows the level at all, even as unstable.
@@ -207,8 +207,8 @@ pub fn latest_level_by_release() -> impl Iterator<Item = (Release, i16)> {
     LATEST_LEVEL_BY_RELEASE.iter().copied()
 }
 
-/// Like `releases`, plus the upcoming release with its highest candidate level.
-pub(crate) fn latest_levels_with_next() -> impl Iterator<Item = (Release, i16)> {
+/// Like `latest_level_by_release`, plus the upcoming release with its highest candidate level.
+pub(crate) fn latest_levels_with_upcoming() -> impl Iterator<Item = (Release, i16)> {
     latest_level_by_release().chain(NEXT_MAX_LEVEL_CANDIDATES.last().map(|&level| (NEXT_RELEASE, level)))
 }
 
@@ -275,7 +275,7 @@ pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bo
     first_level_writing(api_key, version).is_none_or(|first| first.level <= number)
 }
 
-pub(crate) fn release_by_max_level(max: i16) -> Option<String> {
+pub(crate) fn release_text_by_max_level(max: i16) -> Option<String> {
     if let Some((release, _)) = latest_level_by_release().find(|(_, latest)| *latest == max) {
         return Some(release.to_string());
     }
@@ -332,9 +332,9 @@ mod tests {
 
     #[test]
     fn releases_map_to_levels() {
-        assert_eq!(parse_release_level("4.3.1"), Some(30));
-        assert_eq!(parse_release_level("3.8.1"), Some(20));
-        assert_eq!(parse_release_level("5.0"), None);
+        assert_eq!(max_level_of_release("4.3.1"), Some(30));
+        assert_eq!(max_level_of_release("3.8.1"), Some(20));
+        assert_eq!(max_level_of_release("5.0"), None);
         assert_eq!(level_by_name("4.4-IV2").map(|l| l.level), Some(33));
         assert_eq!(first_production_release(31), Some(Release::new(4, 4)));
         assert_eq!(first_release_knowing(31), Some(Release::new(4, 3)));

@@ -31,7 +31,7 @@ impl Log {
         {
             all.push(*first);
         }
-        for (end, time) in self.read_snapshot_ends() {
+        for (end, time) in self.read_snapshot_ends_and_times() {
             let point = OffsetRange { first: end.plus(-1), first_time: time, last: end.plus(-1), last_time: time };
             let log = ranges.iter().find(|range| (range.first..=range.last).contains(&end));
             all.push(log.map_or(point, |log| OffsetRange { last: log.last, last_time: log.last_time, ..point }));
@@ -66,7 +66,7 @@ impl Log {
 
     /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
     /// unordered. Reads only the first and last bytes of the others.
-    pub(crate) fn read_snapshot_ends(&self) -> Vec<(Offset, Option<Timestamp>)> {
+    pub(crate) fn read_snapshot_ends_and_times(&self) -> Vec<(Offset, Option<Timestamp>)> {
         let has_log = self.segments().iter().any(|file| !file.batch_indexes.is_empty());
         let used = self.snapshot().and_then(|file| Some((file.kind.snapshot_end()?, file.last_contained_time)));
         let others = self.ignored_files().iter().filter_map(|file| {

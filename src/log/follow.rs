@@ -8,7 +8,7 @@ use super::batch::header::HEADER_SIZE;
 use super::batch::scan::{ScannedFile, scannable_length};
 use super::checks::continuity::check_continuity;
 use super::damage::salvage::salvage_tail;
-use super::damage::trust_mode::mark_and_find_truncation;
+use super::damage::trust_mode::mark_applicable_and_find_truncation;
 use super::directory::listing::DirListing;
 use super::directory::side_files::SideFiles;
 use super::file_selection::MAX_READ_ATTEMPTS;
@@ -131,7 +131,7 @@ impl LogFollower {
             return Ok(None);
         }
         appended.iter_mut().for_each(|file| salvage_tail(file, false, &mut self.limits));
-        let truncation = mark_and_find_truncation(&mut appended, None, log.trust_mode());
+        let truncation = mark_applicable_and_find_truncation(&mut appended, None, log.trust_mode());
         // What `format` wrote is state only while the log holds no data.
         if log.snapshot().is_some_and(|file| file.kind.is_bootstrap())
             && appended.iter().any(ScannedFile::has_data_batches)

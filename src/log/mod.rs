@@ -37,7 +37,7 @@ pub(crate) use directory::discovery::{
 };
 pub(crate) use directory::file_type::{FileContent, may_be_log_file};
 pub use directory::listing::IgnoredFile;
-pub(crate) use directory::server_properties::{GIVEN_CONFIG_IN_BUNDLE, STATIC_VOTERS_KEY};
+pub(crate) use directory::server_properties::{BUNDLED_USER_CONFIG_FILE, STATIC_VOTERS_KEY};
 pub use directory::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use directory::side_files::{
     EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SIDE_FILE_NAMES, SideFileError, SideFiles, enclosing_metadata_dir,
@@ -46,7 +46,7 @@ pub(crate) use directory::side_files::{
 pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};
 pub use file::{FileKind, LogFile};
-pub(crate) use file_selection::scan_file;
+pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
 pub use moment::Moment;
@@ -88,7 +88,7 @@ pub struct LogOptions {
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
     /// Whether to read the end of every segment of every partition. Otherwise that is only done in small log directories.
-    pub reads_all_segment_tails: bool,
+    pub reads_all_partition_tails: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
 }
@@ -138,7 +138,7 @@ impl Default for LogOptions {
             schemas: None,
             assume_compatible: false,
             follow: false,
-            reads_all_segment_tails: false,
+            reads_all_partition_tails: false,
             overlay: None,
         }
     }
@@ -337,7 +337,7 @@ impl Log {
         self.options.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
-    pub(crate) fn uses_only_typed_readers(&self) -> bool {
+    pub(crate) fn uses_only_builtin_schemas(&self) -> bool {
         self.options.schemas.is_none() && !self.options.assume_compatible
     }
 
@@ -363,7 +363,7 @@ impl Log {
 
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
-    pub(crate) fn split_batches_at(&self, offset: Offset) -> (usize, Vec<usize>) {
+    pub(crate) fn split_index_and_straddlers(&self, offset: Offset) -> (usize, Vec<usize>) {
         let first = self.segments().first().map(|file| file.batch_indexes.start);
         let all = first.unwrap_or(self.batch_entries.len())..self.batch_entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
@@ -499,7 +499,7 @@ impl Log {
     }
 
     /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
-    pub(crate) fn has_file_level_origin(&self, reference: RecordRef) -> bool {
+    pub(crate) fn shares_snapshot_origin(&self, reference: RecordRef) -> bool {
         let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else { return false };
         self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.last_contained_time.is_some())
     }

@@ -17,12 +17,18 @@ pub(super) struct LastLookup {
     position: usize,
     record_index: u32,
     /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
-    scan_budget: u32,
+    records_left_to_scan: u32,
 }
 
 impl Default for LastLookup {
     fn default() -> Self {
-        Self { batch_index: usize::MAX, offset: Offset(0), position: 0, record_index: 0, scan_budget: 20_000_000 }
+        Self {
+            batch_index: usize::MAX,
+            offset: Offset(0),
+            position: 0,
+            record_index: 0,
+            records_left_to_scan: 20_000_000,
+        }
     }
 }
 
@@ -52,7 +58,7 @@ impl Log {
             records = records.resume_at(last.position, last.record_index);
         }
         loop {
-            last.scan_budget = last.scan_budget.checked_sub(1)?;
+            last.records_left_to_scan = last.records_left_to_scan.checked_sub(1)?;
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {

@@ -203,11 +203,11 @@ impl Id {
             },
             Self::Partition(id, number) => Self::Topic(*id).visit_path(topic, visit) && visit(&number.to_string()),
             Self::Config(resource, key) => {
-                visit_all(&["image", "configs", &entity_names::resource_name(resource), key])
+                visit_all(&["image", "configs", &entity_names::resource_dir_name(resource), key])
             }
             Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
             Self::Quota(entity, key) => {
-                visit_all(&["image", "clientQuotas", &entity_names::quota_entity_name(entity), key])
+                visit_all(&["image", "clientQuotas", &entity_names::quota_dir_name(entity), key])
             }
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),

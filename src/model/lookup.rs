@@ -101,7 +101,7 @@ impl DerivedState<'_> {
             }
             Kind::ConfigDifference => {
                 let keys = self.broker_configs().compare_all().into_iter();
-                let differing = keys.filter(|key| key.agreement <= ConfigAgreement::Overridden);
+                let differing = keys.filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden);
                 differing.map(|key| Id::ConfigDifference(key.key)).collect()
             }
             // Snapshots do not name static voters, so these are left out of diffs.

@@ -115,7 +115,7 @@ impl<'a> Object<'a> {
             self.partition = OnceCell::new();
             match self.origin.get_mut() {
                 // Within a snapshot only the position differs.
-                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.has_file_level_origin(now) => {
+                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.shares_snapshot_origin(now) => {
                     origin.position = now.position();
                 }
                 _ => self.origin = OnceCell::new(),

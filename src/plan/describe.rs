@@ -110,7 +110,7 @@ impl FileEdit {
                     quote(to)
                 )
             }
-            Self::WriteIdentity { path, lines } => {
+            Self::WriteMetaProperties { path, lines } => {
                 format!("write {} with only these lines: {}", quote(path), lines.join(" "))
             }
             Self::ChangeOwner { path, uid } => {
@@ -171,7 +171,7 @@ impl Loss {
 impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub(crate) fn do_not_start_warning(&self, cluster: &Cluster) -> Option<String> {
-        if cluster.partly_applied_plan().is_some() {
+        if cluster.partly_applied_recovery().is_some() {
             return Some("Do not start any node until the recovery plan is applied on all, or undone.".to_owned());
         }
         let stopped = self.steps.iter().find_map(|step| match &step.action {

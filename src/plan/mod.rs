@@ -166,7 +166,8 @@ pub enum FileEdit {
         to: PathBuf,
     },
     /// Write a `meta.properties` with these lines.
-    WriteIdentity {
+    #[serde(rename = "write-identity")]
+    WriteMetaProperties {
         /// The file.
         #[serde(serialize_with = "serialize_path")]
         path: PathBuf,
@@ -254,11 +255,11 @@ impl Assessment {
     }
 
     /// Whether steps by hand cannot bring the cluster back with all its data, but new metadata may.
-    pub fn needs_new_metadata(&self) -> bool {
+    pub fn needs_metadata_rebuild(&self) -> bool {
         let blocks_every_start = |cause: &Cause| {
             Code::FATAL_CONFIG_CODES.contains(&cause.problem.code) && cause.problem.severity == Severity::Error
         };
-        if self.cluster.partly_applied_plan().is_some() {
+        if self.cluster.partly_applied_recovery().is_some() {
             return false;
         }
         self.plan.safety == Safety::DoNotStart

@@ -50,7 +50,7 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
         Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
             let is_empty = node.log.segments().iter().any(|file| *file.path == *path && file.batch_indexes.is_empty());
             is_empty && matches!(problem.code, Code::OffsetGap | Code::OffsetOverlap)
-                || problem.code == Code::SegmentNameMismatch && problem.effect == Some(StartupEffect::Refuses)
+                || problem.code == Code::SegmentNameMismatch && problem.startup_effect == Some(StartupEffect::Refuses)
         }
         // An older snapshot that is damaged does no harm.
         Some(FileKind::Snapshot { .. }) if problem.code != Code::MisnamedFile => {

@@ -14,7 +14,7 @@ use crate::image::State;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::log::Log;
 use crate::model::nodes::admin_endpoints;
-use crate::predict::{Election, Loss, ReplicaFate};
+use crate::predict::{Loss, QuorumElection, ReplicaFate};
 use std::sync::Arc;
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
@@ -23,14 +23,14 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         cluster,
         diagnosis,
         voters: cluster.voters(),
-        startable_nodes: cluster.one_copy_per_node(),
+        present_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
         plan: Plan::default(),
     };
-    if cluster.partly_applied_plan().is_some() {
+    if cluster.partly_applied_recovery().is_some() {
         planner.plan.safety = Safety::DoNotStart;
-        planner.push(Action::Stop { nodes: planner.startable_nodes.clone() }, None);
+        planner.push(Action::Stop { nodes: planner.present_nodes.clone() }, None);
         return planner.plan;
     }
     let needs_repair = diagnosis.actionable_causes().any(|cause| match cause.scope {
@@ -42,13 +42,13 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         Scope::State => false,
     });
     // Where disks are in the wrong machines, every id that the plan would use is in doubt.
-    if needs_repair && !planner.startable_nodes.is_empty() && !planner.has_swapped_disks() {
+    if needs_repair && !planner.present_nodes.is_empty() && !planner.has_swapped_disks() {
         planner.plan_repair();
     } else {
         planner.plan_start_without_repair();
     }
     planner.replace_lost_voters();
-    planner.end_before_masked_copy();
+    planner.truncate_at_masked_copy();
     planner.add_fixes();
     planner.plan
 }
@@ -58,7 +58,7 @@ struct Planner<'a> {
     diagnosis: &'a Diagnosis,
     voters: Voters,
     /// The nodes that a start would run.
-    startable_nodes: Vec<NodeIndex>,
+    present_nodes: Vec<NodeIndex>,
     simulation: Simulation,
     /// The nodes whose metadata files the steps take care of.
     nodes_covered_by_steps: Vec<NodeIndex>,
@@ -94,7 +94,7 @@ impl Planner<'_> {
     }
 
     /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier edits go too.
-    fn end_before_masked_copy(&mut self) {
+    fn truncate_at_masked_copy(&mut self) {
         let nodes = &self.cluster.nodes;
         let source = |step: &Step| match &step.action {
             Action::ReplaceVoter { source, .. } => Some(*source),
@@ -119,8 +119,8 @@ impl Planner<'_> {
         self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
     }
 
-    fn startable_where(&self, predicate: impl Fn(NodeIndex) -> bool) -> Vec<NodeIndex> {
-        self.startable_nodes.iter().copied().filter(|&node| predicate(node)).collect()
+    fn present_nodes_where(&self, predicate: impl Fn(NodeIndex) -> bool) -> Vec<NodeIndex> {
+        self.present_nodes.iter().copied().filter(|&node| predicate(node)).collect()
     }
 
     fn nodes_with_problem(&self, code: Code) -> Vec<NodeIndex> {
@@ -129,19 +129,19 @@ impl Planner<'_> {
     }
 
     /// The current nodes that have a voter's node id, whatever their disk.
-    fn startable_voters(&self) -> Vec<NodeIndex> {
-        self.startable_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
+    fn present_voters(&self) -> Vec<NodeIndex> {
+        self.present_nodes_where(|node| self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id)))
     }
 
     /// The current nodes, without controllers that were removed from the voters.
     fn nodes_to_start(&self) -> Vec<NodeIndex> {
         let removed = self.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::REMOVED_CONTROLLER);
         let removed: Vec<NodeIndex> = removed.flat_map(|cause| cause.nodes.iter().copied()).collect();
-        self.startable_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
+        self.present_nodes_where(|node| !removed.contains(&node) && !self.cluster.nodes[node].uses_zookeeper())
     }
 
     fn has_swapped_disks(&self) -> bool {
-        self.startable_nodes.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
+        self.present_nodes.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
             let mut voters = self.voters.directory_ids.iter();
             voters.any(|(id, directory)| node.directory_id() == Some(*directory) && node.id() != Some(*id))
         })
@@ -163,27 +163,27 @@ impl Planner<'_> {
     fn plan_start_without_repair(&mut self) {
         let best = self.cluster.best_node();
         self.plan.loss = self.with_replica_loss(best.state(), Loss::default());
-        if self.try_forbid_lossy_start(best.state()) || self.diagnosis.worst_severity().is_some() {
+        if self.forbid_start_if_lossy(best.state()) || self.diagnosis.worst_severity().is_some() {
             return;
         }
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
-        if is_stopped && self.startable_nodes.len() > 1 && self.startable_voters().len() >= self.voters.majority() {
+        if is_stopped && self.present_nodes.len() > 1 && self.present_voters().len() >= self.voters.majority() {
             self.push(Action::Start { nodes: self.nodes_to_start() }, None);
         }
     }
 
     fn plan_repair(&mut self) {
-        for node in self.startable_nodes.clone() {
+        for node in self.present_nodes.clone() {
             self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
         }
         for node in self.nodes_with_problem(Code::TwoMetadataLogs) {
             self.simulate_edit(node, self.drop_log_edit(node));
         }
-        for node in self.startable_nodes.clone() {
+        for node in self.present_nodes.clone() {
             self.fix_meta_properties(node, false);
         }
         let repaired = self.simulation.cluster();
-        let election = Election::new(&repaired);
+        let election = QuorumElection::new(&repaired);
         let to_refetch = self.nodes_needing_refetch(&election);
         let mut intact = election.voting_nodes();
         intact.retain(|node| !to_refetch.contains(node) && repaired.nodes[*node].has_records());
@@ -205,7 +205,7 @@ impl Planner<'_> {
             self.simulation = next;
         }
         let repaired = self.simulation.cluster();
-        let election = Election::new(&repaired);
+        let election = QuorumElection::new(&repaired);
         match election.newest_usable_node() {
             Some(source) => {
                 let mut restart = self.prepare_restart(&election, source, has_fork);
@@ -233,7 +233,7 @@ impl Planner<'_> {
         let is_blank = (!node.has_records() || is_reformatted)
             && node.log_dirs.len() == 1
             && dir.partitions.is_empty()
-            && !self.diagnosis.actionable_causes().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&index));
+            && !self.diagnosis.actionable_causes().any(|cause| is_replica_loss(cause) && cause.nodes.contains(&index));
         let voter = self.voters.directory_ids.get(&id).copied();
         let directory = voter.filter(|_| needs_vote || node.meta_properties().is_none()).or(node.directory_id());
         let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
@@ -244,11 +244,11 @@ impl Planner<'_> {
         }
         let mut lines = vec!["version=1".to_owned(), format!("cluster.id={cluster_id}"), format!("node.id={id}")];
         lines.extend(directory.map(|directory| format!("directory.id={directory}")));
-        self.simulate_edit(index, FileEdit::WriteIdentity { path: dir.path.join("meta.properties"), lines });
+        self.simulate_edit(index, FileEdit::WriteMetaProperties { path: dir.path.join("meta.properties"), lines });
     }
 
     /// The current nodes that must not start with the log that they have.
-    fn nodes_needing_refetch(&self, election: &Election<'_>) -> Vec<NodeIndex> {
+    fn nodes_needing_refetch(&self, election: &QuorumElection<'_>) -> Vec<NodeIndex> {
         let (cluster, source) = (election.cluster, election.newest_usable_node());
         let standalone = self.nodes_with_problem(Code::StandaloneVoter);
         let has_diverged = |node: NodeIndex| {
@@ -257,7 +257,7 @@ impl Planner<'_> {
                 cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
             !cluster.agrees_with_best(node) && !is_tail
         };
-        self.startable_where(|node| {
+        self.present_nodes_where(|node| {
             !election.has_usable_log(node)
                 || has_diverged(node)
                 || standalone.contains(&node)
@@ -267,8 +267,8 @@ impl Planner<'_> {
 
     /// The plan if the voters that are not here can have a leader without the damaged nodes. That they have one is not
     /// enough: it may lack records that only these nodes have.
-    fn plan_with_absent_voters(&mut self, election: &Election<'_>, to_refetch: &[NodeIndex]) {
-        let affected = self.startable_where(|node| {
+    fn plan_with_absent_voters(&mut self, election: &QuorumElection<'_>, to_refetch: &[NodeIndex]) {
+        let affected = self.present_nodes_where(|node| {
             let (own, end) = (&self.cluster.nodes[node], election.startups[node].recovered_log_end.1);
             let repaired = &election.cluster.nodes[node];
             let is_empty_voter =
@@ -306,7 +306,7 @@ impl Planner<'_> {
     fn loses_quorum_state(&self, node: NodeIndex) -> bool {
         let removes_it = |edit: &FileEdit| edit.moved_away_paths().iter().any(|path| path.ends_with("quorum-state"));
         let is_voter =
-            self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.startable_voters().contains(&node));
+            self.voters.ids.len() != 1 && (self.voters.ids.is_empty() || self.present_voters().contains(&node));
         is_voter && self.simulation.edits().iter().any(|(own, edit)| *own == node && removes_it(edit))
     }
 
@@ -316,7 +316,7 @@ impl Planner<'_> {
 
     fn current_copies(&self, nodes: &[NodeIndex]) -> Vec<NodeIndex> {
         let id = |node: NodeIndex| self.cluster.nodes[node].id();
-        self.startable_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
+        self.present_nodes_where(|node| nodes.iter().any(|&other| id(other) == id(node)))
     }
 
     fn push_backup(&mut self, nodes: &[NodeIndex]) {
@@ -336,7 +336,7 @@ impl Planner<'_> {
     }
 
     /// Makes sure that a majority of the voters can elect a leader with the log of `source`.
-    fn prepare_restart(&mut self, election: &Election<'_>, source: NodeIndex, has_fork: bool) -> RestartOrder {
+    fn prepare_restart(&mut self, election: &QuorumElection<'_>, source: NodeIndex, has_fork: bool) -> RestartOrder {
         let mut to_refetch = self.nodes_needing_refetch(election);
         let mut intact = election.voting_nodes();
         intact.retain(|node| !to_refetch.contains(node) && election.cluster.nodes[*node].has_records());
@@ -363,13 +363,13 @@ impl Planner<'_> {
                 has_fork
                     || to_refetch.contains(node)
                     || edited.contains(node)
-                    || self.startable_voters().contains(node) && (must_stop_all || !first.contains(node))
+                    || self.present_voters().contains(node) && (must_stop_all || !first.contains(node))
             };
             let stopped: Vec<NodeIndex> = self.cluster.node_indexes().filter(is_stopped).collect();
             return RestartOrder { to_stop: self.current_copies(&stopped), voters_to_start_first: first, to_refetch };
         }
         // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader, and lose nothing.
-        let first = self.startable_voters();
+        let first = self.present_voters();
         for &node in &first {
             self.fix_meta_properties(node, true);
             let dirs = election.cluster.nodes[source].metadata_dir().zip(election.cluster.nodes[node].metadata_dir());
@@ -378,7 +378,7 @@ impl Planner<'_> {
             }
         }
         to_refetch.retain(|node| !first.contains(node));
-        RestartOrder { to_stop: self.startable_nodes.clone(), voters_to_start_first: first, to_refetch }
+        RestartOrder { to_stop: self.present_nodes.clone(), voters_to_start_first: first, to_refetch }
     }
 
     /// A voter without its quorum-state must not hear from the others that it is their leader.
@@ -395,14 +395,14 @@ impl Planner<'_> {
             let paths =
                 self.simulation.node(node).metadata_dir().map(|dir| dir.join("quorum-state")).into_iter().collect();
             self.simulate_edit(node, FileEdit::MoveAway { paths });
-            restart.to_stop = self.current_copies(&[restart.to_stop.clone(), self.startable_voters()].concat());
+            restart.to_stop = self.current_copies(&[restart.to_stop.clone(), self.present_voters()].concat());
         }
     }
 
     /// Checks the restart for the worst leader that could win, and adds its steps.
     fn plan_restart(&mut self, restart: &RestartOrder) {
         let edited = self.simulation.cluster();
-        let election = Election::new(&edited);
+        let election = QuorumElection::new(&edited);
         let mut running = election.voting_nodes();
         running.retain(|node| restart.voters_to_start_first.contains(node) && election.has_usable_log(*node));
         let leaders = election.possible_leaders(&running);
@@ -425,7 +425,7 @@ impl Planner<'_> {
         self.plan.loss = self.with_replica_loss(&surviving, loss);
         let mut remaining_nodes = self.nodes_to_start();
         remaining_nodes.retain(|node| !restart.voters_to_start_first.contains(node));
-        let is_refused = self.try_forbid_lossy_start(&surviving);
+        let is_refused = self.forbid_start_if_lossy(&surviving);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.to_stop.is_empty()
             || self.diagnosis.actionable_causes().any(|cause| cause.problem.lost.is_some());
@@ -434,7 +434,7 @@ impl Planner<'_> {
         }
         if !is_refused {
             self.push(Action::Stop { nodes: restart.to_stop.clone() }, None);
-            let stops_all = restart.to_stop.len() == self.startable_nodes.len();
+            let stops_all = restart.to_stop.len() == self.present_nodes.len();
             let saves_all = stops_all || self.diagnosis.has_code(Code::RecordsAtRisk);
             let needs_backup = |node: &NodeIndex| {
                 saves_all || self.diagnosis.actionable_causes().any(|cause| cause.nodes.contains(node))
@@ -459,7 +459,7 @@ impl Planner<'_> {
         // A broker that reaches a controller with the wrong log truncates its own, so the controllers go first.
         let waits_for_leader = !restart.to_refetch.is_empty()
             || !remaining_nodes.is_empty() && copies_log
-            || remaining_nodes.iter().any(|node| self.startable_voters().contains(node));
+            || remaining_nodes.iter().any(|node| self.present_voters().contains(node));
         let first = if waits_for_leader { restart.voters_to_start_first.clone() } else { self.nodes_to_start() };
         self.push(Action::Start { nodes: first }, condition.clone());
         if waits_for_leader {
@@ -469,19 +469,19 @@ impl Planner<'_> {
             self.push_drop_log_steps(&restart.to_refetch, condition.clone());
             self.push(Action::Start { nodes: remaining_nodes }, condition);
         }
-        self.nodes_covered_by_steps = self.startable_nodes.clone();
+        self.nodes_covered_by_steps = self.present_nodes.clone();
     }
 
     /// The plan if no node has a log to go on from.
-    fn plan_without_usable_log(&mut self, election: &Election<'_>) {
+    fn plan_without_usable_log(&mut self, election: &QuorumElection<'_>) {
         let best = election.cluster.best_node_index;
         let (loss, surviving) = self.predict_metadata_loss(election, best);
         self.plan.loss = self.with_replica_loss(&surviving, loss);
         let is_lost = |node: NodeIndex| {
             !election.has_usable_log(node) || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
         };
-        if !self.try_forbid_lossy_start(&surviving) && self.startable_nodes.iter().copied().any(is_lost) {
-            self.plan_do_not_start(self.startable_nodes.clone(), true);
+        if !self.forbid_start_if_lossy(&surviving) && self.present_nodes.iter().copied().any(is_lost) {
+            self.plan_do_not_start(self.present_nodes.clone(), true);
         } else if self.plan.safety == Safety::Safe {
             let nodes = self.edited_nodes();
             self.push(Action::Stop { nodes: nodes.clone() }, None);
@@ -492,7 +492,7 @@ impl Planner<'_> {
     }
 
     /// What the metadata loses if `leader` is elected, and the state that it then has.
-    fn predict_metadata_loss(&self, election: &Election<'_>, leader: NodeIndex) -> (Loss, State) {
+    fn predict_metadata_loss(&self, election: &QuorumElection<'_>, leader: NodeIndex) -> (Loss, State) {
         let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
         let end = startup.applied_end();
         let as_kafka = (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
@@ -508,22 +508,22 @@ impl Planner<'_> {
             self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if may_lose_replicas || !self.cluster.forks.is_empty() {
             let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
-            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_with_data_loss());
+            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_missing_last_replica());
         }
         loss
     }
 
     /// Brokers that lack the only complete replica of a partition.
-    fn brokers_with_data_loss(&self) -> Vec<NodeIndex> {
+    fn brokers_missing_last_replica(&self) -> Vec<NodeIndex> {
         let is_reported =
-            |node| self.diagnosis.causes.iter().any(|cause| lacks_replicas(cause) && cause.nodes.contains(&node));
-        self.startable_where(|node| {
+            |node| self.diagnosis.causes.iter().any(|cause| is_replica_loss(cause) && cause.nodes.contains(&node));
+        self.present_nodes_where(|node| {
             is_reported(node) && !self.diagnosis.inventories[node].lost_last_replicas.is_empty()
         })
     }
 
     /// Turns the plan into "do not start" if its loss is one that nobody asked for.
-    fn try_forbid_lossy_start(&mut self, surviving: &State) -> bool {
+    fn forbid_start_if_lossy(&mut self, surviving: &State) -> bool {
         let brokers = self.diagnosis.audited_state.image().cluster().brokers();
         // A broker that was down may have missed the deletion of a topic, in records that are gone by now.
         let was_up =
@@ -531,16 +531,16 @@ impl Planner<'_> {
         let is_certain = !self.may_have_absent_voters() || surviving.image().provenance().offset < Offset(0);
         let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::RenamedToStray);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
-        let brokers_missing_data = self.brokers_with_data_loss();
+        let brokers_missing_data = self.brokers_missing_last_replica();
         if !self.plan.loss.offsets.is_empty()
             || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
         {
-            self.plan_do_not_start(self.startable_nodes.clone(), !self.diagnosis.has_code(Code::SplitBrain));
+            self.plan_do_not_start(self.present_nodes.clone(), !self.diagnosis.has_code(Code::SplitBrain));
         } else if has_strays || !brokers_missing_data.is_empty() {
             let is_strayed = |node| has_strays && strays.clone().any(|replica| replica.node == node);
             self.plan_do_not_start(
-                self.startable_where(|node| brokers_missing_data.contains(&node) || is_strayed(node)),
+                self.present_nodes_where(|node| brokers_missing_data.contains(&node) || is_strayed(node)),
                 false,
             );
         }
@@ -571,7 +571,7 @@ impl Planner<'_> {
     fn replace_lost_voters(&mut self) {
         let absent = self.cluster.absent_voters();
         // That no controller is here raises no alarm, but those who have lost them all need the way back.
-        let has_only_observers = self.diagnosis.has_code(Code::TooFewVoters) && self.startable_voters().is_empty();
+        let has_only_observers = self.diagnosis.has_code(Code::TooFewVoters) && self.present_voters().is_empty();
         let is_needed = has_only_observers || !self.nodes_with_problem(Code::TooFewVoters).is_empty();
         if !is_needed || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
             return;
@@ -579,7 +579,7 @@ impl Planner<'_> {
         if self.plan.has_only_fixes() {
             self.require_audit_of_absent_voters();
         }
-        let missing = self.voters.majority().saturating_sub(self.startable_voters().len());
+        let missing = self.voters.majority().saturating_sub(self.present_voters().len());
         for &voter in absent.iter().take(missing).filter(|_| self.cluster.best_node().has_records()) {
             let directory_id = self.voters.directory_ids.get(&voter).copied();
             let action = Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };
@@ -631,7 +631,7 @@ impl Planner<'_> {
             })
         };
         let has_new_identity =
-            |node| edits().any(|(own, edit)| own == node && matches!(edit, FileEdit::WriteIdentity { .. }));
+            |node| edits().any(|(own, edit)| own == node && matches!(edit, FileEdit::WriteMetaProperties { .. }));
         let code = cause.problem.code;
         let is_identity_problem =
             matches!(code, Code::ClusterIdMismatch | Code::NoMetaProperties | Code::REPLACED_VOTER_DIRECTORY);
@@ -643,9 +643,8 @@ impl Planner<'_> {
         let is_handled = match cause.scope {
             Scope::Quorum => has_steps,
             Scope::Files => {
-                let is_handled = |node: &NodeIndex| {
-                    self.nodes_covered_by_steps.contains(node) || !self.startable_nodes.contains(node)
-                };
+                let is_handled =
+                    |node: &NodeIndex| self.nodes_covered_by_steps.contains(node) || !self.present_nodes.contains(node);
                 has_steps && cause.nodes.iter().all(is_handled) && !code.depends_on_release()
             }
             Scope::Node => edits()
@@ -661,7 +660,7 @@ impl Planner<'_> {
 }
 
 /// Whether a cause is that a broker lacks replicas which no other broker can simply refill.
-fn lacks_replicas(Cause { problem, .. }: &Cause) -> bool {
+fn is_replica_loss(Cause { problem, .. }: &Cause) -> bool {
     problem.severity == Severity::Error && matches!(problem.code, Code::MissingReplica | Code::MissingLogDir)
 }
 
@@ -671,7 +670,7 @@ fn last_known_offset(node: &Node) -> Option<Offset> {
         .defects()
         .stored()
         .iter()
-        .filter(|problem| problem.code == Code::MissingLogEnd || problem.effect.is_some());
+        .filter(|problem| problem.code == Code::MissingLogEnd || problem.startup_effect.is_some());
     let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.first_and_last_offset?.1));
     lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

@@ -34,7 +34,9 @@ impl Simulation {
                 next.overlay.remove(from);
             }
             FileEdit::CopyLog { from, to } => next.overlay.copy_from(to, files(from)?, from),
-            FileEdit::WriteIdentity { path, lines } => next.overlay.write(path, (lines.join("\n") + "\n").into_bytes()),
+            FileEdit::WriteMetaProperties { path, lines } => {
+                next.overlay.write(path, (lines.join("\n") + "\n").into_bytes())
+            }
             // Owners affect only Kafka, not what is read here.
             FileEdit::ChangeOwner { .. } => {}
         }

@@ -95,7 +95,7 @@ impl Loss {
             let has_changes = state_changing_records(&node.log, from).any(|record| record.offset < own_end);
             if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
                 self.offsets.push((from, own_end.plus(-1)));
-                self.may_reuse_ids_or_epochs |= has_lost_ids_or_epochs(node, from, surviving);
+                self.may_reuse_ids_or_epochs |= loses_producer_ids_or_epochs(node, from, surviving);
                 objects.extend(admin_changes_since(node, from, Some(surviving)));
                 let topics = node.state().image().topics().iter();
                 let lost_topics = topics.filter(|topic| {
@@ -148,7 +148,7 @@ impl Loss {
                     Some(DirSuffix::Delete) if !is_live && dir.may_have_messages() => ReplicaFate::Deleted,
                     _ if classification.action == DirStartupAction::RenamesToStray && is_obsolete => continue,
                     _ if classification.action == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
-                    None if follows_empty_leader && !dir.ends_before_saved_offset => ReplicaFate::Truncated,
+                    None if follows_empty_leader && !dir.ends_before_checkpoint => ReplicaFate::Truncated,
                     _ => continue,
                 };
                 let (topic, path) = (dir.topic().to_owned(), log_dir.path.join(&*dir.name));
@@ -160,7 +160,7 @@ impl Loss {
 
 /// Whether a node has given out producer ids that `surviving` has not, or leader epochs from offset `from` on.
 // Checked with Kafka 4.4.0: after such a loss, 70 of 80 new messages were acknowledged and could not be read.
-fn has_lost_ids_or_epochs(node: &Node, from: Offset, surviving: &State) -> bool {
+fn loses_producer_ids_or_epochs(node: &Node, from: Offset, surviving: &State) -> bool {
     const NO_LEADER_CHANGE: i32 = -2;
     let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
     next_producer_id(node.state()) > next_producer_id(surviving)

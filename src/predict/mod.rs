@@ -13,5 +13,5 @@ pub mod upgrade;
 
 pub(crate) use data_loss::admin_changes_since;
 pub use data_loss::{Loss, ReplicaFate, ReplicaLoss};
-pub use quorum_election::Election;
+pub use quorum_election::QuorumElection;
 pub use startup::{StartupEvent, StartupPrediction};

@@ -13,7 +13,7 @@ use std::cmp::Reverse;
 
 /// The nodes of a cluster as they enter an election.
 #[derive(Clone, Debug)]
-pub struct Election<'a> {
+pub struct QuorumElection<'a> {
     /// The nodes.
     pub cluster: &'a Cluster,
     /// According to the copy to keep.
@@ -22,7 +22,7 @@ pub struct Election<'a> {
     pub startups: Vec<StartupPrediction>,
 }
 
-impl<'a> Election<'a> {
+impl<'a> QuorumElection<'a> {
     /// Predicts the start of every node.
     pub fn new(cluster: &'a Cluster) -> Self {
         let startups = cluster.nodes.iter().map(|node| StartupPrediction::predict(node)).collect();

@@ -28,6 +28,6 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
             reread.position(),
             reread.header.last_offset(),
         );
-        Some(StartupEvent::new(StartupEffect::FailsReading, Code::OffsetOverlap, last.location(), description))
+        Some(StartupEvent::new(StartupEffect::FailsAtBatch, Code::OffsetOverlap, last.location(), description))
     })
 }

@@ -83,7 +83,7 @@ impl StartupPrediction {
     pub(crate) fn applied_end(&self) -> Offset {
         let is_at_record = |event: &&StartupEvent| {
             event.makes_log_unusable()
-                && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading)
+                && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch)
         };
         let in_log = |event: &&StartupEvent| {
             event.location.file.as_ref().is_some_and(|file| file.extension().is_some_and(|end| end == "log"))
@@ -122,7 +122,7 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     let mut events: Vec<_> =
         refusals.map(|defect| StartupEvent::from_defect(StartupEffect::Refuses, defect, "refuses to start")).collect();
     for effect in [StartupEffect::Hangs, StartupEffect::SwapsSegment] {
-        events.extend(defects.stored().iter().filter(|defect| defect.effect == Some(effect)).map(|defect| {
+        events.extend(defects.stored().iter().filter(|defect| defect.startup_effect == Some(effect)).map(|defect| {
             let description = defect.kafka_behavior.clone().unwrap_or_default();
             StartupEvent { lost: defect.lost.clone(), ..StartupEvent::from_defect(effect, defect, description) }
         }));
@@ -168,7 +168,7 @@ fn prevents_start(log: &Log, defect: &Defect) -> bool {
         Code::SideFileMismatch => {
             defect.location.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata"))
         }
-        _ => defect.effect == Some(StartupEffect::Refuses),
+        _ => defect.startup_effect == Some(StartupEffect::Refuses),
     }
 }
 
@@ -242,11 +242,14 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
     use Code::{CrcMismatch, EmptySnapshot, NoFooter, NoHeader, NotABatch, UnreadableFile, UnsupportedMagic, ZeroTail};
     let first = |codes: &[Code]| {
         let mut own = defects.stored().iter().filter(|defect| defect.location.file.as_ref() == Some(path));
-        own.find(|defect| codes.contains(&defect.code) && defect.effect != Some(StartupEffect::LoadsPartialSnapshot))
+        own.find(|defect| {
+            codes.contains(&defect.code) && defect.startup_effect != Some(StartupEffect::LoadsPartialSnapshot)
+        })
     };
     let file = file_name(path);
-    let fails =
-        |defect| StartupEvent::from_defect(StartupEffect::FailsLoading, defect, format!("stops while it loads {file}"));
+    let fails = |defect| {
+        StartupEvent::from_defect(StartupEffect::FailsInSnapshot, defect, format!("stops while it loads {file}"))
+    };
     if let Some(defect) = first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader]) {
         return Some(fails(defect));
     }
@@ -254,8 +257,8 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
     let loads = |description| StartupEvent::from_defect(StartupEffect::LoadsPartialSnapshot, part, description);
     let event = if part.code == NoFooter && part.location.position == Some(Position(0)) {
         fails(part)
-    } else if part.effect == Some(StartupEffect::FailsLoading) {
-        StartupEvent::from_defect(StartupEffect::FailsLoading, part, part.kafka_behavior.clone().unwrap_or_default())
+    } else if part.startup_effect == Some(StartupEffect::FailsInSnapshot) {
+        StartupEvent::from_defect(StartupEffect::FailsInSnapshot, part, part.kafka_behavior.clone().unwrap_or_default())
     } else if part.code == EmptySnapshot {
         loads(format!("silently loads {file} as an empty state"))
     } else {
@@ -290,7 +293,7 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         defect.location.file.as_ref().is_some_and(is_segment)
             && defect.location.offset.is_none_or(|offset| offset >= log.first_applied_offset())
     };
-    let is_undecodable = |defect: &Defect| defect.effect == Some(StartupEffect::FailsReading);
+    let is_undecodable = |defect: &Defect| defect.startup_effect == Some(StartupEffect::FailsAtBatch);
     let stops_reader = |defect: &&Defect| match defect.code {
         Code::UnsupportedMagic | Code::BadCompression | Code::UnexpectedRecordForm | Code::BadControlRecord => {
             is_in_log(defect)
@@ -306,16 +309,16 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     let mut events = Vec::new();
     if let Some(defect) = all().filter(stops_reader).min_by_key(|defect| defect.location.offset) {
         let description = format!("stops reading at {}: no node starts on this log", describe_offset(defect));
-        events.push(StartupEvent::from_defect(StartupEffect::FailsReading, defect, description));
+        events.push(StartupEvent::from_defect(StartupEffect::FailsAtBatch, defect, description));
     }
     if let Some(defect) = all().find(|defect| defect.code == Code::NoMetadataVersion) {
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, "stops as a controller of 4.x"));
     }
     for defect in all() {
         let is_open = defect.code == Code::OpenTransaction && defect.severity == Severity::Error;
-        let description = if defect.effect == Some(StartupEffect::FailsAfterLoading) && !drops_log {
+        let description = if defect.startup_effect == Some(StartupEffect::FailsAfterLoading) && !drops_log {
             "resigns whenever it becomes the active controller"
-        } else if defect.code == Code::UnwritableState || is_open {
+        } else if defect.code == Code::UnrepresentableState || is_open {
             "stops as a controller after loading the log"
         } else {
             continue;

@@ -46,7 +46,7 @@ pub enum SpanValue<'a> {
 pub fn label_bytes<'a>(bytes: &'a [u8], is_control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
     let mut labeler = Labeler { bytes, schemas, value_start: 0, labels: Vec::new() };
     let mut cursor = Cursor::new(bytes);
-    let read = labeler.label_frame(&mut cursor, is_control);
+    let read = labeler.label_record(&mut cursor, is_control);
     let reason = match read {
         Ok(()) => "past the end of the frame",
         Err(_) => "the rest of the frame is unreadable",
@@ -76,7 +76,7 @@ impl<'a> Labeler<'a> {
     }
 
     // Kafka: DefaultRecord.
-    fn label_frame(&mut self, cursor: &mut Cursor<'a>, is_control: bool) -> CursorResult<()> {
+    fn label_record(&mut self, cursor: &mut Cursor<'a>, is_control: bool) -> CursorResult<()> {
         self.label_number("length", cursor, Cursor::varint)?;
         self.label_number("attributes", cursor, Cursor::i8)?;
         self.label_number("timestampDelta", cursor, Cursor::varlong)?;

@@ -5,7 +5,7 @@ use super::dynamic;
 use super::owned::{Fields, OwnedValue};
 use super::value::MAX_STRING_BYTES;
 use crate::base::bytes::put_uvarint;
-use crate::record::schema::{DefaultValue, Field, Record, Schemas, Struct, Type};
+use crate::record::schema::{DefaultValue, Field, RecordSchema, Schemas, Struct, Type};
 
 /// Why a record cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -119,7 +119,7 @@ impl RecordBuilder {
         Ok(control.map(|r| control_key(r.type_id).to_vec()))
     }
 
-    fn schema(&self) -> EncodeResult<&'static Record> {
+    fn schema(&self) -> EncodeResult<&'static RecordSchema> {
         let found = Schemas::builtin().by_name(&self.name).map(|r| &**r);
         found.ok_or_else(|| error(&self.name, EncodeErrorKind::UnknownRecord))
     }
@@ -142,7 +142,7 @@ pub fn put_frame(out: &mut Vec<u8>, api_key: i16, version: i16) {
 ///
 /// # Errors
 /// When the schema does not know the version or a field, or a value does not fit its field.
-pub fn encode_body(schema: &Record, version: i16, fields: &Fields) -> EncodeResult<Vec<u8>> {
+pub fn encode_body(schema: &RecordSchema, version: i16, fields: &Fields) -> EncodeResult<Vec<u8>> {
     if !schema.versions.contains(version) {
         return Err(error(schema.name(), EncodeErrorKind::UnknownVersion(version)));
     }

@@ -99,13 +99,13 @@ pub fn read_with_spans<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Resul
 /// Decodes a PartitionRecord and its version like [`read`]. Returns `None` for any other value, or if there are unknown
 /// tags or trailing bytes. Always inlined, so that unused fields are never stored.
 #[inline(always)]
-pub(crate) fn read_partition(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
+pub(crate) fn read_partition_fast(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
     read_if_fully_known(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
 /// Like `read_partition`, for a PartitionChangeRecord.
 #[inline(always)]
-pub(crate) fn read_partition_change(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
+pub(crate) fn read_partition_change_fast(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
     read_if_fully_known(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
 }
 
@@ -198,7 +198,7 @@ mod tests {
     #[test]
     fn partition_fast_path_matches_full_decoder() {
         fn alone(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
-            read_partition(value)
+            read_partition_fast(value)
         }
         for version in 0..=PartitionRecord::HIGHEST_VERSION {
             let full = record("PartitionRecord", version)
@@ -220,11 +220,11 @@ mod tests {
             assert_eq!(alone(&value), None);
         }
         let change = record("PartitionChangeRecord", 0).to_bytes().unwrap();
-        assert_eq!(read_partition(&change), None);
+        assert_eq!(read_partition_fast(&change), None);
         let MetadataRecord::PartitionChange(full) = read(&change).unwrap().record else {
             panic!("apiKey 5 is a partition change");
         };
-        assert_eq!(read_partition_change(&change), Some((0, full)));
+        assert_eq!(read_partition_change_fast(&change), Some((0, full)));
     }
 
     // The vectors of format.md 4.4 were read by Kafka.

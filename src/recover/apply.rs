@@ -7,7 +7,7 @@
 #![allow(clippy::disallowed_methods, reason = "this changes the real disk, so it has to see the real disk")]
 
 use super::log_dir_scan::{
-    META_PROPERTIES, combine_checksums, entry_checksums, listing_checksum, refuse_unreadable, summarize_partitions,
+    META_PROPERTIES, combine_checksums, entry_checksums, metadata_dir_checksum, refuse_unreadable, summarize_partitions,
 };
 use super::refusal::{Reason, Refusal};
 use super::{DiskPlan, RecoveryPlan};
@@ -147,17 +147,17 @@ impl DiskRepair<'_> {
     }
 
     /// What moves into the log directory, and under which name. A directory gets its new file before its new name.
-    fn moves_into_dir(&self) -> Vec<(PathBuf, String)> {
+    fn incoming_moves(&self) -> Vec<(PathBuf, String)> {
         let files = self.plan.files.keys().map(String::as_str).filter(|name| *name != META_PROPERTIES);
         let staged = files.chain(self.plan.has_metadata.then_some(METADATA_DIR)).chain([META_PROPERTIES]);
         let staged = staged.map(|name| (self.backup_path("new", name), name.to_owned()));
         staged.chain(self.plan.renames().map(|(from, name)| (self.log_dir.join(from), name))).collect()
     }
 
-    /// The arrivals that have happened.
-    fn completed_moves_into_dir(&self) -> BTreeMap<String, PathBuf> {
+    /// The moves into the log directory that have happened.
+    fn completed_incoming_moves(&self) -> BTreeMap<String, PathBuf> {
         let is_staged = self.is_staged();
-        let moved = self.moves_into_dir().into_iter().filter(|(from, _)| is_staged && !exists(from));
+        let moved = self.incoming_moves().into_iter().filter(|(from, _)| is_staged && !exists(from));
         moved.map(|(from, name)| (name, from)).collect()
     }
 
@@ -169,7 +169,7 @@ impl DiskRepair<'_> {
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
     fn check_unchanged(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
-        let (old, moved_in) = (self.backup_dir.join("old"), self.completed_moves_into_dir());
+        let (old, moved_in) = (self.backup_dir.join("old"), self.completed_incoming_moves());
         let links =
             [self.log_dir.join(METADATA_DIR), self.backup_dir.clone(), self.backup_dir.join("new"), old.clone()];
         if let Some(link) = links.iter().find(|path| path.is_symlink()) {
@@ -177,7 +177,7 @@ impl DiskRepair<'_> {
                 Reason::Unsupported.refuse(format!("{} is a link", link.display()), "put the directory itself there")
             );
         }
-        let repaired_checksum = listing_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
+        let repaired_checksum = metadata_dir_checksum([(&*plan.snapshot_name(), plan.snapshot.len() as u64)]);
         if moved_in.contains_key(METADATA_DIR) && checksums.get(METADATA_DIR) != Some(&repaired_checksum) {
             let message =
                 format!("this plan was applied to {}, and Kafka has started on it since", self.log_dir.display());
@@ -341,7 +341,7 @@ impl<'a> NodeRepair<'a> {
     pub fn remaining_steps(&self) -> Vec<Step> {
         let mut phases: [Vec<Step>; 5] = Default::default();
         for (index, repair) in self.disk_repairs.iter().enumerate() {
-            let moved_in = repair.completed_moves_into_dir();
+            let moved_in = repair.completed_incoming_moves();
             phases[0].extend((!repair.is_staged()).then_some(Step::Stage(index)));
             for name in repair
                 .names_to_move_out()
@@ -350,7 +350,7 @@ impl<'a> NodeRepair<'a> {
                 let step = Step::Rename(repair.log_dir.join(name), repair.backup_path("old", name));
                 phases[if name == META_PROPERTIES { 1 } else { 2 }].push(step);
             }
-            for (from, name) in repair.moves_into_dir().into_iter().filter(|(_, name)| !moved_in.contains_key(name)) {
+            for (from, name) in repair.incoming_moves().into_iter().filter(|(_, name)| !moved_in.contains_key(name)) {
                 phases[if name == META_PROPERTIES { 4 } else { 3 }].push(Step::Rename(from, repair.log_dir.join(name)));
             }
         }
@@ -361,9 +361,9 @@ impl<'a> NodeRepair<'a> {
     pub fn undo_steps(&self) -> Vec<Step> {
         let mut phases: [Vec<Step>; 5] = Default::default();
         for (index, repair) in self.disk_repairs.iter().enumerate() {
-            let moved_in = repair.completed_moves_into_dir();
+            let moved_in = repair.completed_incoming_moves();
             for (from, name) in
-                repair.moves_into_dir().into_iter().rev().filter(|(_, name)| moved_in.contains_key(name))
+                repair.incoming_moves().into_iter().rev().filter(|(_, name)| moved_in.contains_key(name))
             {
                 phases[usize::from(name != META_PROPERTIES)].push(Step::Rename(repair.log_dir.join(name), from));
             }

@@ -37,15 +37,18 @@ pub(super) fn choose_feature_levels(
         (None, Some(release)) => {
             let number = levels::level_by_name(release)
                 .map(|level| level.level)
-                .or_else(|| levels::parse_release_level(release));
+                .or_else(|| levels::max_level_of_release(release));
             let number = number.ok_or_else(|| {
-                Reason::UnusedOption.refuse(format!("there is no release {release}"), "give one such as 3.9 or 4.0-IV3")
+                Reason::InvalidOption
+                    .refuse(format!("there is no release {release}"), "give one such as 3.9 or 4.0-IV3")
             })?;
             let defaults = FEATURES.iter().map(|feature| (feature.name.to_owned(), feature.default_level(number)));
             (number, defaults.filter(|(name, level)| *level > 0 && name != KRAFT_VERSION).collect())
         }
         (Some(_), Some(_)) => {
-            return Err(Reason::UnusedOption.refuse("the metadata still has its feature levels", "leave out --release"));
+            return Err(
+                Reason::InvalidOption.refuse("the metadata still has its feature levels", "leave out --release")
+            );
         }
         (None, None) => {
             let hint = "give a copy with --backup if there is one, or else the Kafka release that the nodes run with --release VERSION";

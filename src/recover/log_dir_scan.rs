@@ -77,7 +77,7 @@ impl Replica<'_> {
 
     /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata cuts that list.
     // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over, and writes time out.
-    pub(super) fn unlisted_last_epoch(&self) -> Option<Epoch> {
+    pub(super) fn uncheckpointed_last_epoch(&self) -> Option<Epoch> {
         let is_listed = |last: &Epoch| {
             self.summary.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.summary.end_offset)
         };
@@ -191,13 +191,13 @@ pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> R
         let mut paths = files.list(&metadata).map_err(|error| refuse_unreadable(&metadata, error))?;
         paths.retain(|path| path.extension().is_some_and(|extension| extension == "log" || extension == "checkpoint"));
         let sizes = paths.iter().filter_map(|path| Some((path.file_name()?.to_str()?, files.size(path)?)));
-        sums.insert(METADATA_DIR.to_owned(), listing_checksum(sizes));
+        sums.insert(METADATA_DIR.to_owned(), metadata_dir_checksum(sizes));
     }
     Ok(sums)
 }
 
 /// The checksum of a metadata directory with segments and snapshots of these names and sizes.
-pub(super) fn listing_checksum<'a>(files: impl IntoIterator<Item = (&'a str, u64)>) -> u32 {
+pub(super) fn metadata_dir_checksum<'a>(files: impl IntoIterator<Item = (&'a str, u64)>) -> u32 {
     checksum(&files.into_iter().collect::<BTreeMap<_, _>>())
 }
 

@@ -129,7 +129,7 @@ impl Recovery {
         }
         let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;
         let Assessment { diagnosis, plan, .. } = &assessment;
-        if assessment.needs_new_metadata() || plan.safety != Safety::Safe || !plan.loss.is_empty() {
+        if assessment.needs_metadata_rebuild() || plan.safety != Safety::Safe || !plan.loss.is_empty() {
             return None;
         }
         let has_file_problem = diagnosis.actionable_causes().any(|cause| cause.scope != Scope::State);

@@ -111,7 +111,7 @@ impl<'a> NodePlanner<'a> {
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
         let (mut brokers, mut voters) = (BTreeSet::new(), BTreeSet::new());
-        for image in copies.relevant_images() {
+        for image in copies.images_matching_disks() {
             brokers.extend(image.cluster().brokers().keys());
             voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
         }
@@ -129,7 +129,7 @@ impl<'a> NodePlanner<'a> {
         for id in &options.lost_nodes {
             if self.disk_indexes_by_node.contains_key(id) {
                 let message = format!("node {id} is declared lost, but its log directory is here");
-                return Err(Reason::UnusedOption.refuse(message, "leave out the option or the directory"));
+                return Err(Reason::InvalidOption.refuse(message, "leave out the option or the directory"));
             }
             let is_known = brokers.contains(id) || voters.contains(id);
             notes.add(NoteCode::LostNode, format!("node {id}"), if is_known { "" } else { "no metadata has this id" });
@@ -176,7 +176,7 @@ impl<'a> NodePlanner<'a> {
             let message = format!("{paths} cannot all be the present disks of node {id}");
             return Err(Reason::Inconsistent.refuse(message, "give each node once, and older copies with --backup"));
         }
-        let configured: HashSet<&Path> = config.into_iter().flat_map(ServerProperties::all_dirs).collect();
+        let configured: HashSet<&Path> = config.into_iter().flat_map(ServerProperties::metadata_and_log_dirs).collect();
         let registered = image.map_or(0, |image| registered_dirs(image, id).len());
         let expected = if configured.is_empty() { registered } else { configured.len() };
         if disks.len() < expected || disks.len() > configured.len() && !configured.is_empty() {
@@ -196,7 +196,7 @@ impl<'a> NodePlanner<'a> {
             return Err(Reason::WouldNotStart.refuse(message, "move it out of the log directory, and plan again"));
         }
         let disk_by_config = || {
-            let wanted = *config?.all_dirs().first()?;
+            let wanted = *config?.metadata_and_log_dirs().first()?;
             let shared = |disk: &Disk<'_>| {
                 disk.dir.path.iter().rev().zip(wanted.iter().rev()).take_while(|(a, b)| a == b).count()
             };

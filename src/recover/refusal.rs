@@ -18,7 +18,7 @@ pub enum Reason {
     /// Only the operator can decide, with an option.
     NeedsOption,
     /// An option matches nothing.
-    UnusedOption,
+    InvalidOption,
     /// The repaired cluster would not start.
     WouldNotStart,
     /// The plan file is damaged, or is something else.

@@ -77,7 +77,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 own.dir.suffix.is_some(),
                 own.lost_ranges().map(|lost| lost.end.0.abs_diff(lost.start.0)).fold(0, u64::saturating_add),
                 own.summary.start_offset,
-                own.unlisted_last_epoch(),
+                own.uncheckpointed_last_epoch(),
                 rank(own),
             )
         });
@@ -115,7 +115,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                     self.notes.add(NoteCode::RestoredDirectory, replica.path().display(), "");
                     self.nodes.restore_dir_name(replica);
                 }
-                if let Some(epoch) = replica.unlisted_last_epoch() {
+                if let Some(epoch) = replica.uncheckpointed_last_epoch() {
                     self.notes.add(NoteCode::EpochList, replica.path().display(), "");
                     self.nodes.replace_epoch_checkpoint(replica, epoch);
                 }
@@ -258,8 +258,8 @@ impl ReplicaPlacer<'_, '_, '_> {
         };
         let common_end = shared.map_or(Offset(0), |epoch| end_of(replica, epoch).min(end_of(leader, epoch)));
         // One epoch may have had two leaders. But a replica that copied a compacted log sees epochs begin later.
-        let are_comparable =
-            !topic.may_be_compacted() && replica.unlisted_last_epoch().or(leader.unlisted_last_epoch()).is_none();
+        let are_comparable = !topic.may_be_compacted()
+            && replica.uncheckpointed_last_epoch().or(leader.uncheckpointed_last_epoch()).is_none();
         let epoch_at =
             |log: &Replica<'_>, offset| log.summary.epochs.iter().rfind(|(_, start)| *start <= offset).map(|own| own.0);
         let starts = own.epochs.iter().chain(&other.epochs).map(|(_, start)| *start).filter(|_| are_comparable);

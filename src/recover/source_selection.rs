@@ -26,7 +26,7 @@ pub(super) struct MetadataCopy<'a> {
     has_damaged_header: bool,
     /// The point up to which no record is missing.
     complete_until: LogEnd,
-    /// The topics on the disks that its log deletes. Only known for heads.
+    /// The topics on the disks that its log deletes. Only known for the tips of branches.
     pub deleted_but_on_disk: BTreeMap<Uuid, TopicDefinition>,
     /// How many of the topics on the disks it has or deletes.
     known_disk_topic_count: usize,
@@ -71,7 +71,7 @@ fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &*snapshot.path);
     let last = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
-        && (last.is_none() && defect.code < Code::BadFrame
+        && (last.is_none() && defect.code < Code::BadValueFrame
             || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.first_applied_offset()));
     let is_missing = matches!(defect.code, Code::MissingLogEnd | Code::NoBaseSnapshot | Code::BadArchive);
     let is_serious = defect.severity == Severity::Error || defect.lost.is_some() || defect.code == Code::LeftoverBytes;
@@ -182,7 +182,7 @@ impl<'a> MetadataCopies<'a> {
         };
         if let Some(path) = options.source.as_ref().filter(|_| all.iter().filter(|copy| is_chosen(copy)).count() != 1) {
             let message = format!("--source {} is not exactly one of the copies", path.display());
-            return Err(Reason::UnusedOption.refuse(message, "give the directory of one node or backup, as in PATH"));
+            return Err(Reason::InvalidOption.refuse(message, "give the directory of one node or backup, as in PATH"));
         }
         all.sort_by_cached_key(|copy| {
             let damage = Reverse(lost_and_skipped_records(copy.node).1.len());
@@ -218,8 +218,8 @@ impl<'a> MetadataCopies<'a> {
         self.source().map(MetadataCopy::image)
     }
 
-    /// The states of the source, and of the other heads that know a topic on the disks.
-    pub(super) fn relevant_images(&self) -> impl Iterator<Item = &'a Image> {
+    /// The states of the source, and of the other branch tips that know a topic on the disks.
+    pub(super) fn images_matching_disks(&self) -> impl Iterator<Item = &'a Image> {
         let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_disk_topic_count > 0);
         self.source().into_iter().chain(others).map(MetadataCopy::image)
     }
@@ -279,7 +279,7 @@ impl<'a> MetadataCopies<'a> {
         }
     }
 
-    /// Announces what the other heads changed and the source did not. Returns whether a config is among it.
+    /// Announces what the other branch tips changed and the source did not. Returns whether a config is among it.
     pub(super) fn note_branch_differences(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
         let Some((source, others)) = self.branch_tips.split_first() else { return false };
         let mut has_config = false;

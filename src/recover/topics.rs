@@ -129,7 +129,7 @@ pub(super) fn reconcile_with_disks(
     };
     if let Some(key) = options.drop_configs.iter().find(|key| !is_set(key)) {
         let message = format!("--drop-config {key}: no dynamic config has this key");
-        return Err(Reason::UnusedOption.refuse(message, "`kraftlens list configs PATH` shows them"));
+        return Err(Reason::InvalidOption.refuse(message, "`kraftlens list configs PATH` shows them"));
     }
     copies.note_source_damage(notes);
     let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
@@ -272,7 +272,7 @@ fn collect_candidates<'a>(
     }
     let Some(name) = unused.first() else { return Ok(all) };
     let hint = "without the option, the plan lists the deleted topics, and what an earlier plan has set aside";
-    Err(Reason::UnusedOption
+    Err(Reason::InvalidOption
         .refuse(format!("--undelete {name}: no disk has a deleted topic with this name or id"), hint))
 }
 
@@ -303,7 +303,7 @@ fn resolve_name_conflicts<'a>(
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
     if let Some(id) = options.keep_topic_ids.iter().find(|id| all.iter().all(|own| own.topic.id != **id)) {
         let message = format!("--keep {id}: no topic has this id");
-        return Err(Reason::UnusedOption.refuse(message, "a deleted topic also needs --undelete"));
+        return Err(Reason::InvalidOption.refuse(message, "a deleted topic also needs --undelete"));
     }
     let mut by_name: BTreeMap<String, Vec<CandidateTopic<'_>>> = BTreeMap::new();
     all.into_iter().for_each(|own| by_name.entry(own.topic.name.clone()).or_default().push(own));

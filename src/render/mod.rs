@@ -19,7 +19,7 @@ pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;
-use crate::base::text::{PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_commands};
+use crate::base::text::{PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes};
 
 /// What a color is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ pub struct Page {
 enum Block {
     Text(String, Option<Tone>),
     /// A severity, a sentence, and a code at the end of the line.
-    Headline(Row, &'static str),
+    ProblemHeading(Row, &'static str),
     /// An indent and its rows.
     Rows(usize, Vec<Row>),
     Table(Vec<Vec<String>>),
@@ -166,10 +166,10 @@ impl Page {
         for block in &self.blocks {
             match block {
                 Block::Text(text, tone) => {
-                    let wrapped = wrap_text(&escape_keeping_commands(text), width.unwrap_or(usize::MAX));
+                    let wrapped = wrap_text(&escape_keeping_shell_quotes(text), width.unwrap_or(usize::MAX));
                     lines.extend(wrapped.into_iter().map(|line| StyledLine { spans: vec![(*tone, line)], link: None }));
                 }
-                Block::Headline(row, name) => lay_out_headline(row, name, width, &mut lines),
+                Block::ProblemHeading(row, name) => lay_out_headline(row, name, width, &mut lines),
                 Block::Rows(indent, rows) => lay_out_rows(*indent, rows, width, wraps_commands, &mut lines),
                 Block::Table(rows) => lay_out_table(rows, &mut lines),
             }
@@ -192,7 +192,7 @@ fn lay_out_headline(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec
     let room = if is_beside { beside } else { full_width };
     let (mut label, mut beside) = (row.label.as_str(), Some(name).filter(|_| is_beside));
     let mut line = |spans| lines.push(StyledLine { spans, link: row.link.clone() });
-    for text in wrap_text(&escape_keeping_commands(&row.text), room.unwrap_or(usize::MAX)) {
+    for text in wrap_text(&escape_keeping_shell_quotes(&row.text), room.unwrap_or(usize::MAX)) {
         let mut spans = vec![(row.tone, PadRight(std::mem::take(&mut label), SEVERITY_WIDTH).to_string())];
         match beside.take() {
             Some(name) => {
@@ -228,7 +228,7 @@ fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_command
         let mut label = label.as_str();
         let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
         let room = if row.is_command && !wraps_commands { usize::MAX } else { room };
-        for text in wrap(&escape_keeping_commands(&row.text), room) {
+        for text in wrap(&escape_keeping_shell_quotes(&row.text), room) {
             let label = (Some(Tone::Dim), format!("{:indent$}{}  ", "", PadRight(std::mem::take(&mut label), widest)));
             lines.push(StyledLine { spans: vec![label, (row.tone, text)], link: row.link.clone() });
         }

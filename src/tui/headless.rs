@@ -162,7 +162,7 @@ impl FuzzDriver {
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
     pub fn run_script(&self, script: &[u8], draw_interval: usize) -> String {
         let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
-        self.load_action(0).map(|action| model.update(action));
+        self.loaded_action(0).map(|action| model.update(action));
         // Most scripts leave the overview at once, so it is not laid out before the first event.
         model.size = (80, 20);
         let mut script = script.iter().copied();
@@ -171,7 +171,7 @@ impl FuzzDriver {
             let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
             let action = match byte {
                 0..3 => Some(Action::Resize(next(200), next(40))),
-                3 => self.load_action(next(8).into()),
+                3 => self.loaded_action(next(8).into()),
                 4..10 => {
                     Some(Action::Wheel { column: next(200), row: next(40), lines: isize::from(byte).saturating_sub(7) })
                 }
@@ -181,7 +181,7 @@ impl FuzzDriver {
                     if let (Mode::Panes, Some(line)) =
                         (&model.mode, PROMPT_LINES.get(usize::from(byte % 8) + 8 * usize::from(next(2))))
                     {
-                        model.mode = Mode::Prompt { line: Input::from(*line), hint: None, history_index: 0 };
+                        model.mode = Mode::Prompt { line: Input::from(*line), hint: None, history_steps_back: 0 };
                     }
                     model.action_for_key(Key::Enter)
                 }
@@ -203,7 +203,7 @@ impl FuzzDriver {
         draw_screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
     }
 
-    fn load_action(&self, log: usize) -> Option<Action> {
+    fn loaded_action(&self, log: usize) -> Option<Action> {
         let loaded = self.loaded_states.get(log).or(self.loaded_states.first())?;
         Some(Action::Loaded(Box::new(Ok(loaded.clone()))))
     }

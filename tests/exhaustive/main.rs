@@ -83,7 +83,7 @@ impl Damaged {
             let derived = DerivedState::new(&state);
             let mut nodes = vec![Node::Root];
             while let Some(node) = nodes.pop() {
-                assert!(tree.fields(&node, &derived).lines().len() < 100_000);
+                assert!(tree.fields(&node, &derived).labeled_lines().len() < 100_000);
                 nodes.extend(tree.children(&node).into_iter().map(|child| child.node));
             }
         }

@@ -281,7 +281,7 @@ fn preflight_matches_kafka() {
         let errors = state.defects().stored().iter();
         let mut errors = errors.filter(|f| f.severity == Severity::Error);
         // Others lack metadata.version on purpose, to see what Kafka answers then.
-        let other = errors.find(|f| !matches!(f.code, Code::UnwritableState | Code::NoMetadataVersion));
+        let other = errors.find(|f| !matches!(f.code, Code::UnrepresentableState | Code::NoMetadataVersion));
         assert!(other.is_none(), "seed {seed}: {other:?}");
         let mut cluster = ClusterFeatures::from_image(state.image(), &generated.overrides);
         if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {

@@ -5,7 +5,7 @@ use crate::support::random_history::random::Random;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::record::json::record_json;
-use kraftlens::internal::record::schema::{Record, Schemas, Struct, Type};
+use kraftlens::internal::record::schema::{RecordSchema, Schemas, Struct, Type};
 use kraftlens::internal::record::{Fields, OwnedValue, decode_as_kafka, encode_body, put_frame};
 use std::ffi::OsString;
 use std::fs;
@@ -145,7 +145,7 @@ fn owned(random: &mut Random, kind: &Type, version: i16) -> OwnedValue {
 
 /// Cuts, adds or changes bytes. The double of a quota is spared, as most doubles are printed with
 /// other digits by older Java releases.
-fn damage(random: &mut Random, schema: &Record, value: &mut Vec<u8>) {
+fn damage(random: &mut Random, schema: &RecordSchema, value: &mut Vec<u8>) {
     match random.below(if schema.name() == "ClientQuotaRecord" { 2 } else { 6 }) {
         0 => value.truncate(random.below(value.len())),
         1 => {

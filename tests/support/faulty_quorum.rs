@@ -224,7 +224,7 @@ pub(crate) fn apply(edit: &FileEdit) {
             remove(to);
             crate::support::copy_dir(from, to);
         }
-        FileEdit::WriteIdentity { path, lines } => fs::write(path, lines.join("\n") + "\n").unwrap(),
+        FileEdit::WriteMetaProperties { path, lines } => fs::write(path, lines.join("\n") + "\n").unwrap(),
         FileEdit::ChangeOwner { .. } => panic!("no fault here is about owners"),
     }
 }

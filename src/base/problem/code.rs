@@ -118,7 +118,7 @@ codes! {
     /// A snapshot with a header and a footer, but no data.
     EmptySnapshot = "hollow-snapshot", Error;
     /// A snapshot whose epochs, offsets or times do not match its name or the log.
-    SnapshotMismatch = "snapshot-mismatch", Error;
+    SnapshotIdMismatch = "snapshot-mismatch", Error;
     /// A snapshot that ends inside a batch of the log.
     SnapshotInsideBatch = "snapshot-inside-batch", Info, ["Unable to delete topic*no such topic found"];
     /// A snapshot that does not match the log replayed up to its end.
@@ -161,7 +161,7 @@ codes! {
 
     // record: meaning of record values
     /// A value whose frame is not version 1.
-    BadFrame = "bad-frame", Error, ["Could not deserialize metadata record due to unknown frame version"];
+    BadValueFrame = "bad-frame", Error, ["Could not deserialize metadata record due to unknown frame version"];
     /// A frame of the 2.8 preview.
     PreviewFrame = "preview-frame", Error, ["Could not deserialize metadata record with frame version 0"];
     /// A record type that no known release has.
@@ -250,7 +250,7 @@ codes! {
         "Tried to apply FeatureLevelRecord * this controller only supports",
     ];
     /// A state with objects that its own metadata.version has no records for: no controller starts with it.
-    UnwritableState = "unwritable-state", Error, [
+    UnrepresentableState = "unwritable-state", Error, [
         "Metadata has been lost because the following could not be represented",
     ];
     /// A record in a version that no release reads yet: their controllers stop at it.
@@ -340,9 +340,9 @@ codes! {
     /// Logs that differ only in records that change no state.
     HarmlessFork = "harmless-fork", Info;
     /// Logs that have no offset in common.
-    UnconnectedLogs = "unconnected-logs", Info;
+    DisjointLogs = "unconnected-logs", Info;
     /// A batch whose offset or epoch differs from that of the same batch on another node.
-    DamagedHeader = "damaged-header", Error;
+    BatchHeadersDiffer = "damaged-header", Error;
     /// Records that a majority of the voters lacks.
     RecordsAtRisk = "records-at-risk", Error;
     /// Nodes that do not have enough votes to elect a leader.
@@ -387,7 +387,7 @@ impl Code {
     pub(crate) fn is_undecodable_record(self) -> bool {
         matches!(
             self,
-            Self::BadFrame
+            Self::BadValueFrame
                 | Self::PreviewFrame
                 | Self::UnknownRecordType
                 | Self::UnknownRecordVersion
@@ -405,7 +405,7 @@ impl Code {
                 | Self::UnknownRecordVersion
                 | Self::NoMetadataVersion
                 | Self::UnsupportedLevel
-                | Self::UnwritableState
+                | Self::UnrepresentableState
                 | Self::DraftVersion
         )
     }
@@ -426,7 +426,7 @@ impl Code {
                 | Self::NoMetadataVersion
                 | Self::PrematureRecordVersion
                 | Self::UnsupportedLevel
-                | Self::UnwritableState
+                | Self::UnrepresentableState
                 | Self::DraftVersion
                 | Self::SharedDirectoryId
         );

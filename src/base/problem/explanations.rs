@@ -145,7 +145,7 @@ impl Code {
                 SAVE_COPY,
             )
             .quorum_advice(FETCH_FROM_LEADER),
-            Self::SnapshotMismatch => help(
+            Self::SnapshotIdMismatch => help(
                 "The snapshot was renamed, or it is from another cluster.",
                 "Kafka uses the name. It may delete the whole log for a snapshot that seems to be ahead.",
                 "Move the snapshot away before the node starts, unless the log begins where it ends.",
@@ -214,7 +214,7 @@ impl Code {
                 "Recreate meta.properties from the node's other log directories. Remove quorum-state only while the \
                  other voters have a leader: without it the node may vote twice.",
             ),
-            Self::BadFrame | Self::BadRecord | Self::LeftoverBytes => help(
+            Self::BadValueFrame | Self::BadRecord | Self::LeftoverBytes => help(
                 "The record is damaged, or a release wrote it in a nonstandard format.",
                 NO_NODE_STARTS,
                 START_SAME_RELEASE,
@@ -312,7 +312,7 @@ impl Code {
                 "A controller stops at this record when its release does not support the level.",
                 "Start a release that supports the level.",
             ),
-            Self::UnwritableState => help(
+            Self::UnrepresentableState => help(
                 "The state has objects that came with a higher metadata.version, as after a downgrade.",
                 "No controller starts, because it cannot write the state at that level.",
                 "Save copies of all metadata directories, and go back to a snapshot from before the downgrade.",
@@ -483,12 +483,12 @@ impl Code {
                 "Kafka does not notice, and all nodes have the same state.",
                 NO_ACTION_NEEDED,
             ),
-            Self::UnconnectedLogs => help(
+            Self::DisjointLogs => help(
                 "One copy ends before the other begins, so nothing proves that they have the same history.",
                 "The node that is behind fetches a snapshot from the leader.",
                 NO_ACTION_NEEDED,
             ),
-            Self::DamagedHeader => help(
+            Self::BatchHeadersDiffer => help(
                 BYTES_CHANGED,
                 "The CRC covers neither the offset nor the epoch, so the node can win an election and truncate the intact logs.",
                 AUDIT_ALL_NODES,

@@ -53,11 +53,13 @@ named! {
         /// It creates an empty log because there is none.
         StartsEmpty = "starts-empty",
         /// It stops while it loads the snapshot.
-        FailsLoading = "fails-loading",
+        #[serde(rename = "fails-loading")]
+        FailsInSnapshot = "fails-loading",
         /// It loads an incomplete snapshot as if it were complete.
         LoadsPartialSnapshot = "loads-partial-snapshot",
         /// Its Raft reader stops at a batch.
-        FailsReading = "fails-reading",
+        #[serde(rename = "fails-reading")]
+        FailsAtBatch = "fails-reading",
         /// A controller stops at a record.
         FailsAtRecord = "fails-at-record",
         /// A controller stops, or resigns, after it has loaded the log.
@@ -88,7 +90,7 @@ pub struct Defect {
     /// A description of what Kafka does about it at startup.
     pub kafka_behavior: Option<String>,
     /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
-    pub effect: Option<StartupEffect>,
+    pub startup_effect: Option<StartupEffect>,
     /// A file or directory that has the wrong name, and the path at which Kafka expects it.
     pub suggested_rename: Option<(PathBuf, PathBuf)>,
     /// The location and description of the other side of a conflict.
@@ -185,7 +187,7 @@ impl Defect {
             lost: None,
             salvageable_batches: Vec::new(),
             kafka_behavior: None,
-            effect: None,
+            startup_effect: None,
             suggested_rename: None,
             conflict: None,
             loads_if_record_skipped: None,
@@ -213,7 +215,7 @@ impl Defect {
 
     /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
     pub(crate) fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
-        Self { effect: Some(effect), ..self.kafka_behavior(behavior) }
+        Self { startup_effect: Some(effect), ..self.kafka_behavior(behavior) }
     }
 
     /// Sets the name that a file or directory should have.

@@ -30,7 +30,7 @@ pub(crate) use named::named;
 pub(crate) use quoted::Quoted;
 pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence};
 pub use shell::shell_quote;
-pub(crate) use shell::{escape_keeping_commands, shell_comment};
+pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment};
 pub(crate) use similarity::distance_if_similar;
 pub use time::Rfc3339;
 pub(crate) use time::spec::TimeSpec;

@@ -40,7 +40,7 @@ pub fn shell_quote(word: &str) -> Cow<'_, str> {
 
 /// Escapes a sentence that may contain a command. Backslashes between single quotes are not doubled, so a
 /// [`shell_quote`] after a space stays as it is. Control characters are escaped everywhere.
-pub(crate) fn escape_keeping_commands(text: &str) -> Cow<'_, str> {
+pub(crate) fn escape_keeping_shell_quotes(text: &str) -> Cow<'_, str> {
     if !text.contains('\\') {
         return escape(text);
     }
@@ -88,7 +88,7 @@ mod tests {
 
     #[test]
     fn only_quoted_backslashes_stay_single() {
-        assert_eq!(escape_keeping_commands(r"it's a\b: ls 'a\b' a\b 'c\"), r"it's a\\b: ls 'a\b' a\\b 'c\\");
-        assert_eq!(escape_keeping_commands("ls '\\ \x1b\n'"), r"ls '\ \x1b\n'");
+        assert_eq!(escape_keeping_shell_quotes(r"it's a\b: ls 'a\b' a\b 'c\"), r"it's a\\b: ls 'a\b' a\\b 'c\\");
+        assert_eq!(escape_keeping_shell_quotes("ls '\\ \x1b\n'"), r"ls '\ \x1b\n'");
     }
 }

@@ -64,7 +64,7 @@ impl GlobalArgs {
         let files = open_unless_damaged_bundle(path, &options)?;
         let log = Log::open(path, &options)?;
         if let Some(manifest) = Manifest::find_above(&files, log.dir().unwrap_or(log.path())) {
-            let checked = Manifest::load_checked(&files, &manifest);
+            let checked = Manifest::load_and_verify_files(&files, &manifest);
             checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
         }
         self.check_offset_in_range(&log)?;

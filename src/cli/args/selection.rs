@@ -28,7 +28,7 @@ impl SelectionArgs {
     }
 
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
-    pub(crate) fn validate_only_for_diff(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
+    pub(crate) fn check_terms_can_differ(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
         let mut terms = terms(&self.only).zip(&selection.only);
         match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
             Some((text, reason)) => Err(usage_error(format!("--only: {text} would never differ: {reason}"))),
@@ -44,7 +44,7 @@ impl SelectionArgs {
     ) -> Result<(), Failure> {
         for text in terms(&self.only) {
             let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
-            if !selector.names_exact_objects()
+            if !selector.is_exact()
                 || images.iter().any(|image| selector.find(image).next().is_some())
                 || existed(&selector)
             {

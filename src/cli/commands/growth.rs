@@ -186,7 +186,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
 
 fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
     let rate = node.run.restarts_per_minute().map(|n| format!(", {n:.1} times a minute"));
-    let conflict = if node.run.reappearances > 0 { "; several processes use this id" } else { "" };
+    let conflict = if node.run.id_conflicts > 0 { "; several processes use this id" } else { "" };
     let text = format!(
         "{} {} registered {} more times{}, until {}{conflict}",
         node.role,

@@ -1,7 +1,7 @@
 //! `list`: tables for people and scripts.
 
 use crate::base::problem::Code;
-use crate::base::text::{Escaped, Thousands, escape_keeping_commands, join_with_noun};
+use crate::base::text::{Escaped, Thousands, escape_keeping_shell_quotes, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
@@ -158,7 +158,7 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
         _ => None,
     };
     if let Some(note) = note {
-        writeln!(console.err, "kraftlens: {}", escape_keeping_commands(&note))?;
+        writeln!(console.err, "kraftlens: {}", escape_keeping_shell_quotes(&note))?;
     }
     Ok(Outcome::new(state.defects()))
 }

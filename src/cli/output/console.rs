@@ -38,7 +38,7 @@ impl<'a> Console<'a> {
     }
 
     /// Prints Kafka's text: verbatim to a file or pipe, and escaped line by line on a terminal.
-    pub(crate) fn write_raw_if_piped(&mut self, text: &str) -> io::Result<()> {
+    pub(crate) fn writeln_raw_or_escaped(&mut self, text: &str) -> io::Result<()> {
         if !self.is_terminal {
             return writeln!(self.out, "{text}");
         }

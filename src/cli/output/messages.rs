@@ -32,13 +32,13 @@ impl MessageQueue {
 }
 
 /// A writer that prints the warnings before the first line of output.
-pub(crate) struct WarningWriter<'a> {
+pub(crate) struct WarningsFirstWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
     /// None once output has begun.
     pub(crate) warnings: Option<MessageQueue>,
 }
 
-impl WarningWriter<'_> {
+impl WarningsFirstWriter<'_> {
     /// Prints the pending warnings, unless output has already begun.
     pub(crate) fn print_warnings(&mut self) -> io::Result<()> {
         let lines = self.warnings.take().map(|warnings| warnings.take_new()).unwrap_or_default();
@@ -46,7 +46,7 @@ impl WarningWriter<'_> {
     }
 }
 
-impl Write for WarningWriter<'_> {
+impl Write for WarningsFirstWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.print_warnings()?;
         self.out.write(bytes)

@@ -27,7 +27,9 @@ const CAUSAL_LINKS: &[CausalLink] = {
             cause.problem.find_consequence(ConsequenceKind::ReplicasBelowMinIsr).is_none()
         }),
         // Between nodes.
-        (&[DamagedHeader], &[], |cause, symptom| symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)),
+        (&[BatchHeadersDiffer], &[], |cause, symptom| {
+            symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)
+        }),
         (
             &[ReformattedVoter, StandaloneVoter],
             &[ClusterIdMismatch, Code::REPLACED_VOTER_DIRECTORY],

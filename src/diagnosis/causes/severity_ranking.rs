@@ -12,7 +12,9 @@ pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
         Code::REMOVED_CONTROLLER if has_others => cause.problem.severity = Severity::Info,
         // On a running broker this is normal for a minute after each deletion. But whoever stopped or collected the
         // nodes within that minute may be trying to undo it, and the next start ends that chance.
-        Code::DeletedTopicData if has_others || !matches!(situation, Situation::Running { closed: false, .. }) => {
+        Code::DeletedTopicData
+            if has_others || !matches!(situation, Situation::Running { stopped_cleanly: false, .. }) =>
+        {
             cause.problem.severity = Severity::Warning;
         }
         _ => {}
@@ -20,7 +22,7 @@ pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
 }
 
 /// Nothing in the state can be fixed without a leader, so even a warning about that stands among the errors.
-pub(crate) fn urgency(cause: &Cause) -> Severity {
+pub(crate) fn severity_for_sorting(cause: &Cause) -> Severity {
     if cause.needs_action() && rule_runner::means_no_quorum_leader(cause.problem.code) {
         Severity::Error
     } else {
@@ -29,13 +31,13 @@ pub(crate) fn urgency(cause: &Cause) -> Severity {
 }
 
 /// The order among problems of one urgency.
-pub(crate) fn rank_within_urgency(cause: &Cause) -> u8 {
+pub(crate) fn rank_within_severity(cause: &Cause) -> u8 {
     match cause.scope {
         // These may cause any other problem.
         _ if matches!(cause.problem.code, Code::BadArchive | Code::PartlyAppliedPlan) => 0,
         _ if cause.loses_records() => 2,
         Scope::Quorum => 1,
-        Scope::Files | Scope::Node if cause.problem.effect.is_some() => 3,
+        Scope::Files | Scope::Node if cause.problem.startup_effect.is_some() => 3,
         Scope::Files | Scope::Node => 4,
         _ if rule_runner::means_no_quorum_leader(cause.problem.code) => 5,
         Scope::State => 6,

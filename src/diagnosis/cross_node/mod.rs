@@ -10,11 +10,11 @@ use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
 use crate::diagnosis::node_files::metadata_files::at_risk_objects_fact;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
-use crate::predict::Election;
+use crate::predict::QuorumElection;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-type QuorumCheck = fn(&Election<'_>) -> Vec<Cause>;
+type QuorumCheck = fn(&QuorumElection<'_>) -> Vec<Cause>;
 
 /// In the order in which their problems are reported.
 const CHECKS: &[QuorumCheck] = &[
@@ -32,10 +32,10 @@ const CHECKS: &[QuorumCheck] = &[
     check_differing_snapshots,
     check_stuck_followers,
     check_voters_without_meta_properties,
-    check_harmless_differences,
+    check_log_overlaps,
 ];
 
-pub(super) fn check_quorum(election: &Election<'_>) -> Vec<Cause> {
+pub(super) fn check_quorum(election: &QuorumElection<'_>) -> Vec<Cause> {
     if election.cluster.nodes.len() == 1 {
         return Vec::new();
     }
@@ -57,26 +57,26 @@ pub(crate) fn format_voters(ids: &[NodeId]) -> String {
     join_with_noun("voter", ids)
 }
 
-fn check_partly_applied_plan(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_partly_applied_plan(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
         let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
         quorum_cause(cluster, &nodes, Problem::without_location(Code::PartlyAppliedPlan, summary))
     };
-    cluster.partly_applied_plan().map(report).into_iter().collect()
+    cluster.partly_applied_recovery().map(report).into_iter().collect()
 }
 
-fn check_damaged_headers(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_damaged_headers(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(&node, location): (&NodeIndex, &Location)| {
         let summary =
             format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
         let kafka = "may take this log for the newest, and then truncates the intact ones";
-        let problem = Problem::new(Code::DamagedHeader, location.clone(), summary).kafka_behavior(kafka);
+        let problem = Problem::new(Code::BatchHeadersDiffer, location.clone(), summary).kafka_behavior(kafka);
         Cause::new(problem, Scope::Quorum, [node])
     };
     cluster.damaged_headers.iter().map(report).collect()
 }
 
-fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     // The nodes that have records of their side.
     let side = |fork: &Fork, newest: NodeIndex| -> Vec<NodeIndex> {
         let nodes = cluster.lineage_of(newest).nodes.iter().copied();
@@ -145,7 +145,7 @@ fn check_forks(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
 }
 
 // Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its log.
-fn check_standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_standalone_voters(QuorumElection { cluster, voters, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let is_standalone = |&node: &NodeIndex| {
         let own = &cluster.nodes[node];
         let is_only_voter = own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
@@ -160,7 +160,7 @@ fn check_standalone_voters(Election { cluster, voters, .. }: &Election<'_>) -> V
     cluster.one_copy_per_node().into_iter().filter(is_standalone).map(report).collect()
 }
 
-fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_cluster_id_mismatches(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let Some(cluster_id) = cluster.id() else { return Vec::new() };
     let mut by_id: BTreeMap<&str, Vec<NodeIndex>> = BTreeMap::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
@@ -196,7 +196,7 @@ fn check_cluster_id_mismatches(Election { cluster, .. }: &Election<'_>) -> Vec<C
 }
 
 /// Several disks with one node id, unless they are that node at different times.
-fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_repeated_node_ids(QuorumElection { cluster, voters, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let current = cluster.one_copy_per_node();
     let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
@@ -235,7 +235,7 @@ fn check_repeated_node_ids(Election { cluster, voters, .. }: &Election<'_>) -> V
 }
 
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
-fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_voter_list_mismatches(QuorumElection { cluster, voters, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeIndex>> = BTreeMap::new();
     for node in cluster.one_copy_per_node().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
@@ -262,8 +262,8 @@ fn check_voter_list_mismatches(Election { cluster, voters, .. }: &Election<'_>) 
 }
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
-fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
-    let Election { cluster, voters, startups } = election;
+fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
+    let QuorumElection { cluster, voters, startups } = election;
     let Some(source) = election.newest_usable_node() else { return Vec::new() };
     if cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail) {
         return Vec::new();
@@ -298,8 +298,8 @@ fn check_records_at_risk(election: &Election<'_>) -> Vec<Cause> {
     vec![quorum_cause(cluster, &nodes, problem.lost(DataLoss::from_offsets(from..last.plus(1))))]
 }
 
-fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
-    let Election { cluster, voters, .. } = election;
+fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
+    let QuorumElection { cluster, voters, .. } = election;
     let (current, voting) = (cluster.one_copy_per_node(), election.voting_nodes());
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
     if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed {
@@ -323,7 +323,7 @@ fn check_too_few_voters(election: &Election<'_>) -> Vec<Cause> {
     vec![quorum_cause(cluster, &current, Problem::without_location(Code::TooFewVoters, summary).severity(severity))]
 }
 
-fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
+fn check_empty_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
     nodes.retain(|&node| {
@@ -345,7 +345,7 @@ fn check_empty_voters(election: &Election<'_>) -> Vec<Cause> {
 }
 
 /// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch at 0 meanwhile.
-fn check_never_elected(election: &Election<'_>) -> Vec<Cause> {
+fn check_never_elected(election: &QuorumElection<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
     nodes.retain(|&node| cluster.nodes[node].log.side_files().quorum_state.as_ref().is_some_and(|f| f.leader_id.0 < 0));
@@ -357,7 +357,7 @@ fn check_never_elected(election: &Election<'_>) -> Vec<Cause> {
     vec![quorum_cause(cluster, &nodes, Problem::without_location(Code::NeverElected, summary).fix(fix))]
 }
 
-fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let mismatches = compare_snapshots(cluster).into_iter().map(|mismatch| {
         let [(one, _), (other, path)] = &mismatch.files;
         let summary = format!(
@@ -374,7 +374,7 @@ fn check_differing_snapshots(Election { cluster, .. }: &Election<'_>) -> Vec<Cau
     mismatches.collect()
 }
 
-fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
+fn check_stuck_followers(election: &QuorumElection<'_>) -> Vec<Cause> {
     let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else { return Vec::new() };
     let is_stuck = |&node: &NodeIndex| election.has_usable_log(node) && election.fails_to_fetch_from(node, leader);
     let report = |node| {
@@ -388,8 +388,8 @@ fn check_stuck_followers(election: &Election<'_>) -> Vec<Cause> {
 
 /// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
 /// exactly like a copy of only the metadata directory.
-fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
-    let Election { cluster, voters, .. } = election;
+fn check_voters_without_meta_properties(election: &QuorumElection<'_>) -> Vec<Cause> {
+    let QuorumElection { cluster, voters, .. } = election;
     let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
     let report = |node: NodeIndex| {
         let own = &cluster.nodes[node];
@@ -412,13 +412,13 @@ fn check_voters_without_meta_properties(election: &Election<'_>) -> Vec<Cause> {
     cluster.node_indexes().filter_map(report).collect()
 }
 
-fn check_harmless_differences(Election { cluster, .. }: &Election<'_>) -> Vec<Cause> {
+fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let unconnected = cluster.non_overlapping_pairs.iter().map(|&(one, other)| {
         let summary = format!(
             "the logs of {} have no offset in common, and cannot be compared",
             cluster.node_names(&[one, other])
         );
-        quorum_cause(cluster, &[other], Problem::without_location(Code::UnconnectedLogs, summary))
+        quorum_cause(cluster, &[other], Problem::without_location(Code::DisjointLogs, summary))
     });
     let two_leaders = cluster.node_indexes().filter(|&node| node != cluster.best_node_index).find_map(|node| {
         let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).first_harmless_difference?;

@@ -18,7 +18,8 @@ pub struct KnownMessage {
     /// How many lines have it.
     pub count: u64,
     /// The last of these lines, counted from 1.
-    pub line: u64,
+    #[serde(rename = "line")]
+    pub last_line: u64,
     /// That line from where the message begins, shortened. It is not escaped.
     pub text: String,
 }
@@ -74,11 +75,11 @@ pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessa
                 let text =
                     String::from_utf8_lossy(rest.get(..MAX_QUOTE_BYTES).unwrap_or(rest).trim_ascii_end()).into_owned();
                 let count = found.get(&index).map_or(1, |earlier| earlier.count + 1);
-                found.insert(index, KnownMessage { codes: codes.clone(), count, line, text });
+                found.insert(index, KnownMessage { codes: codes.clone(), count, last_line: line, text });
             }
         }
         line += u64::from(bytes.ends_with(b"\n"));
         bytes.clear();
     }
-    Ok(sorted_by_key(found.into_values(), |message| (message.codes.len(), Reverse(message.line))))
+    Ok(sorted_by_key(found.into_values(), |message| (message.codes.len(), Reverse(message.last_line))))
 }

@@ -60,7 +60,7 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
             "one of the two runs on a copy of the other's disk: stop it, and format its disk again so that it gets \
              new ids"
         }
-        Code::UnwritableState => {
+        Code::UnrepresentableState => {
             "look for an older copy, and check it before you start from it; no Kafka tool can change the level while \
              no controller runs"
         }

@@ -6,7 +6,7 @@ use crate::base::problem::{Code, Fix, Problem, Problems, Severity, StartupEffect
 use crate::base::text::{Thousands, counted, join_and};
 use crate::diagnosis::rule_runner::run_log_dir_rules;
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{LogDir, MetaPropertiesError, is_controller, registered_dirs};
+use crate::evidence::log_dirs::{LogDir, MetaPropertiesError, is_or_was_controller, registered_dirs};
 use crate::image::{Image, State};
 use crate::kafka::levels;
 use crate::predict::partition_dirs::ReplicaInventory;
@@ -118,7 +118,7 @@ pub(super) fn check_registration(
     // Controllers register from 3.7-IV0 on, and leader changes list the voters.
     let lists_all_nodes = image.features().level(levels::METADATA_VERSION) >= levels::CONTROLLER_REGISTRATION
         || !image.quorum().leader_history().is_empty();
-    let is_known = brokers.contains_key(&id.0) || is_controller(image, id);
+    let is_known = brokers.contains_key(&id.0) || is_or_was_controller(image, id);
     if !is_known && lists_all_nodes && image.log().find_record_loss_defect().is_none() {
         let summary = format!("node.id {id} belongs to no registered broker or controller, and to no voter");
         let known = brokers.keys().chain(image.cluster().controllers().keys()).sorted().dedup().collect_vec();

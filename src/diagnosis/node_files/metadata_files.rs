@@ -9,7 +9,7 @@ use crate::evidence::checks::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};
-use crate::predict::{Election, StartupEvent, admin_changes_since};
+use crate::predict::{QuorumElection, StartupEvent, admin_changes_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &Di
     if let Some(full_replay) = full_replay.filter(|state| !has_damaged_records(state.defects())) {
         let mut earlier = full_replay.defects().clone().without(&problems);
         // A controller rewrites only the state that it loads.
-        earlier.retain_codes(|code| code != Code::UnwritableState);
+        earlier.retain_codes(|code| code != Code::UnrepresentableState);
         problems.extend(earlier);
         problems.extend(check_snapshot_content(full_replay, node.state()));
     }
@@ -67,7 +67,11 @@ fn has_only_empty_files(log: &Log) -> bool {
 }
 
 /// Orders a node's problems, and gives those that affect its start their effect and their final severity.
-pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>, node: NodeIndex) -> Vec<Problem> {
+pub(crate) fn apply_startup_effects(
+    problems: &Problems,
+    election: &QuorumElection<'_>,
+    node: NodeIndex,
+) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
     sort_by_key(&mut all, |problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
@@ -103,7 +107,8 @@ pub(crate) fn apply_startup_effects(problems: &Problems, election: &Election<'_>
             problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
         }
         downgrade_if_refetchable(problem, election, node);
-        let is_truncated = problem.effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
+        let is_truncated =
+            problem.startup_effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
         if let Some((from, _)) =
             problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).filter(|_| is_truncated)
         {
@@ -138,8 +143,8 @@ fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bo
 }
 
 /// Records that a node truncates or lacks are not lost if it can fetch them again.
-fn downgrade_if_refetchable(problem: &mut Problem, election: &Election<'_>, node: NodeIndex) {
-    let is_truncated = problem.effect == Some(StartupEffect::Truncates);
+fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>, node: NodeIndex) {
+    let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates);
     if !is_truncated && problem.code != Code::MissingLogEnd {
         return;
     }

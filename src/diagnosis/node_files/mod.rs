@@ -13,7 +13,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity, StartupEffect};
 use crate::base::text::{counted, join_with_noun};
 use crate::evidence::log_dirs::{
-    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, StateWithDeletedTopics, is_controller, registered_dirs,
+    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, StateWithDeletedTopics, is_or_was_controller, registered_dirs,
 };
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
@@ -22,7 +22,7 @@ use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::sync::Arc;
 
-const FAILS_LOG_DIR: &str = "treats the log directory as failed, which can stop the broker";
+const FAILED_DIR_BEHAVIOR: &str = "treats the log directory as failed, which can stop the broker";
 
 /// Checks the log directories of every node against the metadata to keep, or against its own if that has diverged.
 pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Problems)> {
@@ -41,7 +41,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
     let mut reports: Vec<_> = running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
     ReplicaInventory::mark_lost_if_no_source(&mut reports, best.state.image());
     let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
-        let mut problems = check_node(cluster, node, metadata, &report);
+        let mut problems = check_node_log_dirs(cluster, node, metadata, &report);
         if let Some(metadata) = metadata {
             problems.push_all(check_deleted_topic_data(node, metadata));
             problems.push_all(segments::check_segments(cluster, node, &report, metadata.state.image()));
@@ -51,7 +51,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
     checked.collect()
 }
 
-fn check_node(
+fn check_node_log_dirs(
     cluster: &Cluster,
     node: &Node,
     metadata: Option<&StateWithDeletedTopics>,
@@ -81,13 +81,14 @@ fn check_node(
             problems.push_all(check_future_leader_epochs(node, metadata));
         }
         // The other disks may be fine elsewhere, unless the configuration has no others.
-        let has_all = node.config.as_ref().is_some_and(|file| file.all_dirs().len() == node.log_dirs.len());
+        let has_all =
+            node.config.as_ref().is_some_and(|file| file.metadata_and_log_dirs().len() == node.log_dirs.len());
         if registered.len() > node.log_dirs.len() && !has_all {
             problems.downgrade_to_info(&[Code::MissingLogDir, Code::UnregisteredDirectory]);
         }
     }
     if !cluster.nodes.iter().any(|node| node.has_records()) && node.log.find_record_loss_defect().is_none() {
-        problems.push_all(check_no_metadata_log(node).or_else(|| check_formatted_without_log(cluster, node)));
+        problems.push_all(check_orphaned_partitions(node).or_else(|| check_formatted_without_log(cluster, node)));
     }
 
     // A new node has yet to register. Formatting from 3.7 on writes a directory.id.
@@ -111,7 +112,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
     for name in &dir.malformed_checkpoints {
         let problem =
             Problem::new(Code::BadSideFile, Location::file(dir.path.join(name)), format!("{name} is malformed"));
-        problems.push(problem.severity(Severity::Error).kafka_behavior(FAILS_LOG_DIR));
+        problems.push(problem.severity(Severity::Error).kafka_behavior(FAILED_DIR_BEHAVIOR));
     }
     // Checked with Kafka 4.4.0: a missing or empty file does no harm.
     for path in dir.malformed_epoch_files() {
@@ -119,7 +120,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
         let problem = Problem::new(Code::BadSideFile, Location::file(path), summary).severity(Severity::Error);
         problems.push(
             problem
-                .kafka_behavior(FAILS_LOG_DIR)
+                .kafka_behavior(FAILED_DIR_BEHAVIOR)
                 .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
         );
     }
@@ -127,7 +128,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
     let is_skipped = image.zip(node.id()).filter(|_| dir.has_only_metadata()).is_some_and(|(image, id)| {
         let registered = registered_dirs(image, id.0);
         let is_separate = !registered.is_empty() && dir.directory_id().is_some_and(|id| !registered.contains(&id));
-        is_separate || is_controller(image, id) && !image.cluster().brokers().contains_key(&id.0)
+        is_separate || is_or_was_controller(image, id) && !image.cluster().brokers().contains_key(&id.0)
     });
     // A renamed metadata directory is reported with its log.
     let is_other = |name: &&str| !is_skipped && (dir.metadata_dir.is_some() || !name.starts_with(METADATA_TOPIC));
@@ -173,7 +174,7 @@ fn check_future_leader_epochs(node: &Node, metadata: &StateWithDeletedTopics) ->
 }
 
 /// Reports partitions of which no metadata is here.
-fn check_no_metadata_log(node: &Node) -> Option<Problem> {
+fn check_orphaned_partitions(node: &Node) -> Option<Problem> {
     let location = Location::file(node.path());
     let strays = "starts an empty cluster if it is the only controller, and treats all partitions as strays, which \
                   3.4 deletes";

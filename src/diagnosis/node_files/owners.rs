@@ -11,8 +11,8 @@ use std::path::PathBuf;
 // Checked with Kafka 4.4.0: a failure of the disk with the metadata stops the node, that of another disk does not.
 pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
     let Some(user) = node.kafka_user() else { return Vec::new() };
-    let mut disks = node.log_dirs.iter().map(|dir| find_in_log_dir(node, dir, user));
-    let first = find_in_metadata_dir(node, user).or(disks.next().flatten());
+    let mut disks = node.log_dirs.iter().map(|dir| wrong_owner_in_log_dir(node, dir, user));
+    let first = wrong_owner_in_metadata_dir(node, user).or(disks.next().flatten());
     let refusal = first.map(|found| {
         let kafka = format!("refuses to start as user {}; no byte is damaged", user.uid);
         to_defect(found).startup_effect(StartupEffect::Refuses, kafka)
@@ -27,7 +27,7 @@ fn to_defect((path, WrongOwner { name, uid, mode, kafka_uid }): (PathBuf, WrongO
 }
 
 // Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
-fn find_in_metadata_dir(node: &Node, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
+fn wrong_owner_in_metadata_dir(node: &Node, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
     let (files, dir) = (node.log.storage(), node.log.dir()?);
     let entries = files.entries(dir).unwrap_or_default().into_iter().filter(|entry| entry.kind == EntryKind::File);
     let paths = entries.map(|entry| entry.path).chain([dir.to_owned()]);
@@ -35,7 +35,7 @@ fn find_in_metadata_dir(node: &Node, user: FilePermissions) -> Option<(PathBuf, 
     found.min_by(|a, b| a.0.cmp(&b.0))
 }
 
-fn find_in_log_dir(node: &Node, dir: &LogDir, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
+fn wrong_owner_in_log_dir(node: &Node, dir: &LogDir, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
     dir.properties()?;
     // Root often makes the directory for a copy of the files, but hardly puts the configuration beside it.
     let is_original = node.config.is_some() || dir.kafka_user.is_none();

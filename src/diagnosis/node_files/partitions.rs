@@ -24,7 +24,8 @@ pub(super) fn check_partition_dirs<'a>(
         let mut problem = check_partition_dir(node, log_dir, dir, classification)
             .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
-        problem.effect = (classification.action == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
+        problem.startup_effect =
+            (classification.action == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
         Some(problem)
     })
 }
@@ -71,7 +72,7 @@ fn check_partition_dir(
         {
             Problem::without_location(Code::MissingReplica, format!("{name} is a link that leads to no directory"))
                 .severity(Severity::Error)
-                .kafka_behavior(super::FAILS_LOG_DIR)
+                .kafka_behavior(super::FAILED_DIR_BEHAVIOR)
                 .fix(Fix::new("mount the disk that the link points to; if this is a copy, copy the link's target"))
         }
         (_, TopicIdFile::Unreadable(reason), _) => {

@@ -80,7 +80,7 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let end = log.end_offset.max(log.end_after_corrupt_batch.unwrap_or_default());
     let kept = log.start_offset.max(compacted_below.unwrap_or_default())..end;
     let is_complete = |Replica { dir, log_summary: other, .. }: &&Replica<'_>| {
-        let is_intact = !dir.ends_before_saved_offset
+        let is_intact = !dir.ends_before_checkpoint
             && other.end_after_corrupt_batch.is_none()
             && other.last_epoch >= log.last_epoch;
         is_intact && ranges.iter().chain([&kept]).all(|range| other.has_all_in(range))

@@ -66,7 +66,7 @@ pub(crate) fn audit_without_rules(log: &Arc<Log>) -> Audit {
 
 /// Reads a log and runs the rules.
 pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
-    reaudit_before_shutdown(audit_to_end(log, options), options)
+    reaudit_if_shutdown_in_snapshot(audit_to_end(log, options), options)
 }
 
 fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
@@ -99,11 +99,11 @@ fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a A
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
 pub(crate) fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
-    Some(reaudit_before_shutdown(replay_and_run_rules(log, options, progress)?, options))
+    Some(reaudit_if_shutdown_in_snapshot(replay_and_run_rules(log, options, progress)?, options))
 }
 
 /// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
-fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
+fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> Audit {
     /// Problems that every cluster has after a shutdown.
     const SHUTDOWN_SYMPTOMS: [Code; 4] =
         [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
@@ -130,7 +130,7 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
             problem.severity = Severity::Info;
         }
         let mut state = audit.state.clone();
-        if let Some((down, earliest)) = find_brokers_down_before(log, &found, options) {
+        if let Some((down, earliest)) = find_outage_before_shutdown(log, &found, options) {
             audit.rule_problems.retain(|problem| problem.code != down.code);
             audit.rule_problems.insert(0, down);
             state = earliest;
@@ -141,7 +141,7 @@ fn reaudit_before_shutdown(mut audit: Audit, options: &AuditOptions) -> Audit {
 }
 
 /// Brokers that are down in the earliest known state and took no part in the shutdown, which had begun by then.
-fn find_brokers_down_before(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
+fn find_outage_before_shutdown(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
     let first = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?.first_applied_offset().plus(-1);
     let Audit { state, rule_problems, .. } =
         audit_to_end(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
@@ -161,8 +161,7 @@ fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn P
         batch_index = found.first_batch_index;
         pass.read_unless_canceled(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
-            let state =
-                pass.state_after_filtered_rest(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
+            let state = pass.finish_copy_filtered(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
             shutdown = Some((found, state));
         }
     }
@@ -249,7 +248,9 @@ impl Observer for LogRuleObserver {
         for (rule, kept) in &mut self.by_rule {
             match rule.check {
                 Check::Log { should_keep, .. } if !should_keep(change) => {}
-                Check::Log { limit, .. } if kept.changes.len() < limit => kept.changes.push((record, change.clone())),
+                Check::Log { max_changes: limit, .. } if kept.changes.len() < limit => {
+                    kept.changes.push((record, change.clone()))
+                }
                 _ => kept.omitted_count += 1,
             }
         }

@@ -43,7 +43,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             counter.count_placements(name, partition);
             let waits_for_broker = state.is_offline()
                 && !partition.leader_candidates().electable_once_active.is_empty()
-                && partition.unclean_candidate_in_elr().is_none();
+                && partition.lossless_unclean_candidate().is_none();
             match partition.missing_replica_cause() {
                 MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_broker_impact, partition),
                 MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
@@ -114,7 +114,7 @@ const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], 
 
 #[inline(never)]
 fn report_violation(partition: &PartitionContext<'_>, violations: &mut Violations<'_>) {
-    let Check::Partitions { describe, categories, .. } = violations.rule.check else { return };
+    let Check::Partitions { describe, consequences: categories, .. } = violations.rule.check else { return };
     let is_new = violations.add_lazy(|| {
         let (record, detail) = describe(partition);
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)

@@ -33,7 +33,10 @@ impl RiskAssessor<'_> {
             Action::Added => found.add_with_details(R::VoterAdded, quorum()),
             _ => {
                 found.add_if(difference.field("directoryId").is_some(), R::VoterReplaced);
-                found.add_if(difference.fields.iter().any(|field| field.name.starts_with("endpoints.")), R::VoterMoved);
+                found.add_if(
+                    difference.fields.iter().any(|field| field.name.starts_with("endpoints.")),
+                    R::VoterEndpointChanged,
+                );
             }
         }
     }

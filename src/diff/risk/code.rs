@@ -66,7 +66,7 @@ codes! {
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
     DenyRemoved = "acl-deny-removed" High, "something that was denied may now be allowed";
-    AclOpened = "acl-opened" High, "something is allowed that may not have been";
+    AclWidened = "acl-opened" High, "something is allowed that may not have been";
     AuthorizationChanged = "authorization-changed" High,
         "the authorizer, the super users or the default access changed";
     ScramWeakened = "scram-weakened" High,
@@ -95,14 +95,14 @@ codes! {
     TokenAdded = "token-added" Medium, "anyone who has the token acts as its owner";
     Recommissioned = "controller-recommissioned" Medium, "a controller that was decommissioned is back";
     MigrationChanged = "migration-changed" Medium, "the migration from ZooKeeper is in a different state";
-    AclClosed = "acl-closed" Low, "something that was allowed may now be refused";
+    AclNarrowed = "acl-closed" Low, "something that was allowed may now be refused";
     ScramRemoved = "scram-removed" Low, "the user can no longer log in with this mechanism";
     TokenRemoved = "token-removed" Low, "clients that use the token can no longer log in";
     MessageSizeLowered = "message-size-lowered" Low, "larger batches are refused";
     QuotaTightened = "quota-tightened" Low, "clients may be throttled";
     QuotaLoosened = "quota-loosened" Low, "clients may put more load on the brokers";
     FeatureRaised = "feature-raised" Low, "the upgrade cannot be undone";
-    VoterMoved = "voter-moved" Low, "the voter has a different address";
+    VoterEndpointChanged = "voter-moved" Low, "the voter has a different address";
     SoftwareOlder = "software-older" Low, "the node runs an older release";
     RackChanged = "rack-changed" Low, "the broker's replicas were placed for its former rack";
     Decommissioned = "controller-decommissioned" Low,

@@ -19,8 +19,8 @@ impl RiskAssessor<'_> {
             (permission(self.before, difference.before_record), permission(self.after, difference.after_record));
         let (allow, deny) = (Some(AclPermissionType::ALLOW), Some(AclPermissionType::DENY));
         found.add_if(old == deny, R::DenyRemoved);
-        found.add_if(new == allow, R::AclOpened);
-        found.add_if(old == allow || new == deny, R::AclClosed);
+        found.add_if(new == allow, R::AclWidened);
+        found.add_if(old == allow || new == deny, R::AclNarrowed);
     }
 
     pub(super) fn assess_credential(&self, difference: &Difference, mechanism: i8, user: &str, found: &mut RiskList) {

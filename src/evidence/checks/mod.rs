@@ -103,7 +103,7 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     let mut defects = check_snapshot_file(path, log);
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
-        (defect.effect, defect.kafka_behavior) = (None, Some("does not load this file".to_owned()));
+        (defect.startup_effect, defect.kafka_behavior) = (None, Some("does not load this file".to_owned()));
         defect.detail = Some(crate::base::problem::DefectDetail::UnusedSnapshot);
     });
     defects

@@ -62,7 +62,7 @@ fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects:
     let value = record.value.unwrap_or_default();
     // Defects in replayed records are already reported.
     let is_reported = batch.in_snapshot() || record.offset >= log.first_applied_offset();
-    if !log.uses_only_typed_readers() {
+    if !log.uses_only_builtin_schemas() {
         let decoded = DecodedRecord::decode(log, record);
         if !matches!(decoded, DecodedRecord::Builtin(_) | DecodedRecord::Undecodable(_)) {
             // Kafka's encoding of this record is unknown.

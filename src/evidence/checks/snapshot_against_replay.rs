@@ -51,7 +51,7 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
         Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
         Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
         Id::Config(resource, key)
-            if is_removed && !configs::is_kept_by_replay(ConfigResourceType(resource.kind), key) =>
+            if is_removed && !configs::survives_kafka_replay(ConfigResourceType(resource.kind), key) =>
         {
             Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
         }

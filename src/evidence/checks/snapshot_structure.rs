@@ -42,7 +42,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
             end.plus(-1)
         );
         defects.push(
-            Defect::new(Code::SnapshotMismatch, file.location(), message)
+            Defect::new(Code::SnapshotIdMismatch, file.location(), message)
                 .expected_found(found, epoch)
                 .conflicts_with(batch.location(), format!("a batch of epoch {found}"))
                 .kafka_behavior("does not compare them; the newest name wins"),
@@ -59,7 +59,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
             Rfc3339(time)
         );
         defects.push(
-            Defect::new(Code::SnapshotMismatch, file.location(), message)
+            Defect::new(Code::SnapshotIdMismatch, file.location(), message)
                 .severity(Severity::Warning)
                 .expected_found(time.0, header.0)
                 .conflicts_with(batch.location(), "the batch that holds its last offset")

@@ -187,7 +187,7 @@ impl Cluster {
     }
 
     /// A recovery plan that is applied on a node that has not started since, and the nodes on which it is not.
-    pub(crate) fn partly_applied_plan(&self) -> Option<(&str, Vec<NodeIndex>)> {
+    pub(crate) fn partly_applied_recovery(&self) -> Option<(&str, Vec<NodeIndex>)> {
         let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
         waiting.flat_map(|dir| &dir.plan_ids_and_backups).find_map(|(plan, _)| {
             let lacks = |dir: &LogDir| dir.plan_ids_and_backups.iter().all(|(own, _)| own != plan);

@@ -14,7 +14,7 @@ const BYTES_OUTSIDE_CRC: usize = 16;
 /// place has the right offset.
 pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> Option<Location> {
     let log = &all_nodes[node].log;
-    batches_around_breaks(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
+    batches_at_discontinuities(&all_nodes[node]).into_iter().filter_map(|index| log.batch(index)).find_map(|batch| {
         let neighbor =
             |step| batch.index.checked_add_signed(step).filter(|index| batch.file.batch_indexes.contains(index));
         let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
@@ -34,7 +34,7 @@ pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
                 intact.bytes() != batch.bytes()
                     && is_same(&intact, &batch)
                     && after.is_none_or(|after| is_followed(&intact, after))
-                    && !batches_around_breaks(other).contains(&intact.index)
+                    && !batches_at_discontinuities(other).contains(&intact.index)
             })
         };
         all_nodes.iter().any(has_intact).then(|| Location { offset: Some(offset), ..batch.location() })
@@ -42,7 +42,7 @@ pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
 }
 
 /// The indexes of the batches on both sides of each break in the sequence of offsets or epochs.
-fn batches_around_breaks(node: &Node) -> Vec<usize> {
+fn batches_at_discontinuities(node: &Node) -> Vec<usize> {
     use Code::{EpochDecreases, LeaderChangeMismatch, MisnumberedBatch, OffsetGap, OffsetOverlap};
     let breaks = node.state().defects().stored().iter().filter(|defect| {
         matches!(defect.code, EpochDecreases | LeaderChangeMismatch | MisnumberedBatch | OffsetGap | OffsetOverlap)

@@ -16,9 +16,9 @@ pub struct Overlap {
     /// The first record that differs.
     pub first_difference: Option<RecordDifference>,
     /// The first of some differing records that change no state, and after which the logs agree again. That is no
-    /// `difference`: it happens when the voter list of a static quorum is changed early in its life.
+    /// `first_difference`: it happens when the voter list of a static quorum is changed early in its life.
     pub first_harmless_difference: Option<Offset>,
-    /// Whether the logs end in the same batches despite a `difference`. They then follow one leader.
+    /// Whether the logs end in the same batches despite a `first_difference`. They then follow one leader.
     pub has_same_tail: bool,
 }
 

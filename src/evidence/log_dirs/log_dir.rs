@@ -79,7 +79,7 @@ pub struct PartitionDir {
     segment_count: usize,
     /// Whether its log is known to end before an offset that the broker has checkpointed.
     #[serde(skip)]
-    pub ends_before_saved_offset: bool,
+    pub ends_before_checkpoint: bool,
     /// Whether the size of its newest segment alone shows that.
     #[serde(skip)]
     pub has_lost_newest_segment: bool,
@@ -159,7 +159,7 @@ impl PartitionDir {
             misnamed_file: None,
             newest_base_and_has_bytes: None,
             segment_count: 0,
-            ends_before_saved_offset: false,
+            ends_before_checkpoint: false,
             has_lost_newest_segment: false,
             summary: None,
         };
@@ -323,7 +323,7 @@ impl LogDir {
     fn load_partition_summaries(&mut self, options: &LogOptions) {
         /// Each costs a few seeks.
         const MAX_SEGMENTS: usize = 2_000;
-        if options.reads_all_segment_tails
+        if options.reads_all_partition_tails
             || self.partitions.iter().map(|dir| dir.segment_count).sum::<usize>() <= MAX_SEGMENTS
         {
             self.partitions.par_iter_mut().filter(|dir| dir.segment_count > 0).for_each(|dir| {
@@ -344,7 +344,7 @@ impl LogDir {
             }
             let end =
                 dir.loaded_summary().map(|log| log.end_after_corrupt_batch.unwrap_or_default().max(log.end_offset));
-            dir.ends_before_saved_offset =
+            dir.ends_before_checkpoint =
                 dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
         }
     }

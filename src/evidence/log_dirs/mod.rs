@@ -30,7 +30,7 @@ pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {
 }
 
 /// Whether a node is registered as a controller, or is or was a voter.
-pub(crate) fn is_controller(image: &Image, node: NodeId) -> bool {
+pub(crate) fn is_or_was_controller(image: &Image, node: NodeId) -> bool {
     let mut past_voters = image.quorum().voter_history().iter().flat_map(|set| &set.voters);
     image.cluster().controllers().contains_key(&node.0)
         || image.quorum().voter_ids().contains(&node)

@@ -63,7 +63,7 @@ impl<'a> ArchiveWriter<'a> {
 
     pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {
         if name != Path::new("") {
-            self.manifest.files.insert(Manifest::key(name) + "/", None);
+            self.manifest.files.insert(Manifest::file_key(name) + "/", None);
         }
         let mut header = self.header(EntryType::Directory, permissions, 0);
         self.tar.append_data(&mut header, self.top_dir.join(name), io::empty())
@@ -88,7 +88,7 @@ impl<'a> ArchiveWriter<'a> {
     }
 
     fn add_to_manifest_if_new(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
-        let name = Manifest::key(name);
+        let name = Manifest::file_key(name);
         !self.manifest.files.contains_key(&name) && self.manifest.files.insert(name, hash()).is_none()
     }
 

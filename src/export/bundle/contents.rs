@@ -5,7 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
 use crate::log::{
-    BUNDLE_TOP_FILES, GIVEN_CONFIG_IN_BUNDLE, Log, LogFile, LogOptions, METADATA_DIR, SIDE_FILE_NAMES,
+    BUNDLE_TOP_FILES, BUNDLED_USER_CONFIG_FILE, Log, LogFile, LogOptions, METADATA_DIR, SIDE_FILE_NAMES,
     SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
 };
 use crate::source::default_to_current_dir;
@@ -127,7 +127,7 @@ impl BundleContents {
         };
         self.nodes_with_config_count += 1;
         let bundled_path = match config_dir.filter(|_| given_configs.contains(config)) {
-            Some(dir) => dir.join(GIVEN_CONFIG_IN_BUNDLE),
+            Some(dir) => dir.join(BUNDLED_USER_CONFIG_FILE),
             None => config.path.to_path_buf(),
         };
         self.source_path_by_part.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());

@@ -184,7 +184,7 @@ impl Masker<'_> {
                 data.for_each_unknown_tag(&mut |_, span| self.fill(data.bytes(span), MASK_BYTE));
                 for field in data.fields() {
                     if let Field::Present(value) = field.value {
-                        self.mask_value(value, is_secret || secrets::should_mask_field(&data, field.index));
+                        self.mask_value(value, is_secret || secrets::bundle_masks_field(&data, field.index));
                     }
                 }
             }

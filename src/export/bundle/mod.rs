@@ -17,9 +17,9 @@ use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_MARKER};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BatchEntry, FileContent, FileKind, GIVEN_CONFIG_IN_BUNDLE,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_USER_CONFIG_FILE, BatchEntry, FileContent, FileKind,
     LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, SIDE_FILE_NAMES, ScannedFile, ServerProperties, file_name,
-    may_be_log_file, parse_log_file_offset, scan_file,
+    may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
@@ -160,7 +160,7 @@ impl Packer<'_> {
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_LISTING_ATTEMPTS {
             let mut paths = self.storage.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| !path.ends_with(GIVEN_CONFIG_IN_BUNDLE) && !path.ends_with("server.properties"));
+            paths.retain(|path| !path.ends_with(BUNDLED_USER_CONFIG_FILE) && !path.ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
             let has_vanished = |(path, file): &(PathBuf, Result<LoadedFile>)| {
@@ -192,7 +192,7 @@ impl Packer<'_> {
     }
 
     fn load_log(&self, path: &Path) -> Result<LoadedFile> {
-        let (content, file) = scan_file(&self.storage, path, &self.options.log_options)?;
+        let (content, file) = scan_and_salvage_file(&self.storage, path, &self.options.log_options)?;
         Ok(LoadedFile::Log(content, Box::new(file)))
     }
 

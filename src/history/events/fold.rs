@@ -10,9 +10,9 @@ const MINUTE_MS: i64 = 60 * SECOND_MS;
 /// The longest time that a restart takes, and the longest pause within a rolling restart.
 const MAX_RESTART_MS: i64 = 30 * MINUTE_MS;
 /// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a restarted broker.
-const LEADER_REBALANCE_MS: i64 = 10 * MINUTE_MS;
+const MAX_REBALANCE_DELAY_MS: i64 = 10 * MINUTE_MS;
 /// How many events may lie between two that are folded.
-const MAX_FOLD_DISTANCE: usize = 20;
+const MAX_FOLD_LOOKBACK_EVENTS: usize = 20;
 
 /// Folds `events`, which are in log order.
 pub(crate) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
@@ -73,7 +73,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 members.push(index);
             }
             (Kind::Restart { broker }, _) => rolling_restarts.push((HashSet::from([*broker]), vec![index])),
-            (Kind::OtherPartitionChanges, Some((_, members))) if is_rebalance && is_within(LEADER_REBALANCE_MS) => {
+            (Kind::OtherPartitionChanges, Some((_, members))) if is_rebalance && is_within(MAX_REBALANCE_DELAY_MS) => {
                 members.push(index);
                 continue;
             }
@@ -106,7 +106,7 @@ fn group_members_or_self(event: &ClusterEvent) -> &[ClusterEvent] {
 }
 
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
-fn is_same_node_change(a: &ClusterEvent, b: &ClusterEvent) -> bool {
+fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_close = |ms| {
         b.start.millis_since(a.start) <= ms
             && a.release_change == b.release_change
@@ -145,9 +145,9 @@ fn fold_same_change_across_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent>
         let first_joinable_line =
             node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
         let is_same = |old: &ClusterEvent| {
-            group_members_or_self(old).last().is_some_and(|last| is_same_node_change(last, &event))
+            group_members_or_self(old).last().is_some_and(|last| is_same_change_across_nodes(last, &event))
         };
-        let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_DISTANCE);
+        let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_LOOKBACK_EVENTS);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
         first_joinable_line_by_node
             .extend([&event].into_iter().chain(&event.children).filter_map(node_id).map(|id| (id, line + 1)));
@@ -170,7 +170,7 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND_MS),
         (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE_MS),
         (Kind::OtherPartitionChanges, Kind::OtherPartitionChanges) => {
-            a.severity() == b.severity() && is_within(LEADER_REBALANCE_MS)
+            a.severity() == b.severity() && is_within(MAX_REBALANCE_DELAY_MS)
         }
         // A node that keeps restarting.
         (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release_change) == (&b.kind, &b.release_change),

@@ -31,7 +31,11 @@ impl ClusterHistory {
     }
 
     /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
-    pub(crate) fn replay_longest(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+    pub(crate) fn replay_from_earliest(
+        log: &Arc<Log>,
+        options: &HistoryOptions,
+        progress: &dyn Progress,
+    ) -> Option<Self> {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
         let longest =
@@ -96,7 +100,7 @@ impl HistoryRecorder {
 
     /// Returns the events since the last call. What has not ended yet has no duration.
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
-        self.attribute_transitions();
+        self.flush_transitions();
         let new = self.events[self.emitted_event_count..].to_vec();
         self.emitted_event_count = self.events.len();
         self.select_and_fold(new)
@@ -104,7 +108,7 @@ impl HistoryRecorder {
 
     /// Ends everything that is still going on at the last record, and returns the history.
     pub(crate) fn finish(mut self) -> ClusterHistory {
-        self.attribute_transitions();
+        self.flush_transitions();
         let end = self.current_batch_end.unwrap_or(self.history_start);
         self.emit_missing_offsets(LogPoint { offset: Offset(i64::MAX), ..end });
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
@@ -220,7 +224,7 @@ impl HistoryRecorder {
         if self.is_before_history {
             return;
         }
-        self.attribute_transitions();
+        self.flush_transitions();
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
                 Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(&resource.name),
@@ -302,7 +306,7 @@ impl Observer for HistoryRecorder {
         self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
         self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {
-            self.attribute_transitions();
+            self.flush_transitions();
         }
     }
 

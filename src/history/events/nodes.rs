@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A shorter silence before an election is the usual time between two records.
 const MIN_NO_LEADER_MS: i64 = 2_000;
 /// After this long without a leader, the last known state of the brokers says nothing.
-const MIN_UNKNOWN_STATE_MS: i64 = 60_000;
+const BROKER_STATE_EXPIRY_MS: i64 = 60_000;
 
 #[derive(Debug, Default)]
 pub(super) struct NodeTracker {
@@ -92,7 +92,7 @@ impl HistoryRecorder {
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
             let index = self.push_event(ClusterEventKind::Broker(id, change), record, self.selects(Id::Broker(id)));
             self.events[index].release_change = release;
-            self.attribute_transitions();
+            self.flush_transitions();
             index
         });
         if state != old_state {
@@ -152,8 +152,8 @@ impl HistoryRecorder {
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
         let registration = self.empty_image.records().controller_record(controller.registration)?;
-        match (controller.decommission.is_some(), FeatureRangeForm::from_registration(&registration)) {
-            (true, FeatureRangeForm::Kept) => Some(ControllerChange::Decommissioned),
+        match (controller.decommission_record.is_some(), FeatureRangeForm::from_registration(&registration)) {
+            (true, FeatureRangeForm::Original) => Some(ControllerChange::Decommissioned),
             (true, FeatureRangeForm::Missing) => Some(ControllerChange::DecommissionedWithoutRanges),
             (true, FeatureRangeForm::Permissive) => Some(ControllerChange::DecommissionedPermissive),
             (false, FeatureRangeForm::Permissive) => Some(ControllerChange::DecommissionedUnmarked),
@@ -185,7 +185,7 @@ impl HistoryRecorder {
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
-        self.attribute_transitions();
+        self.flush_transitions();
         let index = self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Controller(id)));
         self.events[index].release_change = release;
     }
@@ -215,7 +215,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
-        self.attribute_transitions();
+        self.flush_transitions();
         let (leader, epoch, start) = (new.leader, new.epoch, self.log_point_of(new.record));
         let silent_since =
             self.previous_batch_end.filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);
@@ -226,7 +226,7 @@ impl HistoryRecorder {
         }
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
-            let is_long = start.millis_since(last) >= MIN_UNKNOWN_STATE_MS;
+            let is_long = start.millis_since(last) >= BROKER_STATE_EXPIRY_MS;
             for kind in [IntervalKind::NoQuorumLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
                 let interval = self.open_interval(kind, last);
                 self.close_interval(interval, start);

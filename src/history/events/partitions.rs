@@ -35,7 +35,7 @@ pub(super) struct PartitionTracker {
     /// How many partitions have replicas out of sync.
     out_of_sync_count: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    min_out_of_sync_count: u64,
+    preexisting_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
     initial_out_of_sync_interval: Option<usize>,
     new_out_of_sync_interval: Option<usize>,
@@ -132,14 +132,14 @@ impl HistoryRecorder {
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
         self.partitions.topic_names.insert(topic.id(), topic.name().clone());
         if !self.is_before_history {
-            self.attribute_transitions();
+            self.flush_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
             self.push_event(kind, record, self.selects(Id::Topic(topic.id())));
         }
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
-        self.attribute_transitions();
+        self.flush_transitions();
         let (id, point) = (topic.id(), self.log_point_of(record));
         let mut is_selected = self.selects(Id::Topic(id));
         for partition in topic.partitions() {
@@ -172,7 +172,7 @@ impl HistoryRecorder {
 
     /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
     fn add_partitions_to_event(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
-        self.attribute_transitions();
+        self.flush_transitions();
         let (first, last) =
             (partitions.first()?.creation_record(), self.log_point_of(partitions.last()?.creation_record()));
         let continues = self.last_unemitted_event().is_some_and(|event| {
@@ -217,7 +217,7 @@ impl HistoryRecorder {
     }
 
     /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
-    pub(super) fn attribute_transitions(&mut self) {
+    pub(super) fn flush_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
         let Some(first) = self.partitions.pending_transitions.first().map(|first| self.log_point_of(first.record))
         else {
@@ -332,7 +332,7 @@ impl HistoryRecorder {
     /// Opens the interval of the partitions that are out of sync where the log begins.
     pub(super) fn open_initial_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync_count;
-        self.partitions.min_out_of_sync_count = peak;
+        self.partitions.preexisting_out_of_sync_count = peak;
         self.partitions.initial_out_of_sync_interval =
             (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
     }
@@ -344,7 +344,7 @@ impl HistoryRecorder {
         if was_out_of_sync == is_out_of_sync || self.is_before_history {
             return;
         }
-        if count > self.partitions.min_out_of_sync_count {
+        if count > self.partitions.preexisting_out_of_sync_count {
             let open = self.partitions.new_out_of_sync_interval;
             let index = open
                 .unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.log_point_of(record)));
@@ -355,7 +355,7 @@ impl HistoryRecorder {
             return;
         }
         let state = &mut self.partitions;
-        state.min_out_of_sync_count = count;
+        state.preexisting_out_of_sync_count = count;
         for index in [state.new_out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)]
         {
             index.into_iter().for_each(|index| self.close_interval(index, self.log_point_of(record)));

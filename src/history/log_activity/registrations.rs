@@ -63,7 +63,8 @@ pub struct Flapping {
     pub first: Registration,
     pub last: Registration,
     /// How often an earlier process registered again after another one, which means that they share a node id.
-    pub reappearances: u64,
+    #[serde(rename = "reappearances")]
+    pub id_conflicts: u64,
 }
 
 impl Flapping {
@@ -87,10 +88,10 @@ impl NodeRegistrations {
         let runs = self.registrations.chunk_by(near).map(summarize_run);
         let run = runs
             .flatten()
-            .filter(|run| run.restarts >= Self::MIN_FLAPPING_RESTARTS || run.reappearances > 0)
+            .filter(|run| run.restarts >= Self::MIN_FLAPPING_RESTARTS || run.id_conflicts > 0)
             .max_by_key(|run| (run.restarts, std::cmp::Reverse(run.first.offset)));
         // Processes may alternate hours apart.
-        run.or_else(|| summarize_run(&self.registrations).filter(|all| all.reappearances > 0))
+        run.or_else(|| summarize_run(&self.registrations).filter(|all| all.id_conflicts > 0))
     }
 }
 
@@ -100,7 +101,12 @@ fn summarize_run(registrations: &[Registration]) -> Option<Flapping> {
     let process_switches =
         || registrations.chunk_by(|a, b| a.process_index == b.process_index).filter_map(<[_]>::first);
     let reappearances = process_switches().filter(|switch| !seen.insert(switch.process_index)).count() as u64;
-    Some(Flapping { restarts: process_switches().skip(1).count() as u64, first: *first, last: *last, reappearances })
+    Some(Flapping {
+        restarts: process_switches().skip(1).count() as u64,
+        first: *first,
+        last: *last,
+        id_conflicts: reappearances,
+    })
 }
 
 /// Collects registrations.

@@ -102,7 +102,7 @@ struct PositionedEvent {
 
 impl Shutdown {
     /// The controller of a combined node stops within a minute of its broker.
-    pub(crate) const MAX_NODE_STOP_MS: i64 = 60_000;
+    pub(crate) const MAX_CONTROLLER_STOP_LAG_MS: i64 = 60_000;
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
         let LogTail { events_newest_first, partition_election_time, controller_restart } = read_log_tail(log);
@@ -196,7 +196,7 @@ impl Shutdown {
         // A registration or election implies an active controller.
         let has_kept_running = self.has_later_partition_elections || self.has_reregistered_broker();
         if has_kept_running
-            || self.ms_to_end_ignoring_cutoff > Self::MAX_NODE_STOP_MS
+            || self.ms_to_end_ignoring_cutoff > Self::MAX_CONTROLLER_STOP_LAG_MS
             || self.has_crashed_broker(before)
         {
             return false;
@@ -347,7 +347,7 @@ fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
 /// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_DEPARTURE_GAP_MS`.
 fn uptime_ms_after_cutoff(log: &Log) -> i64 {
     let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else { return 0 };
-    let from = log.split_batches_at(until).0.saturating_sub(1);
+    let from = log.split_index_and_straddlers(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
     let Some(mut last) = batches.next() else { return 0 };

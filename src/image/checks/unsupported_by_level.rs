@@ -28,7 +28,7 @@ pub(crate) fn check(log: &Log, image: &Image, defects: &mut Defects) {
     let message =
         format!("the state has {kinds}, which metadata.version {} cannot express", MetadataVersionText(level));
     defects.push(
-        Defect::new(Code::UnwritableState, record_location(log, set), message)
+        Defect::new(Code::UnrepresentableState, record_location(log, set), message)
             .conflicts_with(record_location(log, first), "the first such record")
             .kafka_behavior(
                 "no controller starts: it rewrites the state at that level while loading, and fails because metadata \

@@ -66,10 +66,10 @@ impl Observer for NoObserver {
     }
 }
 
-/// Ignores all events, but disables bulk application so that each change can be filtered.
-pub(crate) struct SequentialNoObserver;
+/// Ignores all events, but keeps partition changes from being deferred, so that each can be filtered.
+pub(crate) struct NoDeferralObserver;
 
-impl Observer for SequentialNoObserver {
+impl Observer for NoDeferralObserver {
     fn event_filter(&self) -> EventFilter {
         EventFilter::BulkNewPartitions
     }

@@ -171,7 +171,7 @@ impl RecordRun {
         let applies = |offset| in_snapshot || (offset >= log.first_applied_offset() && log.is_within_cutoff(offset));
         let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
-        if !log.uses_only_typed_readers() && !log.schemas().uses_builtin_layout(api_key, version) {
+        if !log.uses_only_builtin_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
         }
         let (mut last, mut tally) = (first.offset, TypeTally::default());
@@ -181,7 +181,7 @@ impl RecordRun {
                 all.reserve_exact(*expected_partitions);
                 while let Some(record) = records.peek_fast()
                     && applies(record.offset)
-                    && let Some((record_version, read)) = record::read_partition(record.value.unwrap_or_default())
+                    && let Some((record_version, read)) = record::read_partition_fast(record.value.unwrap_or_default())
                     && record_version == version
                     && *topic.get_or_insert(read.topic_id) == read.topic_id
                     && all.last().is_none_or(|before: &Partition| before.id() < read.partition_id)
@@ -202,7 +202,7 @@ impl RecordRun {
                 while let Some(record) = records.peek_fast()
                     && applies(record.offset)
                     && let Some((record_version, read)) =
-                        record::read_partition_change(record.value.unwrap_or_default())
+                        record::read_partition_change_fast(record.value.unwrap_or_default())
                     && record_version == version
                 {
                     all.push((read.topic_id, read.partition_id, record.reference));

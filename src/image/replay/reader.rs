@@ -189,11 +189,11 @@ impl<'a> ReplayContext<'a> {
                     &decoded,
                     self.result.last_metadata_version,
                 );
-                self.result.may_have_missed_level |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
+                self.result.may_lack_metadata_version |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
-            if decoded.is_lost_to_image() {
+            if decoded.is_data_loss() {
                 defect = defect.lost(single_record_loss(record, in_snapshot));
                 self.observer.on_undecodable(handle, &defect);
             }

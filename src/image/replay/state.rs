@@ -1,7 +1,7 @@
 //! The result of one pass over a log: the image, record counts and defects.
 
 use super::context::{ReplayContext, ReplayResult};
-use super::observer::{ChangeCallback, EventFilter, NoObserver, Observer, SequentialNoObserver};
+use super::observer::{ChangeCallback, EventFilter, NoDeferralObserver, NoObserver, Observer};
 use super::tally::Tally;
 use super::transactions::Replay;
 use super::unapplied::NewerKafkaRecords;
@@ -76,7 +76,7 @@ impl State {
     }
 
     /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
-    pub(crate) fn with_problems(&self, problems: &Problems) -> Self {
+    pub(crate) fn with_defects_from(&self, problems: &Problems) -> Self {
         let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
         Self { defects, diagnosed_problems: problems.stored().into(), ..self.clone() }
     }
@@ -191,11 +191,11 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Returns the state after also reading the batches from index `from_batch` on, filtered by `filter`.
-    pub(crate) fn state_after_filtered_rest(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+    pub(crate) fn finish_copy_filtered(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.result.clone();
         result.record_filter = filter;
-        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, SequentialNoObserver);
+        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, NoDeferralObserver);
         pass.read_batches(from_batch..log.batch_count());
         pass.finish()
     }
@@ -208,11 +208,11 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Returns the resulting state and the observer.
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        let is_level_certain = self.result.is_level_certain();
+        let is_version_known = self.result.is_metadata_version_known();
         let ReplayResult { record_defects: mut replayed, snapshot_tally, log_tally, mut newer_kafka_records, .. } =
             self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
-        final_state::check(&image, open, is_level_certain, &mut replayed);
+        final_state::check(&image, open, is_version_known, &mut replayed);
         let mut defects = self.log.defects().clone();
         defects.extend(replayed);
         defect_refinement::refine_defects(&mut defects, &image);

@@ -28,7 +28,7 @@ impl NewerKafkaRecords {
     ) {
         let is_newer = match record {
             DecodedRecord::SuppliedIncompatible(..) => true,
-            DecodedRecord::SuppliedOnlyType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
+            DecodedRecord::SuppliedNewType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
             DecodedRecord::Undecodable(error) => match error {
                 ParseError::UnknownVersion(_) => true,
                 ParseError::UnknownType(frame) => describe_retired_type(frame.api_key).is_none(),

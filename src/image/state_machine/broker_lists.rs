@@ -28,7 +28,7 @@ impl BrokerBloomFilter {
     /// The total number of bits used.
     pub(crate) const BITS: u32 = Self::ID_BITS + 1;
     const ID_BITS: u32 = 23;
-    /// Set if every id is in `0..IDS` and every list contains only replicas.
+    /// Set if every id is in `0..ID_BITS` and every list contains only replicas.
     const EXACT_FLAG: u32 = 1 << Self::ID_BITS;
 
     #[inline(always)]

@@ -93,7 +93,7 @@ pub struct Controller {
     pub registration: RecordRef,
     /// Set while its registration lists `__decommissioned_controller`: the first such record after the last normal
     /// registration.
-    pub decommission: Option<RecordRef>,
+    pub decommission_record: Option<RecordRef>,
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
@@ -291,12 +291,12 @@ impl Cluster {
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
             record.features.iter().any(|f| f.name.bytes() == decommission_marker::DECOMMISSIONED_FEATURE.as_bytes());
-        let decommission = is_decommissioned.then(|| old.and_then(|c| c.decommission).unwrap_or(handle));
+        let decommission = is_decommissioned.then(|| old.and_then(|c| c.decommission_record).unwrap_or(handle));
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,
             registration: handle,
-            decommission,
+            decommission_record: decommission,
         });
         let before = self.controllers.insert(controller.id, controller.clone());
         Ok(Change::Controller { id: controller.id, before, after: Some(controller) })

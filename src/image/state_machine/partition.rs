@@ -514,7 +514,7 @@ impl<'a> RecordResolver<'a> {
     pub(crate) fn partition_view(self, partition: &'a Partition) -> PartitionView<'a> {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
         if let PackedOrigins::Compact { created, isr, .. } = partition.packed_origins
-            && let Some((_, record)) = record::read_partition(self.value(created).unwrap_or_default())
+            && let Some((_, record)) = record::read_partition_fast(self.value(created).unwrap_or_default())
         {
             return PartitionView {
                 partition,

@@ -379,7 +379,7 @@ impl Topics {
         records: RecordResolver<'_>,
     ) -> Result<Change, Conflict> {
         let topic = self.slot(record.topic_id).and_then(|slot| self.topics.get_mut(slot)).map(Arc::make_mut);
-        let partition = partition_to_change(topic, handle, record)?;
+        let partition = find_partition_mut(topic, handle, record)?;
         let before = partition.clone();
         partition.merge(handle, record, records)?;
         self.partition_counts.remove(&before);
@@ -413,7 +413,7 @@ impl Topics {
         deferred: &mut [DeferredPartitionChange],
         records: RecordResolver<'_>,
     ) -> Vec<NonRoutineOutcome> {
-        let (counts, mut notable) = apply_deferred(&mut self.topics.slots, 0, deferred, records);
+        let (counts, mut notable) = apply_to_slots(&mut self.topics.slots, 0, deferred, records);
         self.partition_counts.merge(counts);
         notable.sort_unstable_by_key(|(n, _)| *n);
         notable.into_iter().map(|(_, notable)| notable).collect()
@@ -478,7 +478,7 @@ impl Topics {
 
 /// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the counts,
 /// and the notable changes with their queue positions.
-fn apply_deferred(
+fn apply_to_slots(
     slots: &mut [Option<Arc<Topic>>],
     first: usize,
     deferred: &mut [DeferredPartitionChange],
@@ -497,8 +497,8 @@ fn apply_deferred(
         }
         let (low_changes, high_changes) = deferred.split_at_mut(count);
         let ((mut counts, mut notable), others) = rayon::join(
-            || apply_deferred(low, first, low_changes, records),
-            || apply_deferred(high, middle, high_changes, records),
+            || apply_to_slots(low, first, low_changes, records),
+            || apply_to_slots(high, middle, high_changes, records),
         );
         counts.merge(others.0);
         notable.extend(others.1);
@@ -517,10 +517,11 @@ fn apply_deferred(
         let slot = changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
         for &DeferredPartitionChange { queue_index, handle, .. } in changes {
-            let Some((_, record)) = record::read_partition_change(records.value(handle).unwrap_or_default()) else {
+            let Some((_, record)) = record::read_partition_change_fast(records.value(handle).unwrap_or_default())
+            else {
                 continue;
             };
-            let applied = partition_to_change(topic.as_deref_mut(), handle, &record).and_then(|partition| {
+            let applied = find_partition_mut(topic.as_deref_mut(), handle, &record).and_then(|partition| {
                 let before = partition.clone();
                 partition.merge(handle, &record, records)?;
                 counts.remove(&before);
@@ -541,7 +542,7 @@ fn apply_deferred(
 
 /// The partition that a change is for.
 #[inline(always)]
-fn partition_to_change<'t>(
+fn find_partition_mut<'t>(
     topic: Option<&'t mut Topic>,
     handle: RecordRef,
     record: &PartitionChangeRecord<'_>,

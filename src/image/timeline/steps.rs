@@ -20,7 +20,7 @@ impl Timeline {
     pub fn step(&self, from: Offset, step_size: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log();
         let (start, end) = (log.segments().first().map(|file| file.batch_indexes.start), log.batch_count());
-        let (beyond, _) = log.split_batches_at(from);
+        let (beyond, _) = log.split_index_and_straddlers(from);
         let indexes = if forward {
             Either::Left(beyond..end)
         } else {
@@ -29,7 +29,7 @@ impl Timeline {
         let mut found = None;
         for index in indexes {
             let batch = log.batch(index).filter(Batch::may_be_applied);
-            found = batch.and_then(|batch| find_stop(batch, from, step_size, forward));
+            found = batch.and_then(|batch| find_step_target(batch, from, step_size, forward));
             if found.is_some() {
                 break;
             }
@@ -52,7 +52,7 @@ fn nearest_offset(from: Offset, forward: bool, moments: impl Iterator<Item = Off
 }
 
 /// Where a step stops in a batch: at its next record other than a NoOpRecord, or at its end if it has such a record.
-fn find_stop(batch: Batch<'_>, from: Offset, step_size: StepSize, forward: bool) -> Option<Offset> {
+fn find_step_target(batch: Batch<'_>, from: Offset, step_size: StepSize, forward: bool) -> Option<Offset> {
     let mut offsets = non_noop_records(batch).map(|record| record.offset);
     match step_size {
         StepSize::Record => nearest_offset(from, forward, offsets),

@@ -70,7 +70,7 @@ named! {
 /// The definition of a config.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Config {
+pub struct ConfigKey {
     /// Where it may be set.
     pub scope: Scope,
     /// Its key.
@@ -117,7 +117,7 @@ const SAMPLED_RELEASES: [Release; 8] = [
     Release::new(4, 4),
 ];
 
-impl Config {
+impl ConfigKey {
     /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
     /// ones are treated like the newest.
     pub(crate) fn exists_in_release(&self, release: Release) -> bool {
@@ -169,27 +169,27 @@ impl Config {
     }
 }
 
-static CONFIGS: LazyLock<Vec<Config>> = LazyLock::new(|| {
-    let mut configs: Vec<Config> = serde_json::from_str(include_str!("configs.json"))
+static CONFIGS: LazyLock<Vec<ConfigKey>> = LazyLock::new(|| {
+    let mut configs: Vec<ConfigKey> = serde_json::from_str(include_str!("configs.json"))
         .expect("the definitions are part of the program, and a test reads them");
     configs.sort_by_key(|c| (c.scope, c.name));
     configs
 });
 
 /// Every definition, by scope and name.
-pub fn all() -> &'static [Config] {
+pub fn all() -> &'static [ConfigKey] {
     &CONFIGS
 }
 
 /// The definition of a key in a scope.
-pub(crate) fn exact_definition(scope: Scope, name: &str) -> Option<&'static Config> {
+pub(crate) fn exact_definition(scope: Scope, name: &str) -> Option<&'static ConfigKey> {
     let found = all().binary_search_by(|c| (c.scope, c.name).cmp(&(scope, name)));
     found.ok().and_then(|index| all().get(index))
 }
 
 /// Looks up the definition of a resource's key. A broker key prefixed with `listener.name.LISTENER.`, and optionally a
 /// SASL mechanism, uses the definition of the bare key.
-pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static Config> {
+pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static ConfigKey> {
     let scope = Scope::from_resource_type(resource)?;
     if let Some(found) = exact_definition(scope, key) {
         return Some(found);
@@ -222,7 +222,7 @@ pub(crate) fn is_node_specific(name: &str) -> bool {
 /// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client config that brokers
 /// also define.
 // Kafka: a draft of 4.5 (KIP-1279).
-pub(crate) fn is_public_mirror_key(name: &str) -> bool {
+pub(crate) fn is_non_secret_mirror_key(name: &str) -> bool {
     const MIRROR_KEYS: [&str; 23] = [
         "acls.exclude",
         "acls.include",
@@ -249,28 +249,28 @@ pub(crate) fn is_public_mirror_key(name: &str) -> bool {
         "topics.include",
     ];
     let is_client_key = name.starts_with("ssl.") || name.starts_with("sasl.");
-    let is_public = |config: &Config| config.kind != Type::Password;
+    let is_public = |config: &ConfigKey| config.kind != Type::Password;
     MIRROR_KEYS.contains(&name) || (is_client_key && exact_definition(Scope::Broker, name).is_some_and(is_public))
 }
 
-pub(crate) fn inheriting_topic_configs(broker_name: &str) -> impl Iterator<Item = &'static Config> {
+pub(crate) fn inheriting_topic_configs(broker_name: &str) -> impl Iterator<Item = &'static ConfigKey> {
     all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
 }
 
 /// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
 /// never reach an image, and are lost with the next snapshot.
 // Kafka: DefaultSupportedConfigChecker of 4.4.0.
-pub(crate) fn is_kept_by_replay(resource: ConfigResourceType, name: &str) -> bool {
+pub(crate) fn survives_kafka_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
-        Some(scope) => exact_definition(scope, name).is_some_and(Config::is_in_latest_release),
+        Some(scope) => exact_definition(scope, name).is_some_and(ConfigKey::is_in_latest_release),
         // Only releases that know the type write it, and their checker is not out yet.
         None => resource == ConfigResourceType::CLUSTER_MIRROR,
     }
 }
 
-/// Like [`is_kept_by_replay`], for a specific older release (4.2 or later).
-pub(crate) fn is_kept_by_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
+/// Like [`survives_kafka_replay`], for a specific older release (4.2 or later).
+pub(crate) fn survives_kafka_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
         Some(scope) => exact_definition(scope, name).is_some_and(|config| config.exists_in_release(release)),
@@ -361,7 +361,7 @@ mod tests {
             (Resource::BROKER_LOGGER, "kafka", false),
             (Resource(0), "retention.ms", false),
         ] {
-            assert_eq!(is_kept_by_replay(resource, name), survives, "{resource} {name}");
+            assert_eq!(survives_kafka_replay(resource, name), survives, "{resource} {name}");
         }
     }
 }

@@ -3,7 +3,7 @@
 //! Kafka: `ConfigDef.parseType`, in `configs.json` the validators of `LogConfig` in 4.4.0, and in `validators.json`
 //! those of `AbstractKafkaConfig`, each under the first sampled release that has it.
 
-use super::{Config, Scope, Type, exact_definition};
+use super::{ConfigKey, Scope, Type, exact_definition};
 use crate::kafka::releases::Release;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -89,7 +89,7 @@ pub(crate) fn value_error_since_release(key: &str, value: &str, oldest: Release)
 
 /// Returns why a node of `release` does not start with this value in its `server.properties`, or `None` if it does.
 /// Only the type, range and allowed words are checked, and not how configs depend on each other.
-pub(crate) fn static_value_error(definition: &Config, value: &str, release: Release) -> Option<String> {
+pub(crate) fn static_value_error(definition: &ConfigKey, value: &str, release: Release) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
     // A masked value needs no exception: what is checked here is only masked if it is invalid.
     if !definition.exists_in_release(release) || value.contains("${") {
@@ -99,7 +99,7 @@ pub(crate) fn static_value_error(definition: &Config, value: &str, release: Rele
 }
 
 /// Whether the default of a broker config has this word, or some release allows it there, in any case.
-pub(crate) fn is_known_word(definition: &Config, word: &str) -> bool {
+pub(crate) fn is_known_word(definition: &ConfigKey, word: &str) -> bool {
     let validators = BROKER_VALIDATORS.get(definition.name).into_iter().flat_map(BTreeMap::values);
     let allowed =
         validators.flat_map(|validator| if let Validator::OneOf(allowed) = validator { &allowed[..] } else { &[] });
@@ -108,11 +108,11 @@ pub(crate) fn is_known_word(definition: &Config, word: &str) -> bool {
 }
 
 /// Like [`topic_value_error`], for a dynamic broker config.
-pub(super) fn dynamic_value_error(definition: &Config, value: &str) -> Option<String> {
+pub(super) fn dynamic_value_error(definition: &ConfigKey, value: &str) -> Option<String> {
     find_value_error(definition, value, &Validator::for_broker(definition.name, None))
 }
 
-fn find_value_error(definition: &Config, value: &str, validator: &Validator) -> Option<String> {
+fn find_value_error(definition: &ConfigKey, value: &str, validator: &Validator) -> Option<String> {
     // Java trims every character up to the space.
     let value = value.trim_matches(|c| c <= ' ');
     let integer =

@@ -8,7 +8,7 @@ pub(super) fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
     is_password_key(key)
         || is_prefixed_password_key(key)
         || match resource {
-            ConfigResourceType::CLUSTER_MIRROR => !configs::is_public_mirror_key(key),
+            ConfigResourceType::CLUSTER_MIRROR => !configs::is_non_secret_mirror_key(key),
             _ => configs::definition(resource, key).is_none() && (is_sensitive_name(key) || ends_in_key(key)),
         }
 }

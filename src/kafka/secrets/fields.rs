@@ -11,8 +11,8 @@ pub(crate) fn should_redact_field(data: &Struct<'_>, index: usize) -> bool {
 }
 
 /// Whether a masked bundle leaves out field `index` of `data`.
-pub(crate) fn should_mask_field(data: &Struct<'_>, index: usize) -> bool {
-    is_hidden(data, index, secrets::should_mask_config)
+pub(crate) fn bundle_masks_field(data: &Struct<'_>, index: usize) -> bool {
+    is_hidden(data, index, secrets::bundle_masks_config)
 }
 
 fn is_hidden(data: &Struct<'_>, index: usize, hides_config: fn(ConfigResourceType, &str, &str) -> bool) -> bool {

@@ -9,7 +9,7 @@ mod name_heuristics;
 mod server_properties;
 mod values;
 
-pub(crate) use fields::{field_value, should_mask_field, should_redact_field};
+pub(crate) use fields::{bundle_masks_field, field_value, should_redact_field};
 pub(crate) use server_properties::{mask_property, redact_free_text};
 
 use super::codes::ConfigResourceType;
@@ -37,7 +37,7 @@ pub(crate) fn is_placeholder_value(value: Option<&str>) -> bool {
 
 /// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on, so this includes any
 /// text under a broker key that Kafka does not define.
-pub(crate) fn should_mask_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+pub(crate) fn bundle_masks_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     /// Kafka's authorizer and drafts define these, outside the broker's own list.
     const EXTRA_KNOWN_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
     let is_known = configs::definition(resource, key).is_some() || EXTRA_KNOWN_KEYS.contains(&key);

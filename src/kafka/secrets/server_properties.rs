@@ -4,7 +4,7 @@
 //! can be recognized, so a value is kept only if it has the shape of its type. Any word could be a password, so a text is
 //! kept only if it is a path, a URL, a class, a word that Kafka knows, or a name that the checks compare with the metadata.
 
-use super::{REDACTED, should_mask_config};
+use super::{REDACTED, bundle_masks_config};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Type, parse_java_double};
 use itertools::Itertools as _;
@@ -43,7 +43,7 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let is_list = kind == Some(Type::List) || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
     let is_valid = match kind.filter(|_| !text.starts_with("${")) {
         _ if text.is_empty() => true,
-        _ if should_mask_config(ConfigResourceType::BROKER, key, value) => false,
+        _ if bundle_masks_config(ConfigResourceType::BROKER, key, value) => false,
         Some(Type::Int | Type::Short | Type::Long | Type::Double) => parse_java_double(text).is_some(),
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
         _ if is_list => return Some(mask_list(value, &is_harmless)),

@@ -27,7 +27,7 @@ pub(crate) struct DecompressionLimits {
 }
 
 /// The compressed bytes that [`LogOptions::decompression_budget`] covers: 1 MiB.
-const INPUT_BYTES_COVERED_BY_BUDGET: u64 = 1 << 20;
+const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
 const BUDGET_PER_INPUT_BYTE: u64 = 128;
 /// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
@@ -40,8 +40,8 @@ const FILE_COST: u64 = 4 << 10;
 /// Minimum size of a record frame, in bytes.
 const MIN_RECORD_SIZE: u64 = 7;
 /// After this many rejected batches, further ones are limited by [`MAX_RATIO_AFTER_REJECTIONS`].
-const MAX_FULL_SIZE_ATTEMPTS: u32 = 8;
-/// Maximum expansion ratio after [`MAX_FULL_SIZE_ATTEMPTS`] rejections.
+const REJECTIONS_BEFORE_RATIO_LIMIT: u32 = 8;
+/// Maximum expansion ratio after [`REJECTIONS_BEFORE_RATIO_LIMIT`] rejections.
 const MAX_RATIO_AFTER_REJECTIONS: u64 = 64;
 
 impl DecompressionLimits {
@@ -68,7 +68,7 @@ impl DecompressionLimits {
 
     /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget. `records` gives the
     /// count and bytes of the records that add to the image.
-    pub(crate) fn try_charge_uncompressed(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
+    pub(crate) fn try_charge_plain_batch(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
         if !self.is_file_compressed {
             return true;
         }
@@ -78,14 +78,14 @@ impl DecompressionLimits {
 
     /// Returns the decompression limit for a batch with `bytes` of compressed records.
     fn next_batch_limit(&mut self, bytes: u64) -> u64 {
-        let before = self.compressed_bytes_seen.max(INPUT_BYTES_COVERED_BY_BUDGET);
+        let before = self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET);
         self.compressed_bytes_seen = self.compressed_bytes_seen.saturating_add(bytes);
-        let more = self.compressed_bytes_seen.max(INPUT_BYTES_COVERED_BY_BUDGET).saturating_sub(before);
+        let more = self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET).saturating_sub(before);
         if !self.is_budget_fixed {
             self.lease.budget().add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         }
         let limit = self.max_batch_bytes.min(self.lease.budget().remaining());
-        if self.rejected_batch_count < MAX_FULL_SIZE_ATTEMPTS {
+        if self.rejected_batch_count < REJECTIONS_BEFORE_RATIO_LIMIT {
             return limit;
         }
         limit.min(bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))

@@ -74,7 +74,7 @@ impl ScannedFile {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.try_charge_uncompressed(|| weighted_count_and_bytes(batch, buffer)) {
+            if !limits.try_charge_plain_batch(|| image_record_count_and_bytes(batch, buffer)) {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
@@ -221,7 +221,7 @@ impl ScannedFile {
 
 /// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
 /// one, since they have no name and need a fifth of the memory at most.
-fn weighted_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
+fn image_record_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     let records =
         uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {

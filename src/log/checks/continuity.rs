@@ -37,7 +37,7 @@ struct ContinuityChecker<'a> {
     /// The inferred offset ranges of untrusted batches, by file and position.
     untrusted_batch_ranges: HashMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
-    misnumbered_files: HashSet<&'a Path>,
+    bad_first_offset_files: HashSet<&'a Path>,
 }
 
 /// A batch at an unexpected offset.
@@ -95,7 +95,7 @@ pub(crate) fn check_continuity<'a>(
     if !checker.untrusted_batch_ranges.is_empty() {
         defects.update_each(|defect| checker.set_inferred_loss(defect));
     }
-    checker.misnumbered_files
+    checker.bad_first_offset_files
 }
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
@@ -136,7 +136,7 @@ impl<'a> ContinuityChecker<'a> {
         }
         self.next_offset = Some(entry.base_offset);
         if before.position == Position(0) {
-            self.misnumbered_files.insert(&file.path);
+            self.bad_first_offset_files.insert(&file.path);
         }
         let found = before.base_offset;
         let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");

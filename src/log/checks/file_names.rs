@@ -40,7 +40,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
     };
     let Some(correct_name) = correct_name else {
         let message = format!("{name} is not named after its offset, as Kafka requires");
-        let segment = name.ends_with(".log").then(|| identify_misnamed_segment(storage, path)).flatten();
+        let segment = name.ends_with(".log").then(|| read_base_and_correct_name(storage, path)).flatten();
         let defect = Defect::new(Code::MisnamedFile, Location::file(path), message).kafka_behavior("refuses to start");
         return Some(match segment {
             Some((_, correct_name)) => defect.suggest_rename(path, &correct_name),
@@ -58,7 +58,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
 }
 
 /// Returns the base offset and correct name of a misnamed segment; `None` if that name is taken.
-fn identify_misnamed_segment(storage: &Storage, path: &Path) -> Option<(Offset, String)> {
+fn read_base_and_correct_name(storage: &Storage, path: &Path) -> Option<(Offset, String)> {
     if !storage.is_file(path) || !matches!(sniff_content(storage, path), Ok(FileContent::Segment)) {
         return None;
     }
@@ -75,7 +75,7 @@ pub(super) fn find_misnamed_continuation<'a>(
     end: Offset,
 ) -> Option<(&'a PathBuf, String)> {
     let ends = paths.iter().filter_map(|path| {
-        let (base, correct_name) = identify_misnamed_segment(storage, path).filter(|(base, _)| *base <= end)?;
+        let (base, correct_name) = read_base_and_correct_name(storage, path).filter(|(base, _)| *base <= end)?;
         let next = read_segment_end(storage, path, base)?;
         (next > end).then_some((next, path, correct_name))
     });

@@ -89,7 +89,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
         let base = first.base_offset;
         let message = format!("the snapshot's first batch has offset {base} instead of 0");
         defects.push(
-            Defect::new(Code::SnapshotMismatch, file.batch_location(first), message)
+            Defect::new(Code::SnapshotIdMismatch, file.batch_location(first), message)
                 .expected_found(0, base)
                 .kafka_behavior("does not look at offsets in a snapshot"),
         );
@@ -107,7 +107,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
             message.push_str(&format!(", and {more} more like it"));
         }
         defects.push(
-            Defect::new(Code::SnapshotMismatch, file.batch_location(first), message)
+            Defect::new(Code::SnapshotIdMismatch, file.batch_location(first), message)
                 .expected_found(named_epoch, epoch)
                 .kafka_behavior("uses only the file name"),
         );
@@ -119,7 +119,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
 fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
     let ends_snapshot = defect.code == Code::TruncatedBatch
         || tail_reads_as_eof && matches!(defect.code, Code::ZeroTail | Code::NotABatch);
-    defect.effect = ends_snapshot.then_some(StartupEffect::LoadsPartialSnapshot);
+    defect.startup_effect = ends_snapshot.then_some(StartupEffect::LoadsPartialSnapshot);
     let kafka_behavior = match defect.code {
         _ if ends_snapshot => "silently treats this as the end of the snapshot",
         Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic => {
@@ -168,7 +168,7 @@ pub(crate) fn check_and_find_replay_start(
     } else if !snapshot.kind.is_bootstrap() && end > log_end {
         let message = compare("goes further than") + ", which has a later epoch: they have diverged";
         let kafka = "starts with both, and its controller resigns whenever it becomes active";
-        let defect = conflict(Defect::new(Code::SnapshotMismatch, snapshot.location(), message));
+        let defect = conflict(Defect::new(Code::SnapshotIdMismatch, snapshot.location(), message));
         defects.push(defect.startup_effect(StartupEffect::FailsAfterLoading, kafka));
     } else if let Some((file, entry)) =
         batches().find(|(_, entry)| entry.base_offset < end && end < entry.next_offset())
@@ -210,7 +210,7 @@ fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> O
         last.last_offset(),
         Rfc3339(last.max_timestamp),
     );
-    let defect = Defect::new(Code::SnapshotMismatch, snapshot.location(), summary)
+    let defect = Defect::new(Code::SnapshotIdMismatch, snapshot.location(), summary)
         .severity(Severity::Warning)
         .lost(DataLoss { first_and_last_offset: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
         .kafka_behavior("uses the name, and drops the whole log at start");

@@ -14,7 +14,7 @@ use crate::log::batch::torn_tail::{Tail, uncompressed_records};
 use std::sync::Arc;
 
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
-const MAX_LISTED_BATCHES: usize = 1000;
+const MAX_STORED_SALVAGEABLE: usize = 1000;
 
 /// Searches the tail for intact batches. With `apply`, they are added to the file's batches, and so are the complete
 /// records of a truncated batch.
@@ -30,7 +30,7 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
             file.tail = Tail::Garbage("the declared length exceeds the file");
         }
         file.salvageable_count = file.salvageable_count.saturating_add(1);
-        if file.first_salvageable.len() < MAX_LISTED_BATCHES {
+        if file.first_salvageable.len() < MAX_STORED_SALVAGEABLE {
             file.first_salvageable.push(salvageable_batch(position, &header, Some(header.crc)));
         }
         if should_apply {

@@ -44,7 +44,7 @@ pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, 
 
 /// Marks the log batches that may be applied, and returns where Kafka would truncate. `first_invalid` is the first
 /// file that is named like a segment but is not one, with the number of segments before it.
-pub(crate) fn mark_and_find_truncation(
+pub(crate) fn mark_applicable_and_find_truncation(
     segments: &mut [ScannedFile],
     first_invalid: Option<(usize, Location)>,
     trust: TrustMode,

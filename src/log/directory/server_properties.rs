@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
-pub(crate) const GIVEN_CONFIG_IN_BUNDLE: &str = "given-server.properties";
+pub(crate) const BUNDLED_USER_CONFIG_FILE: &str = "given-server.properties";
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;
@@ -63,7 +63,7 @@ impl ServerProperties {
     }
 
     /// `metadata.log.dir` if it is set, then the other `log.dirs`.
-    pub(crate) fn all_dirs(&self) -> Vec<&Path> {
+    pub(crate) fn metadata_and_log_dirs(&self) -> Vec<&Path> {
         let mut dirs: Vec<_> = self.log_dirs().into_iter().flatten().map(Path::new).collect();
         if let Some(first) = self.get("metadata.log.dir").map(|dir| Path::new(dir.trim())) {
             if let Some(index) = dirs.iter().position(|dir| *dir == first) {

@@ -9,7 +9,7 @@ use crate::base::ids::Offset;
 use crate::base::text::counted;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::ScannedFile;
-use crate::log::damage::trust_mode::mark_and_find_truncation;
+use crate::log::damage::trust_mode::mark_applicable_and_find_truncation;
 use crate::log::directory::file_type::FileContent;
 use crate::log::directory::listing::DirListing;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, Log, TrustMode};
@@ -66,7 +66,7 @@ pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirLis
         }
     }
     let added = segments.len() - live_count;
-    mark_and_find_truncation(&mut segments[..added], None, TrustMode::VerifiedOnly);
+    mark_applicable_and_find_truncation(&mut segments[..added], None, TrustMode::VerifiedOnly);
     let start = segments.first().and_then(|file| file.kind.base_offset()).unwrap_or(log_start);
     let oldest_snapshot = deleted.iter().rev().filter(|_| start.0 > 0).find_map(|(kind, path)| {
         let FileKind::Snapshot { snapshot_end: end, epoch } = *kind else { return None };

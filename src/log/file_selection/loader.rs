@@ -33,7 +33,7 @@ pub(super) struct LogLoader {
 pub(super) enum LoadOutcome {
     File(Box<ScannedFile>),
     /// It has the name of a segment but no batch, so Kafka truncates the log there.
-    SegmentWithoutBatches,
+    InvalidSegment,
     Ignored,
 }
 
@@ -139,8 +139,8 @@ impl LogLoader {
                 "truncates the whole segment at start and deletes all later segments",
             ),
         };
-        let loaded = if defect.effect == Some(StartupEffect::Truncates) {
-            LoadOutcome::SegmentWithoutBatches
+        let loaded = if defect.startup_effect == Some(StartupEffect::Truncates) {
+            LoadOutcome::InvalidSegment
         } else {
             LoadOutcome::Ignored
         };

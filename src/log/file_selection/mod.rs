@@ -41,7 +41,7 @@ impl Log {
     }
 
     /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
-    pub(crate) fn open_bare_log_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
+    pub(crate) fn open_without_metadata_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.open_storage(log_dir)?;
         // Not every release leaves that file, and a damaged one is reported with the other side files.
         open_file(&storage, &log_dir.join("bootstrap.checkpoint"), options).or_else(|_| {
@@ -53,7 +53,11 @@ impl Log {
 }
 
 /// Reads one file by itself, with the intact batches that follow damage.
-pub(crate) fn scan_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<(FileContent, ScannedFile)> {
+pub(crate) fn scan_and_salvage_file(
+    storage: &Storage,
+    path: &Path,
+    options: &LogOptions,
+) -> Result<(FileContent, ScannedFile)> {
     LogLoader::new(storage, path, None, &LogOptions { trust: TrustMode::AllReadable, ..options.clone() })
         .read(path, false)
 }
@@ -73,7 +77,7 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     });
     match (metadata_dirs.as_slice(), emptied_dirs.as_slice(), log_dirs.as_slice()) {
         ([dir], ..) | ([], [dir], _) => open_dir(storage, path, dir, options).map(|log| Log { unreadable_dirs, ..log }),
-        ([], [], [dir]) => Log::open_bare_log_dir(dir, options),
+        ([], [], [dir]) => Log::open_without_metadata_dir(dir, options),
         ([], [], []) => match unreadable_dirs.first() {
             Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
             None => open_single_archive_member(storage, path, options),
@@ -104,7 +108,8 @@ fn open_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log
     match loader.read(path, options.follow)? {
         (FileContent::Segment, segment) => {
             let mut segments = vec![segment];
-            loader.log.startup_truncation = trust_mode::mark_and_find_truncation(&mut segments, None, options.trust);
+            loader.log.startup_truncation =
+                trust_mode::mark_applicable_and_find_truncation(&mut segments, None, options.trust);
             loader.finish(None, segments)
         }
         (FileContent::Snapshot, snapshot) => loader.finish(Some(snapshot), Vec::new()),
@@ -133,13 +138,14 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
         let is_growing = options.follow && index + 1 == listing.segments.len();
         match loader.read_or_ignore(path, FileContent::Segment, is_growing)? {
             LoadOutcome::File(file) => segments.push(*file),
-            LoadOutcome::SegmentWithoutBatches if first_invalid.is_none() => {
+            LoadOutcome::InvalidSegment if first_invalid.is_none() => {
                 first_invalid = Some((segments.len(), Location::new(&path.as_path().into(), Position(0), *base)));
             }
             _ => {}
         }
     }
-    loader.log.startup_truncation = trust_mode::mark_and_find_truncation(&mut segments, first_invalid, options.trust);
+    loader.log.startup_truncation =
+        trust_mode::mark_applicable_and_find_truncation(&mut segments, first_invalid, options.trust);
     deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {

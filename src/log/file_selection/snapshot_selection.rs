@@ -159,7 +159,7 @@ fn fall_back_to_incomplete(
         let has_data = file.entries.iter().any(|entry| entry.is_valid_v2() && !entry.has_flag(BatchEntry::CONTROL));
         if file.last_contained_time.is_some() && !has_data {
             let kafka = "loads what is there, and 4.x then stops: it has no metadata.version";
-            defect = defect.startup_effect(StartupEffect::FailsLoading, kafka);
+            defect = defect.startup_effect(StartupEffect::FailsInSnapshot, kafka);
         }
         loader.log.defects.push(defect);
     }

@@ -105,7 +105,7 @@ fn renamed_snapshot_is_detected_by_timestamp() {
     };
     let renamed = open_with_time(TIME.0 - 1);
     let codes = codes(&renamed);
-    assert_eq!(codes, [Code::SnapshotAhead, Code::SnapshotMismatch]);
+    assert_eq!(codes, [Code::SnapshotAhead, Code::SnapshotIdMismatch]);
     let mismatch = &renamed.defects().stored()[1];
     let lost = mismatch.lost.as_ref().and_then(|lost| lost.first_and_last_offset);
     assert_eq!((mismatch.severity, lost), (Severity::Warning, Some((Offset(0), Offset(5)))));

@@ -15,7 +15,7 @@ const KAFKA_3_9_MAX_LEVEL: i16 = 21;
 #[derive(Debug)]
 pub struct UncleanElectionPolicy<'a> {
     image: &'a Image,
-    is_supported: bool,
+    is_config_honored: bool,
     enabled_by_default: bool,
     is_default_known: bool,
 }
@@ -29,7 +29,7 @@ impl<'a> UncleanElectionPolicy<'a> {
         let source = first.as_ref().map(|setting| setting.source);
         Self {
             image,
-            is_supported: max_metadata_version(image, leader).is_none_or(|level| level >= KAFKA_3_9_MAX_LEVEL),
+            is_config_honored: max_metadata_version(image, leader).is_none_or(|level| level >= KAFKA_3_9_MAX_LEVEL),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -37,13 +37,13 @@ impl<'a> UncleanElectionPolicy<'a> {
 
     /// Whether unclean elections are enabled for a topic.
     pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
-        self.is_supported && self.topic_override(topic).unwrap_or(self.enabled_by_default)
+        self.is_config_honored && self.topic_override(topic).unwrap_or(self.enabled_by_default)
     }
 
     /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
     /// which is not in the log.
     pub(crate) fn is_setting_known(&self, topic: &Topic) -> bool {
-        !self.is_supported || self.is_default_known || self.topic_override(topic).is_some()
+        !self.is_config_honored || self.is_default_known || self.topic_override(topic).is_some()
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {

@@ -4,7 +4,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{join_and, named};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{self, Config};
+use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets::{REDACTED, is_secret_static_config};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
@@ -67,7 +67,7 @@ named! {
         /// Brokers run with different values.
         Differs = "differs",
         /// The static values differ, but are overridden.
-        Overridden = "overridden",
+        DiffersOverridden = "overridden",
         /// Each node has its own value by nature, like `node.id`.
         PerNode = "per-node",
         Same = "same",
@@ -230,7 +230,7 @@ impl<'a> BrokerConfigs<'a> {
         } else if differs && overriding_synonym.is_none() {
             ConfigAgreement::Differs
         } else if differs || known(&static_groups) > 1 {
-            ConfigAgreement::Overridden
+            ConfigAgreement::DiffersOverridden
         } else {
             ConfigAgreement::Same
         };
@@ -246,7 +246,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 }
 
-fn definition(key: &str) -> Option<&'static Config> {
+fn definition(key: &str) -> Option<&'static ConfigKey> {
     configs::definition(ConfigResourceType::BROKER, key)
 }
 

@@ -3,7 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{self, Config};
+use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets;
 use crate::model::effective_configs::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity_name};
@@ -30,11 +30,11 @@ const VALUE_TYPE: Field =
 
 const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
     .default_column()
-    .derive(|o, to| to.put(definition(o).and_then(Config::default_value)));
+    .derive(|o, to| to.put(definition(o).and_then(ConfigKey::default_value)));
 
 const DIFFERS_FROM_DEFAULT: Field =
     Field::flag("differs", "the value is not the default; null for a key that no release defines").derive(|o, to| {
-        to.put(definition(o).map(|known| match value_with_secrecy(o) {
+        to.put(definition(o).map(|known| match value_and_is_secret(o) {
             // No secret has a default.
             Some((value, is_secret)) => is_secret || !known.is_default(&value),
             None => known.printed_default.is_some(),
@@ -66,7 +66,7 @@ pub(super) static CONFIG: &[Field] = &[
     LAST_RELEASE,
     Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").derive(|o, to| {
         let Id::Config(resource, key) = o.id() else { return to.null() };
-        to.put(!configs::is_kept_by_replay(ConfigResourceType(resource.kind), key));
+        to.put(!configs::survives_kafka_replay(ConfigResourceType(resource.kind), key));
     }),
 ];
 
@@ -170,7 +170,7 @@ pub(super) static PRODUCER_IDS: &[Field] =
         .read(|o, to| to.put(extract!(o.data(), ObjectData::ProducerIds(next, _) => next)))];
 
 /// The value of a dynamic or static config, and whether it is a secret.
-fn value_with_secrecy<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
+fn value_and_is_secret<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
     let must_hide =
         |secret: bool| secret || object.origin_record().is_none_or(|record| !object.records().has_valid_crc(record));
     match object.id() {
@@ -191,13 +191,13 @@ fn value_with_secrecy<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
 }
 
 fn write_value(object: &Object<'_>, to: &mut dyn ValueSink) {
-    match value_with_secrecy(object) {
+    match value_and_is_secret(object) {
         Some((value, secret)) => to.text_or_secret(&value, secret),
         None => to.null(),
     }
 }
 
-fn definition(object: &Object<'_>) -> Option<&'static Config> {
+fn definition(object: &Object<'_>) -> Option<&'static ConfigKey> {
     match object.id() {
         Id::Config(resource, key) => configs::definition(ConfigResourceType(resource.kind), key),
         Id::StaticConfig(_, key) | Id::EffectiveConfig(_, key) => configs::definition(ConfigResourceType::BROKER, key),

@@ -21,7 +21,7 @@ const FEATURE_RANGES: Field =
         .read(write_features);
 
 const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
-    .derive(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::release_by_max_level(max))));
+    .derive(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::release_text_by_max_level(max))));
 
 const METADATA_VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
     .derive(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
@@ -74,11 +74,11 @@ pub(super) static BROKER: &[Field] = &[
     ),
     Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it").derive_from_state(
         |o, d, to| {
-            to.put(d.record_time(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)))
+            to.put(d.time_of_record(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)))
         },
     ),
     Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
-        .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.broker()?.broker.registration)))),
+        .derive_from_state(|o, d, to| to.put(d.time_of_record(o, |o| Some(o.broker()?.broker.registration)))),
     Field::number("leads", "partitions", "partitions that it leads")
         .default_column()
         .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leader_count))),
@@ -118,7 +118,7 @@ pub(super) static CONTROLLER: &[Field] = &[
             to.put_all(events.map(|(event, since)| format!("{event} {since}")));
         }),
     Field::flag("decommissioned", "its registration says that it was decommissioned")
-        .read(|o, to| to.put(controller(o).map(|c| c.decommission.is_some()))),
+        .read(|o, to| to.put(controller(o).map(|c| c.decommission_record.is_some()))),
     Field::time("decommissionedSince", "when it was decommissioned; null in JSON if only a snapshot shows it")
         .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
     Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
@@ -128,7 +128,7 @@ pub(super) static CONTROLLER: &[Field] = &[
     }),
     Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
         .one_of(|| FeatureRangeForm::ALL.map(FeatureRangeForm::name).into())
-        .derive(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission.is_some())) {
+        .derive(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission_record.is_some())) {
             Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeForm::from_registration(r).name()),
             _ => to.null(),
         }),
@@ -161,7 +161,7 @@ fn lifecycle<'d>(object: &Object<'_>, derived: &'d DerivedState<'_>) -> Option<&
 }
 
 fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<EventTime> {
-    controller(object)?.decommission.and_then(|_| lifecycle(object, derived)?.since)
+    controller(object)?.decommission_record.and_then(|_| lifecycle(object, derived)?.since)
 }
 
 /// Leaves out the decommission entry with its usual range, which is shown as a separate field.

@@ -55,7 +55,7 @@ pub(crate) fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> 
 
 impl<'a> DerivedState<'a> {
     /// When the record was written that `pick` chooses among those of an object. A snapshot gives only an upper bound.
-    pub(crate) fn record_time(
+    pub(crate) fn time_of_record(
         &self,
         object: &Object<'a>,
         pick: fn(&Object<'_>) -> Option<RecordRef>,

@@ -54,7 +54,7 @@ pub(super) static PROBLEM: &[Field] = &[
         .read_defect(|p, to| to.put_all(p.salvageable_batches.iter().map(salvageable_batch_fields))),
     Field::text("kafka", "what Kafka does with it").read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "the same as a fixed value, if it affects a node's start")
-        .read_defect(|p, to| to.put(p.effect.map(|effect| effect.name()))),
+        .read_defect(|p, to| to.put(p.startup_effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").read_problem(|p, to| {
         to.put_all(
             p.labeled_facts.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)),

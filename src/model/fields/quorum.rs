@@ -50,7 +50,7 @@ pub(super) static VOTER: &[Field] = &[
     Field::flag("decommissioned", "that controller was decommissioned").default_column().derive_from_state(
         |o, d, to| {
             let controllers = d.state().image().cluster().controllers();
-            to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission.is_some())));
+            to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission_record.is_some())));
         },
     ),
 ];

@@ -83,7 +83,7 @@ pub(super) static PARTITION: &[Field] = &[
         .number_from_partition(|p| Some(p.partition_epoch().0.into())),
     Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
         .same_per_snapshot()
-        .derive_from_state(|o, d, to| to.put(d.record_time(o, |o| Some(o.partition()?.leader_record())))),
+        .derive_from_state(|o, d, to| to.put(d.time_of_record(o, |o| Some(o.partition()?.leader_record())))),
     Field::number("replicaCount", "replicas", "how many replicas it has")
         .count_from_partition(Partition::replica_count),
     Field::number("isrCount", "replicas", "how many replicas are in sync").count_from_partition(Partition::isr_count),

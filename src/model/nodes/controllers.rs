@@ -38,7 +38,7 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum FeatureRangeForm {
         /// The ranges that the controller registered.
-        Kept = "kept",
+        Original = "kept",
         /// Ranges up to 32767, which block nothing, not even on stock Kafka.
         Permissive = "permissive",
         /// No ranges, which Kafka reads as 0 to 0.
@@ -52,7 +52,7 @@ impl FeatureRangeForm {
         match features.map(|feature| feature.max_supported_version).max() {
             None => Self::Missing,
             Some(i16::MAX) => Self::Permissive,
-            Some(_) => Self::Kept,
+            Some(_) => Self::Original,
         }
     }
 }
@@ -87,15 +87,16 @@ impl ControllerLifecycle {
         let lifecycle = |id: i32| {
             let controller = registered.get(&id);
             let leadership = history.leader_changes.last().copied().filter(|(leader, _)| *leader == NodeId(id));
-            let state = match (controller.map(|controller| controller.decommission.is_some()), voters.contains(&id)) {
-                (Some(true), true) => ControllerState::DecommissionedVoter,
-                (Some(true), false) => ControllerState::Decommissioned,
-                (_, true) if leadership.is_some() => ControllerState::Leader,
-                (_, true) => ControllerState::Voter,
-                (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
-                (Some(false), false) => ControllerState::NotAVoter,
-                (None, false) => ControllerState::Removed,
-            };
+            let state =
+                match (controller.map(|controller| controller.decommission_record.is_some()), voters.contains(&id)) {
+                    (Some(true), true) => ControllerState::DecommissionedVoter,
+                    (Some(true), false) => ControllerState::Decommissioned,
+                    (_, true) if leadership.is_some() => ControllerState::Leader,
+                    (_, true) => ControllerState::Voter,
+                    (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
+                    (Some(false), false) => ControllerState::NotAVoter,
+                    (None, false) => ControllerState::Removed,
+                };
             let mut events: Vec<_> = history.controller_events.get(&id).into_iter().flatten().copied().collect();
             // A snapshot has the voters before the registrations, which is not the order in which they happened.
             events
@@ -130,12 +131,12 @@ impl ControllerLifecycle {
         Some(match (self.state, self.range_form?) {
             (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
             (ControllerState::RoleUnknown | ControllerState::NotAVoter, form) => match form {
-                FeatureRangeForm::Kept => format!("blocks {blocked}"),
+                FeatureRangeForm::Original => format!("blocks {blocked}"),
                 FeatureRangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
                 FeatureRangeForm::Missing => "blocks every upgrade".to_owned(),
             },
             (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => match (form, &levels) {
-                (FeatureRangeForm::Kept, _) => format!("blocked {blocked}; on stock Kafka it still does"),
+                (FeatureRangeForm::Original, _) => format!("blocked {blocked}; on stock Kafka it still does"),
                 (FeatureRangeForm::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
                 (FeatureRangeForm::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
                 (FeatureRangeForm::Missing, _) => {

@@ -71,7 +71,7 @@ pub struct NodeHistory {
     log: Arc<Log>,
     pub(crate) controller_events: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
     /// The last registration that each controller wrote itself.
-    self_registrations: BTreeMap<i32, RecordRef>,
+    last_own_registrations: BTreeMap<i32, RecordRef>,
     voters: BTreeSet<NodeId>,
     has_dynamic_quorum: bool,
     /// Each leader, with the start of the first of its consecutive epochs.
@@ -92,7 +92,7 @@ impl NodeHistory {
         let mut history = Self {
             log: Arc::clone(&log),
             controller_events: BTreeMap::new(),
-            self_registrations: BTreeMap::new(),
+            last_own_registrations: BTreeMap::new(),
             voters: BTreeSet::new(),
             has_dynamic_quorum: false,
             leader_changes: Vec::new(),
@@ -136,7 +136,7 @@ impl NodeHistory {
 
     /// The highest metadata.version that a controller supported when it last registered by itself.
     pub(crate) fn self_reported_max_metadata_version(&self, controller: i32) -> Option<i16> {
-        let registration = *self.self_registrations.get(&controller)?;
+        let registration = *self.last_own_registrations.get(&controller)?;
         max_metadata_version(&RecordResolver::from_log(&self.log).controller_record(registration)?)
     }
 
@@ -197,9 +197,9 @@ impl Observer for &mut NodeHistory {
             }
             Change::Controller { id, before, after } => {
                 let [before, after] =
-                    [before, after].map(|side| side.as_ref().map(|known| known.decommission.is_some()));
+                    [before, after].map(|side| side.as_ref().map(|known| known.decommission_record.is_some()));
                 if after == Some(false) {
-                    self.self_registrations.insert(*id, record);
+                    self.last_own_registrations.insert(*id, record);
                 }
                 let event = match (before, after) {
                     (None, Some(false)) => ControllerEvent::Registered,

@@ -332,7 +332,7 @@ impl Selector {
     }
 
     /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
-    pub(crate) fn names_exact_objects(&self) -> bool {
+    pub(crate) fn is_exact(&self) -> bool {
         match self {
             Self::All | Self::Kind(_) => false,
             Self::Named(_, name) | Self::Partition(name, _) | Self::AclsForResource(_, name) => name.glob.is_none(),
@@ -359,10 +359,10 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
     let kinds: &[Kind] = match selector {
-        Selector::Named(Kind::Topic, name) if selector.names_exact_objects() => {
+        Selector::Named(Kind::Topic, name) if selector.is_exact() => {
             return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
         }
-        Selector::Partition(name, number) if selector.names_exact_objects() => {
+        Selector::Partition(name, number) if selector.is_exact() => {
             let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
             let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
             return path.into_iter().collect();

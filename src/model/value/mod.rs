@@ -375,11 +375,11 @@ impl Fields {
 
     /// Lines of unescaped text: each name with its value, nested fields indented below theirs. An element of a list has
     /// no name.
-    pub fn lines(&self) -> Vec<(String, String)> {
+    pub fn labeled_lines(&self) -> Vec<(String, String)> {
         let mut lines = Vec::new();
         for NamedValue { name, value } in &self.0 {
             let nested = match value {
-                Value::Fields(fields) => fields.lines(),
+                Value::Fields(fields) => fields.labeled_lines(),
                 Value::List(rows) if matches!(rows.first(), Some(Value::Fields(_))) => {
                     rows.iter().map(|row| (String::new(), row.to_line())).collect()
                 }
@@ -459,7 +459,7 @@ mod tests {
             .with("incarnationId", Uuid::ZERO)
             .with("endpoints", Fields::new().with("TLS", Value::Endpoint("::1".into(), 9093, Some(1))))
             .with("features", Fields::new().with("x", Value::LevelRange(0, i16::MAX)));
-        let text: Vec<_> = fields.lines().iter().map(|(label, value)| format!("{label}|{value}")).collect();
+        let text: Vec<_> = fields.labeled_lines().iter().map(|(label, value)| format!("{label}|{value}")).collect();
         assert_eq!(
             text,
             [

@@ -1,6 +1,6 @@
 //! Turns refusals and remedies into sentences and commands. Nothing is escaped here.
 
-use super::remedy::{Remedy, RemedyAction, simulate};
+use super::remedy::{Remedy, RemedyAction, simulate_actions};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
@@ -76,7 +76,7 @@ impl Adviser<'_> {
             None => self.request.changes.clone(),
             // The operator has not seen yet what a downgrade loses.
             Some(remedy) if remedy.actions.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
-            Some(remedy) => simulate(&remedy.actions, self.cluster, &self.request.changes).1,
+            Some(remedy) => simulate_actions(&remedy.actions, self.cluster, &self.request.changes).1,
         };
         let metadata_only = self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
         let command = |update: UpgradeType| {

@@ -123,7 +123,7 @@ fn remove_needless_edits(
     variant: KafkaVariant,
 ) {
     let passes = |actions: &[RemedyAction]| {
-        let (cluster, changes) = simulate(actions, cluster, changes);
+        let (cluster, changes) = simulate_actions(actions, cluster, changes);
         decide_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
     };
     let mut index = 0;
@@ -144,7 +144,7 @@ fn remove_needless_edits(
 }
 
 /// The cluster and the requested changes after the actions.
-pub(super) fn simulate(
+pub(super) fn simulate_actions(
     actions: &[RemedyAction],
     cluster: &ClusterFeatures,
     changes: &[FeatureChange],
@@ -257,7 +257,7 @@ fn min_required_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) ->
     let raises_kraft = changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
         && (cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
             || changes.iter().all(|c| c.feature != METADATA_VERSION));
-    let releases = levels::latest_levels_with_next().map(|(release, _)| release);
+    let releases = levels::latest_levels_with_upcoming().map(|(release, _)| release);
     releases.filter(|release| !raises_kraft || *release >= FIRST_KRAFT_UPGRADE_RELEASE).find(|&release| {
         let supports = |&(name, level): &(&str, i16)| {
             let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));

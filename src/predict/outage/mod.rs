@@ -23,7 +23,8 @@ use std::sync::Arc;
 #[serde(rename_all = "kebab-case")]
 pub enum Impact {
     /// unclean.leader.election.enable lets an out-of-sync replica lead. Records that only the others had are lost.
-    Loss,
+    #[serde(rename = "loss")]
+    UncleanElection,
     /// No replica can lead, so it can be neither written nor read.
     NoLeader,
     /// It is already offline, and loses all the complete replicas that it is waiting for.
@@ -184,14 +185,14 @@ impl<'a> Outage<'a> {
             if !self.loses_last_replica(view, &outcome.candidates) {
                 return;
             }
-            if outcome.is_unclean { Impact::Loss } else { Impact::LosesLastReplica }
+            if outcome.is_unclean { Impact::UncleanElection } else { Impact::LosesLastReplica }
         } else {
             if let Some(next) = leader_after.filter(|next| *next != partition.leader().0) {
                 *self.new_leaders_by_broker.entry(next).or_default() += 1;
             }
             match leader_after {
                 None => Impact::NoLeader,
-                Some(_) if outcome.is_unclean => Impact::Loss,
+                Some(_) if outcome.is_unclean => Impact::UncleanElection,
                 // A partition that was already below the minimum is no worse off.
                 Some(_) if is_under_min_isr(outcome.isr.len()) && !is_under_min_isr(partition.isr_count()) => {
                     Impact::UnderMinIsr

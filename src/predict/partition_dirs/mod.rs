@@ -320,7 +320,7 @@ impl ReplicaInventory {
                     renamed_dirs.insert((*id, partition_dir.partition), (dir.path.join(&*partition_dir.name), suffix));
                 }
                 (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate) => {
-                    let set = if partition_dir.ends_before_saved_offset { &mut incomplete } else { &mut present };
+                    let set = if partition_dir.ends_before_checkpoint { &mut incomplete } else { &mut present };
                     set.insert((*id, partition_dir.partition));
                 }
                 (TopicIdFile::Valid(id), DirClass::Future) if classified.action == DirStartupAction::Promotes => {

@@ -126,7 +126,7 @@ impl Request {
 }
 
 fn parse_release(arg: &str) -> Result<&'static Level, String> {
-    let level = levels::level_by_name(arg).or_else(|| levels::parse_release_level(arg).and_then(levels::level));
+    let level = levels::level_by_name(arg).or_else(|| levels::max_level_of_release(arg).and_then(levels::level));
     level.ok_or_else(|| format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
 }
 

@@ -143,14 +143,18 @@ impl Tree<'_> {
         let is_decommissioned_voter = |id: i32| {
             let is_voter = image.quorum().voters().is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id));
             is_voter
-                && image.cluster().controllers().get(&id).is_some_and(|controller| controller.decommission.is_some())
+                && image
+                    .cluster()
+                    .controllers()
+                    .get(&id)
+                    .is_some_and(|controller| controller.decommission_record.is_some())
         };
         if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id)) {
             return StatusMark::Error.with_text("decommissioned, yet a voter");
         }
         match object.data() {
             ObjectData::Partition(_, partition) => partition_annotation(partition),
-            ObjectData::Controller(Controller { decommission: Some(decommission), .. }) => {
+            ObjectData::Controller(Controller { decommission_record: Some(decommission), .. }) => {
                 let since = image.log().origin(*decommission).map(|origin| {
                     format!(" since offset {}{}", origin.offset, if origin.in_snapshot { " or before" } else { "" })
                 });

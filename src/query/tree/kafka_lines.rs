@@ -71,7 +71,7 @@ impl Tree<'_> {
             // Kafka: ClientQuotasImageNode omits default parts, so the name may be empty or ambiguous.
             let plain = entity.without_defaults();
             let exists = !plain.is_empty() && quotas.get(&plain).is_some();
-            (entity_names::quota_entity_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
+            (entity_names::quota_dir_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }

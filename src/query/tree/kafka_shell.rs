@@ -50,7 +50,7 @@ impl ShellEntry {
 /// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
 /// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
 pub fn read_as_kafka_shell(log: Arc<Log>) -> State {
-    if !log.uses_only_typed_readers() {
+    if !log.uses_only_builtin_schemas() {
         State::read_filtered(log, |parsed| is_applied_by_shell(&parsed.record))
     } else {
         State::read_filtered(log, |parsed| is_readable_by_shell(parsed) && is_applied_by_shell(&parsed.record))
@@ -71,7 +71,7 @@ fn is_applied_by_shell(record: &MetadataRecord<'_>) -> bool {
         // Kafka: SupportedConfigChecker, in ConfigurationsDelta.replay.
         MetadataRecord::Config(r) => {
             let resource = codes::ConfigResourceType(r.resource_type);
-            configs::is_kept_by_replay_in(EMULATED_RELEASE, resource, &r.name.to_str())
+            configs::survives_kafka_replay_in(EMULATED_RELEASE, resource, &r.name.to_str())
         }
         // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {
@@ -90,8 +90,8 @@ fn shell_provenance(log: &Log) -> Provenance {
             return None;
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
-            DecodedRecord::Builtin(parsed) if log.uses_only_typed_readers() => is_readable_by_shell(&parsed),
-            DecodedRecord::SuppliedOnlyType(_) => true,
+            DecodedRecord::Builtin(parsed) if log.uses_only_builtin_schemas() => is_readable_by_shell(&parsed),
+            DecodedRecord::SuppliedNewType(_) => true,
             other => other.parsed().is_some(),
         });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;

@@ -220,8 +220,8 @@ impl<'a> Tree<'a> {
             Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
                 id.to_string()
             }
-            Node::ConfigResource(resource) => entity_names::resource_name(resource),
-            Node::QuotaEntity(entity) => entity_names::quota_entity_name(entity),
+            Node::ConfigResource(resource) => entity_names::resource_dir_name(resource),
+            Node::QuotaEntity(entity) => entity_names::quota_dir_name(entity),
             Node::ScramMechanism(mechanism) => mechanism_dir_name(*mechanism),
             Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
             Node::Object(Id::IgnoredFile(n)) => {

@@ -14,7 +14,7 @@ use super::owned::{Fields, OwnedValue};
 use super::value::{Field, Text};
 use crate::base::bytes::Cursor;
 use crate::base::ids::Uuid;
-use crate::record::schema::{self, DefaultValue, Record, Schemas, Type};
+use crate::record::schema::{self, DefaultValue, RecordSchema, Schemas, Type};
 use reader::{Reader, Strictness, TaggedField};
 use std::ops::Range;
 
@@ -24,7 +24,7 @@ pub struct DynamicRecord<'a> {
     /// The frame it came in.
     pub frame: Frame<'a>,
     /// The schema that decoded it.
-    pub schema: &'a Record,
+    pub schema: &'a RecordSchema,
     /// Its fields.
     pub data: Struct<'a>,
     /// Trailing bytes. Kafka rejects a record that has any.
@@ -35,7 +35,7 @@ pub struct DynamicRecord<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct DynamicControlRecord<'a> {
     /// The schema that decoded it.
-    pub schema: &'a Record,
+    pub schema: &'a RecordSchema,
     /// Its fields.
     pub data: Struct<'a>,
     /// Trailing bytes, which Kafka ignores.
@@ -54,7 +54,7 @@ pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord
 }
 
 fn decode_body<'a>(
-    schema: &'a Record,
+    schema: &'a RecordSchema,
     frame: Frame<'a>,
     value: &'a [u8],
     strictness: Strictness,

@@ -2,7 +2,7 @@
 
 use super::{List, Struct, Value};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
-use crate::record::schema::{self, Record, Type};
+use crate::record::schema::{self, RecordSchema, Type};
 use crate::record::tags::tagged_value_error;
 use crate::record::value::{MAX_STRING_BYTES, Text};
 use std::ops::Range;
@@ -33,7 +33,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub(super) fn new(schema: &Record, version: i16, strictness: Strictness) -> Self {
+    pub(super) fn new(schema: &RecordSchema, version: i16, strictness: Strictness) -> Self {
         // Kafka: a version that is negative as a short behaves like version 0.
         Self { version: version.max(0), highest_known_version: schema.versions.highest(), strictness }
     }

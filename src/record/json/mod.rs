@@ -5,7 +5,7 @@ pub(crate) mod template;
 
 use super::dynamic::{DynamicRecord, List, Struct, Value};
 use crate::base::text::{Append, Base64, JavaDouble};
-use crate::record::schema::{Field, Record};
+use crate::record::schema::{Field, RecordSchema};
 
 /// Decides whether to hide a field, given its struct and its index in the schema.
 pub(crate) type RedactFn = fn(&Struct<'_>, usize) -> bool;
@@ -80,7 +80,7 @@ impl JsonWriter {
 }
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
-pub(crate) fn write_record_prefix(schema: &Record, version: i16, out: &mut String) {
+pub(crate) fn write_record_prefix(schema: &RecordSchema, version: i16, out: &mut String) {
     out.add("{\"type\":\"").add(schema.upper_snake_name()).add("\",\"version\":").number(version).add(",\"data\":");
 }
 

@@ -6,7 +6,7 @@
 
 use super::JsonWriter;
 use crate::base::bytes::Cursor;
-use crate::record::schema::{Field, Record, Schemas, Type};
+use crate::record::schema::{Field, RecordSchema, Schemas, Type};
 use crate::record::{Frame, dynamic};
 use std::sync::LazyLock;
 
@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 #[derive(Debug)]
 pub struct JsonTemplate {
     /// The schema that it was made from.
-    pub schema: &'static Record,
+    pub schema: &'static RecordSchema,
     /// The record version that it writes.
     pub version: i16,
     field_templates: Vec<FieldTemplate>,
@@ -57,7 +57,7 @@ impl JsonTemplate {
         TEMPLATES.get(frame.api_key as usize)?.get(frame.version as usize)?.as_ref()
     }
 
-    fn new(schema: &'static Record, version: i16) -> Option<Self> {
+    fn new(schema: &'static RecordSchema, version: i16) -> Option<Self> {
         let fields = schema.layout.fields_in_version(version);
         Some(Self {
             schema,
@@ -68,7 +68,7 @@ impl JsonTemplate {
 
     /// Appends the fields in the body of a record as [`JsonWriter::write_fields`] does, and returns a bit for each tag that it has.
     /// Appends nothing and returns `None` for a body that is damaged, long, or not as Kafka writes it.
-    pub fn try_write(&self, body: &[u8], out: &mut String) -> Option<u32> {
+    pub fn try_write_with_tag_mask(&self, body: &[u8], out: &mut String) -> Option<u32> {
         let mut text = [0; 640];
         let (mut length, mut rest) = self.write_fields(body, &mut None, &mut text)?;
         let mut tags = 0u32;

@@ -26,9 +26,9 @@ use std::sync::{Arc, OnceLock};
 /// it covers, and the built-in one for the rest.
 #[derive(Clone, Debug)]
 pub struct Schemas {
-    metadata: Vec<Arc<Record>>,
-    control: Vec<Arc<Record>>,
-    supplied: Vec<Arc<Record>>,
+    builtin_metadata: Vec<Arc<RecordSchema>>,
+    control: Vec<Arc<RecordSchema>>,
+    supplied: Vec<Arc<RecordSchema>>,
     /// The built-in (apiKey, version) pairs that a user-supplied schema gives a different layout or name.
     overridden_versions: Vec<(i16, i16)>,
 }
@@ -43,7 +43,7 @@ impl Schemas {
                 _ => unreachable!("a test reads the built-in schemas"),
             };
             Self {
-                metadata: read(include_str!("metadata.json")),
+                builtin_metadata: read(include_str!("metadata.json")),
                 control: read(include_str!("control.json")),
                 supplied: Vec::new(),
                 overridden_versions: Vec::new(),
@@ -52,20 +52,20 @@ impl Schemas {
     }
 
     /// The schema of a metadata record regardless of version, preferring a user-supplied one.
-    pub fn metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
-        find_by_key(&self.supplied, api_key).or_else(|| find_by_key(&self.metadata, api_key))
+    pub fn metadata(&self, api_key: i16) -> Option<&Arc<RecordSchema>> {
+        find_by_key(&self.supplied, api_key).or_else(|| find_by_key(&self.builtin_metadata, api_key))
     }
 
     /// The schema that decodes this version of a metadata record.
-    pub fn metadata_for_version(&self, api_key: i16, version: i16) -> Option<&Arc<Record>> {
-        [&self.supplied, &self.metadata]
+    pub fn metadata_for_version(&self, api_key: i16, version: i16) -> Option<&Arc<RecordSchema>> {
+        [&self.supplied, &self.builtin_metadata]
             .into_iter()
             .filter_map(|records| find_by_key(records, api_key))
             .find(|record| record.versions.contains(version))
     }
 
     /// The schema that knows the highest version of a metadata record.
-    pub(crate) fn newest_metadata_schema(&self, api_key: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn newest_metadata_schema(&self, api_key: i16) -> Option<&Arc<RecordSchema>> {
         // Of two that go equally far, the last one is returned.
         [self.builtin_metadata(api_key), find_by_key(&self.supplied, api_key)]
             .into_iter()
@@ -74,8 +74,8 @@ impl Schemas {
     }
 
     /// The built-in schema of a metadata record.
-    pub(crate) fn builtin_metadata(&self, api_key: i16) -> Option<&Arc<Record>> {
-        find_by_key(&self.metadata, api_key)
+    pub(crate) fn builtin_metadata(&self, api_key: i16) -> Option<&Arc<RecordSchema>> {
+        find_by_key(&self.builtin_metadata, api_key)
     }
 
     /// Whether this record version is built in and not overridden by a different user-supplied schema.
@@ -95,39 +95,39 @@ impl Schemas {
     }
 
     /// The schema of a control record: types 2 to 6 have one, ABORT and COMMIT have none.
-    pub(crate) fn control(&self, type_id: i16) -> Option<&Arc<Record>> {
+    pub(crate) fn control(&self, type_id: i16) -> Option<&Arc<RecordSchema>> {
         find_by_key(&self.control, type_id)
     }
 
     /// The user-supplied schemas, sorted by apiKey.
-    pub fn supplied(&self) -> &[Arc<Record>] {
+    pub fn supplied(&self) -> &[Arc<RecordSchema>] {
         &self.supplied
     }
 
     /// All built-in metadata records, by apiKey.
-    pub fn all_builtin_metadata(&self) -> &[Arc<Record>] {
-        &self.metadata
+    pub fn all_builtin_metadata(&self) -> &[Arc<RecordSchema>] {
+        &self.builtin_metadata
     }
 
     /// All control records that have a schema, by type.
-    pub fn all_control(&self) -> &[Arc<Record>] {
+    pub fn all_control(&self) -> &[Arc<RecordSchema>] {
         &self.control
     }
 
     /// A metadata or control record by its schema name, such as `TopicRecord`.
-    pub(crate) fn by_name(&self, name: &str) -> Option<&Arc<Record>> {
-        self.supplied.iter().chain(&self.metadata).chain(&self.control).find(|r| r.name() == name)
+    pub(crate) fn by_name(&self, name: &str) -> Option<&Arc<RecordSchema>> {
+        self.supplied.iter().chain(&self.builtin_metadata).chain(&self.control).find(|r| r.name() == name)
     }
 }
 
-fn find_by_key(records: &[Arc<Record>], key: i16) -> Option<&Arc<Record>> {
+fn find_by_key(records: &[Arc<RecordSchema>], key: i16) -> Option<&Arc<RecordSchema>> {
     let index = records.binary_search_by_key(&key, |r| r.type_id).ok()?;
     records.get(index)
 }
 
 /// A record schema: its key, known versions and layout.
 #[derive(Debug)]
-pub struct Record {
+pub struct RecordSchema {
     /// The apiKey of a metadata record, the type of a control record.
     pub type_id: i16,
     /// The versions that this schema knows.
@@ -137,7 +137,7 @@ pub struct Record {
     upper_snake_name: String,
 }
 
-impl Record {
+impl RecordSchema {
     /// The schema name, such as `TopicRecord`.
     pub fn name(&self) -> &str {
         &self.layout.name

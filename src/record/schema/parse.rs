@@ -14,9 +14,9 @@ use std::sync::LazyLock;
 
 /// A place in the schema text. It is a memory address, because serde gives slices of the text but no offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct TextPosition(usize);
+pub(super) struct TextAddress(usize);
 
-impl TextPosition {
+impl TextAddress {
     /// Where a slice of the text begins.
     pub(super) fn from_slice(slice: &str) -> Self {
         Self(slice.as_ptr().addr())
@@ -31,12 +31,12 @@ impl TextPosition {
 /// An error in the schema text, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SchemaError {
-    pub(super) position: TextPosition,
+    pub(super) position: TextAddress,
     pub(super) message: String,
 }
 
 impl SchemaError {
-    pub(super) fn new(position: TextPosition, message: impl Into<String>) -> Self {
+    pub(super) fn new(position: TextAddress, message: impl Into<String>) -> Self {
         Self { position, message: message.into() }
     }
 
@@ -44,7 +44,7 @@ impl SchemaError {
         let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
         let message = error.to_string();
         let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
-        Self::new(TextPosition::from_slice(line), format!("{prefix}{message}"))
+        Self::new(TextAddress::from_slice(line), format!("{prefix}{message}"))
     }
 }
 
@@ -53,7 +53,7 @@ pub(super) type SchemaResult<T> = Result<T, SchemaError>;
 /// A single value as text, because Kafka accepts numbers and booleans with or without quotes.
 #[derive(Clone, Debug)]
 pub(super) struct RawScalar {
-    pub(super) position: TextPosition,
+    pub(super) position: TextAddress,
     pub(super) text: String,
 }
 
@@ -73,7 +73,7 @@ impl<'de> Deserialize<'de> for RawScalar {
             [b'[' | b'{', ..] | b"null" => return Err(D::Error::custom("expected a string, a number or a boolean")),
             _ => json.to_owned(),
         };
-        Ok(Self { position: TextPosition::from_slice(json), text })
+        Ok(Self { position: TextAddress::from_slice(json), text })
     }
 }
 

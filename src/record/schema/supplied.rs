@@ -1,7 +1,7 @@
 //! User-supplied schemas from files or a Kafka jar, and what they add to the built-in ones.
 
 use super::validate::MAX_SCHEMA_BYTES;
-use super::{Record, SchemaFile, Schemas, load};
+use super::{RecordSchema, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::sort::sort_by_key;
 use crate::source::{ArchiveCache, ArchiveOptions, RetainDecision, Storage};
@@ -55,7 +55,7 @@ impl SuppliedSchemas {
         let path = if files.archive().is_some() && files.is_dir(&in_jar) { &in_jar } else { path };
         let is_dir = files.is_dir(path);
         let paths = if is_dir { list_files(&files, path)? } else { vec![path.to_owned()] };
-        let mut records: Vec<(Arc<Record>, PathBuf)> = Vec::new();
+        let mut records: Vec<(Arc<RecordSchema>, PathBuf)> = Vec::new();
         let mut skipped = Vec::new();
         for file in paths {
             if !is_json(&file) && is_dir {
@@ -142,7 +142,7 @@ fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
 
 impl Schemas {
     /// Returns these schemas plus the `supplied` metadata schemas, which take precedence. Keeps one per apiKey.
-    pub fn with_supplied(&self, mut supplied: Vec<Arc<Record>>) -> Self {
+    pub fn with_supplied(&self, mut supplied: Vec<Arc<RecordSchema>>) -> Self {
         sort_by_key(&mut supplied, |record| record.type_id);
         supplied.dedup_by_key(|record| record.type_id);
         let mut overridden = Vec::new();
@@ -162,7 +162,7 @@ impl Schemas {
 
     /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as
     /// `(low, high, overrides)`. `overrides` is true in the second case.
-    pub fn added_or_overridden_versions(&self, supplied: &Record) -> Vec<(i16, i16, bool)> {
+    pub fn added_or_overridden_versions(&self, supplied: &RecordSchema) -> Vec<(i16, i16, bool)> {
         let built_in = self.builtin_metadata(supplied.type_id);
         let mut ranges: Vec<(i16, i16, bool)> = Vec::new();
         let highest = built_in.map_or(-1, |builtin| builtin.versions.highest());

@@ -1,8 +1,8 @@
 //! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
 //! so its depth, size and field count are limited.
 
-use super::parse::{self, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextPosition};
-use super::{DefaultValue, Field, Record, Struct, Type, Versions, upper_snake_case};
+use super::parse::{self, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextAddress};
+use super::{DefaultValue, Field, RecordSchema, Struct, Type, Versions, upper_snake_case};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
 use crate::base::sort::sort_by_key;
@@ -17,7 +17,7 @@ pub(super) const MAX_SCHEMA_BYTES: usize = 1 << 20;
 
 /// The contents of a schema file.
 #[derive(Debug)]
-pub enum SchemaFile<R = Arc<Record>> {
+pub enum SchemaFile<R = Arc<RecordSchema>> {
     /// Record schemas, by key.
     Records(Vec<R>),
     /// Other JSON, with a description of it.
@@ -34,22 +34,22 @@ pub enum SchemaFile<R = Arc<Record>> {
 pub fn load(text: &str) -> Result<SchemaFile> {
     // An oversized text is refused as it is, since blanking may shorten it.
     let text = if text.len() > MAX_SCHEMA_BYTES { text.into() } else { parse::blank_comments(text) };
-    load_text(&text).map_err(|error| {
+    load_without_comments(&text).map_err(|error| {
         let message = format!("line {}: {}", error.position.line_in(&text), error.message);
         Error::new(ErrorKind::InvalidSchema(message), Location::default())
     })
 }
 
-fn load_text(text: &str) -> SchemaResult<SchemaFile> {
+fn load_without_comments(text: &str) -> SchemaResult<SchemaFile> {
     if text.len() > MAX_SCHEMA_BYTES {
         let message = format!("{} bytes exceed the limit of {MAX_SCHEMA_BYTES}", text.len());
-        return Err(SchemaError::new(TextPosition::from_slice(text), message));
+        return Err(SchemaError::new(TextAddress::from_slice(text), message));
     }
     let raw = match parse::parse(text)? {
         SchemaFile::Records(raw) => raw,
         SchemaFile::NotASchema(message) => return Ok(SchemaFile::NotASchema(message)),
     };
-    let mut records: Vec<Arc<Record>> = Vec::with_capacity(raw.len());
+    let mut records: Vec<Arc<RecordSchema>> = Vec::with_capacity(raw.len());
     for raw in raw {
         let position = raw.name.position;
         let Some(record) = build_record(raw)? else { continue };
@@ -64,7 +64,7 @@ fn load_text(text: &str) -> SchemaResult<SchemaFile> {
 }
 
 /// Builds a record schema. Returns `None` if it has no valid versions left.
-fn build_record(raw: RawRecord) -> SchemaResult<Option<Record>> {
+fn build_record(raw: RawRecord) -> SchemaResult<Option<RecordSchema>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
     let api_key: i16 = api_key.parse_number("apiKey")?;
     let versions = parse_versions(valid_versions, &name.text)?;
@@ -83,7 +83,7 @@ fn build_record(raw: RawRecord) -> SchemaResult<Option<Record>> {
     let mut builder =
         LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
     let layout = builder.build_struct(name, &name.text, &raw.fields, 0)?;
-    Ok(Some(Record { type_id: api_key, versions, upper_snake_name: upper_snake_case(&layout.name), layout }))
+    Ok(Some(RecordSchema { type_id: api_key, versions, upper_snake_name: upper_snake_case(&layout.name), layout }))
 }
 
 /// Makes the structs of one record.
@@ -298,14 +298,14 @@ fn parse_default(token: &RawScalar, kind: &Type, path: &str) -> SchemaResult<Def
 mod tests {
     use super::*;
 
-    fn records(text: &str) -> Result<Vec<Arc<Record>>> {
+    fn records(text: &str) -> Result<Vec<Arc<RecordSchema>>> {
         match load(text)? {
             SchemaFile::Records(records) => Ok(records),
             SchemaFile::NotASchema(message) => panic!("{message}"),
         }
     }
 
-    fn one_field(field: &str) -> Result<Vec<Arc<Record>>> {
+    fn one_field(field: &str) -> Result<Vec<Arc<RecordSchema>>> {
         records(&format!(
             r#"[{{"apiKey":1,"name":"OneRecord","validVersions":"0-2","flexibleVersions":"0+",
                 "fields":[{field}]}}]"#

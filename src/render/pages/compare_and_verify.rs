@@ -61,7 +61,7 @@ impl Page {
             rows.extend(descriptions.map(|description| Row::new("at start", format!("Kafka {description}"))));
             let is_refused = diagnosis
                 .actionable_causes()
-                .any(|cause| cause.nodes.contains(&index) && cause.problem.effect.is_some());
+                .any(|cause| cause.nodes.contains(&index) && cause.problem.startup_effect.is_some());
             if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {
                 let needs = if node.meta_properties().is_some() {
                     ""

@@ -37,9 +37,9 @@ pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>
         verbose || field.is_none_or(|field| is_shown_by_default(field, value))
     };
     let shown: Fields = fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
-    let mut rows: Vec<Row> = shown.lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
+    let mut rows: Vec<Row> = shown.labeled_lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
-        let since = derived.record_time(&object, |object| object.origin_record());
+        let since = derived.time_of_record(&object, |object| object.origin_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
     }
     details.page.rows(rows);
@@ -120,7 +120,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
         self.last_changes
-            .extend(self.derived.record_time(object, |object| object.origin_record()).map(|since| (since, what)));
+            .extend(self.derived.time_of_record(object, |object| object.origin_record()).map(|since| (since, what)));
     }
 
     /// Adds a section, unless it is empty. `omitted` is the number of rows that did not fit.
@@ -161,7 +161,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
         let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
-            Some((self.derived.record_time(&object(partition), |object| object.origin_record())?, partition))
+            Some((self.derived.time_of_record(&object(partition), |object| object.origin_record())?, partition))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
             self.last_changes.push((since, format!("the latest change of a partition ({})", partition.id())));
@@ -172,7 +172,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn partition_row(&self, object: &Object<'a>, partition: &Partition) -> Row {
         let view = self.image().partition_view(partition);
         let mut text = if partition.is_offline() {
-            let since = self.derived.record_time(object, |object| Some(object.partition()?.leader_record()));
+            let since = self.derived.time_of_record(object, |object| Some(object.partition()?.leader_record()));
             since.map_or_else(|| "offline".to_owned(), |since| format!("went offline {since}"))
         } else {
             format!("leader {}", partition.leader())

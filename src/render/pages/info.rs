@@ -6,8 +6,8 @@ use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Scope, Situation, format_voters};
-use crate::evidence::log_dirs::is_controller;
-use crate::evidence::{ClusterRelation, IdCollision, Node, short_path};
+use crate::evidence::log_dirs::is_or_was_controller;
+use crate::evidence::{ClusterRelation, IdCollision, Node, strip_common_prefix};
 use crate::history::log_activity::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
@@ -119,7 +119,10 @@ pub(crate) fn cluster_label(assessment: &Assessment, all: &[Assessment]) -> Stri
 }
 
 fn node_label(node: &Node, all: &[Assessment]) -> String {
-    short_path(node.path(), all.iter().flat_map(|assessment| &assessment.cluster.nodes).map(|node| node.path()))
+    strip_common_prefix(
+        node.path(),
+        all.iter().flat_map(|assessment| &assessment.cluster.nodes).map(|node| node.path()),
+    )
 }
 
 /// What clusters that share an id or a beginning have to do with each other, in sentences.
@@ -272,7 +275,7 @@ pub(crate) fn evidence_gaps_row(Assessment { diagnosis, .. }: &Assessment) -> Op
 /// `controller`, `broker`, both or neither, according to `image`.
 pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
-    let is_controller = is_controller(image, id);
+    let is_controller = is_or_was_controller(image, id);
     // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another process.
     let broker = image.cluster().brokers().get(&id.0).and_then(|b| image.records().broker_record(b.registration));
     let is_broker = broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));

@@ -33,7 +33,7 @@ impl Page {
         for node in &cluster.nodes {
             self.blank_line();
             self.line(node.log.dir().unwrap_or(node.path()).to_string_lossy(), Tone::Heading);
-            self.rows(file_rows(node));
+            self.rows(node_rows(node));
         }
         let state = cluster.best_node().state();
         for rows in [quorum_rows(state.image()), state_summary_rows(state, diagnosis.audited_state.image())] {
@@ -67,7 +67,7 @@ fn since_suffix(log: &Log, record: RecordRef) -> String {
     }
 }
 
-fn file_rows(node: &Node) -> Vec<Row> {
+fn node_rows(node: &Node) -> Vec<Row> {
     let (log, state) = (&node.log, node.state());
     let Provenance { offset, epoch, time } = state.image().provenance();
     let mut rows: Vec<Row> = node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
@@ -179,7 +179,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     let registered = controllers.values().map(|controller| {
         let is_voter = voter_ids.iter().any(|id| id.0 == controller.id);
         let since = since_suffix(log, controller.registration);
-        let role = match controller.decommission {
+        let role = match controller.decommission_record {
             Some(_) if is_voter => format!("voter, decommissioned{since}"),
             Some(_) => format!("decommissioned{since}"),
             None if is_voter => "voter".to_owned(),

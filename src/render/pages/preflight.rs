@@ -21,7 +21,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
     let Some((answer, others)) = preflight.variants.split_first() else { return page };
     let layout = PreflightPage { preflight, main_verdict: answer };
-    let (headline, is_about_nodes) = layout.headline();
+    let (headline, is_about_nodes) = layout.headline_and_is_blocked();
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
@@ -64,7 +64,7 @@ struct PreflightPage<'a> {
 
 impl PreflightPage<'_> {
     /// The first line, and whether it is about the blocking nodes.
-    fn headline(&self) -> (String, bool) {
+    fn headline_and_is_blocked(&self) -> (String, bool) {
         let Self { preflight, main_verdict: answer } = self;
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {

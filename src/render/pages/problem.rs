@@ -49,7 +49,7 @@ impl Page {
         };
         let tone = Tone::from_severity(cause.problem.severity);
         let heading = Row::new(label, capitalize(&cause.title(&assessment.cluster))).with_tone(tone);
-        self.blocks.push(Block::Headline(heading, cause.problem.code.as_str()));
+        self.blocks.push(Block::ProblemHeading(heading, cause.problem.code.as_str()));
         if assessment.plan.has_only_fixes() || !cause.needs_action() {
             rows.extend(super::plan::fix_rows(assessment, index));
         }

@@ -73,7 +73,7 @@ pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: i
 fn describe_impact(outage: &Outage<'_>) -> String {
     let partitions = outage.impacts.iter().map(|(impact, count)| {
         let (one, many) = match impact {
-            Impact::Loss => ("loses records", "lose records"),
+            Impact::UncleanElection => ("loses records", "lose records"),
             Impact::NoLeader => ("goes offline", "go offline"),
             Impact::LosesLastReplica => {
                 ("that is offline loses the replica that it needs", "that are offline lose the replicas that they need")
@@ -125,7 +125,7 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
     let outcome = outage.predict_election(affected.topic, affected.partition);
     let complete = &outcome.candidates.electable_once_active;
     let text = match affected.leader_after {
-        Some(leader) if affected.impact == Impact::Loss => match complete.as_slice() {
+        Some(leader) if affected.impact == Impact::UncleanElection => match complete.as_slice() {
             [] => format!("broker {leader} leads, and may lack records"),
             others => format!("broker {leader} leads; what only {} had is lost", join_or(others)),
         },

@@ -104,7 +104,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             write!(f, "  {REDACTED}")?;
         } else {
             self.write_subject(f)?;
-            self.write_fields(f, decoded, fields_shown_in_name(&self.context.subject()))?;
+            self.write_fields(f, decoded, fields_shown_in_subject(&self.context.subject()))?;
         }
         match external {
             DecodedRecord::AssumedCompatible(_, _, frame) => {
@@ -137,7 +137,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
     fn write_record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
         use MetadataRecord as R;
-        let mut except = fields_shown_in_name(&self.context.subject());
+        let mut except = fields_shown_in_subject(&self.context.subject());
         self.write_subject(f)?;
         match record {
             R::Config(r) => {
@@ -316,7 +316,7 @@ fn schema_name_to_label(schema: &str) -> String {
 }
 
 /// The fields already shown in the object's name.
-fn fields_shown_in_name(subject: &RecordSubject<'_>) -> &'static [&'static str] {
+fn fields_shown_in_subject(subject: &RecordSubject<'_>) -> &'static [&'static str] {
     match subject.kind {
         Some(Kind::Topic) if subject.topic.is_some() => &["Name", "TopicName"],
         Some(Kind::Topic) => &["TopicId"],

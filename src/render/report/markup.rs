@@ -1,7 +1,7 @@
 //! Pages, rows and tables as HTML.
 
 use crate::base::problem::Severity;
-use crate::base::text::{Thousands, UtcNoSuffix, capitalize, escape_keeping_commands};
+use crate::base::text::{Thousands, UtcNoSuffix, capitalize, escape_keeping_shell_quotes};
 use crate::model::{DerivedState, Field, Kind, Value, ValueFormat};
 use crate::query::table::Table;
 use crate::record::schema::snake_case;
@@ -13,7 +13,7 @@ pub(super) const MAX_ROWS: usize = 200;
 
 /// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as code.
 pub(super) fn text_to_html(sentence: &str) -> Markup {
-    let escaped = escape_keeping_commands(sentence);
+    let escaped = escape_keeping_shell_quotes(sentence);
     match escaped.split_once("`kraftlens ").and_then(|(before, rest)| Some((before, rest.split_once('`')?))) {
         Some((before, (command, after))) => html! { (before) code { "kraftlens " (command) } (after) },
         None => html! { (escaped) },
@@ -35,7 +35,7 @@ fn tone_class(tone: Option<Tone>) -> &'static str {
 pub(super) fn page_to_html(page: &Page) -> Markup {
     html! { @for block in &page.blocks { @match block {
         Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text_to_html(sentence)) },
-        Block::Headline(row, code) => h4.(tone_class(row.tone)) {
+        Block::ProblemHeading(row, code) => h4.(tone_class(row.tone)) {
             b { (row.label) } " " span { (text_to_html(&row.text)) } " " code { (code) }
         },
         Block::Rows(_, all) => (rows_to_html(all)),
@@ -47,7 +47,7 @@ pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
     html! { dl { @for row in rows {
         @if !row.label.is_empty() { dt { (text_to_html(&row.label)) } }
         dd.(tone_class(row.tone)) {
-            @if row.is_command { pre { (escape_keeping_commands(&row.text)) } } @else { (text_to_html(&row.text)) }
+            @if row.is_command { pre { (escape_keeping_shell_quotes(&row.text)) } } @else { (text_to_html(&row.text)) }
         }
     } } }
 }

@@ -70,7 +70,7 @@ impl<R: BufRead> Read for Decompressor<R> {
                 None => return Ok(0),
             };
             let read = read.map_err(|error| self.compression.describe_error(error))?;
-            self.compressed_position = input.position();
+            self.compressed_position = input.archive_position();
             if read > 0 || out.is_empty() {
                 return Ok(read);
             }
@@ -90,7 +90,7 @@ impl<R: BufRead> TarInput for Decompressor<R> {
         io::copy(&mut self.by_ref().take(bytes), &mut io::sink())
     }
 
-    fn position(&self) -> u64 {
+    fn archive_position(&self) -> u64 {
         self.compressed_position
     }
 

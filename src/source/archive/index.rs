@@ -49,7 +49,7 @@ impl Archive {
         // The data partition directory currently being read.
         let mut data_partition: Option<PathBuf> = None;
         while let Some(entry) = tar.next() {
-            self.grow_budget_for_stream(tar.position());
+            self.grow_budgets_capped(tar.archive_position());
             let dir = entry.name.parent().unwrap_or(Path::new(""));
             let data = match entry.kind {
                 TarEntryKind::Ignored => continue,
@@ -75,7 +75,9 @@ impl Archive {
                 TarEntryKind::File => match contents.filter(|_| entry.sparse_regions.is_none()) {
                     Some(contents) => borrow_member(contents, &entry),
                     None => {
-                        match self.buffer_member(&entry.name, entry.size, |consume| tar.read_content(&entry, consume)) {
+                        match self.buffer_member(&entry.name, entry.size, |consume| {
+                            tar.read_and_describe_damage(&entry, consume)
+                        }) {
                             Ok(retained) if retained.decision == RetainDecision::TopicData => {
                                 self.budget.add(retained.charged_bytes);
                                 self.discard_topic_data(dir);
@@ -179,9 +181,10 @@ impl Archive {
             let mut position = 0u64;
             loop {
                 let (read, error) = fill_until_error(&mut stream, &mut buffer);
-                damage = error.map(|error| ArchiveDamage { position: stream.position(), message: error.to_string() });
+                damage = error
+                    .map(|error| ArchiveDamage { position: stream.archive_position(), message: error.to_string() });
                 let bytes = buffer.get(..read).unwrap_or_default();
-                let chunk = Chunk { bytes, member_position: position, archive_position: stream.position() };
+                let chunk = Chunk { bytes, member_position: position, archive_position: stream.archive_position() };
                 if read == 0 || !consume(chunk) || damage.is_some() {
                     return None;
                 }

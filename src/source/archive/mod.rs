@@ -237,7 +237,7 @@ impl Archive {
     }
 
     /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps the budget at 8 GiB.
-    fn grow_budget_for_stream(&mut self, read: u64) {
+    fn grow_budgets_capped(&mut self, read: u64) {
         self.grow_budgets(read.min(64 << 20));
     }
 

@@ -70,7 +70,7 @@ impl Archive {
         let (mut decision, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
         let (mut rejection, mut charged) = (None, 0u64);
         let damage = read(&mut |chunk| {
-            self.grow_budget_for_stream(chunk.archive_position);
+            self.grow_budgets_capped(chunk.archive_position);
             // The mapping is zero-filled, and untouched pages use no memory.
             let is_blank = chunk.bytes.iter().all(|b| *b == 0);
             let cost = if is_blank { 0 } else { chunk.bytes.len() as u64 };

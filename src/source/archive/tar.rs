@@ -30,7 +30,7 @@ pub(super) trait TarInput: Read {
     /// Skips up to `bytes` bytes and returns the number skipped.
     fn skip(&mut self, bytes: u64) -> io::Result<u64>;
     /// The read position in the archive file.
-    fn position(&self) -> u64;
+    fn archive_position(&self) -> u64;
     /// Consumes the last record's `padding` bytes and runs any end-of-stream checks.
     fn finish(&mut self, padding: u64) -> io::Result<()>;
 }
@@ -46,7 +46,7 @@ pub(super) enum TarEntryKind {
     },
     /// Something that cannot be read, and why.
     Unreadable(String),
-    /// An entry without content, such as a directory.
+    /// Another entry without content.
     Ignored,
 }
 
@@ -112,12 +112,12 @@ impl<S: TarInput> TarReader<S> {
     }
 
     /// The read position in the archive file.
-    pub(super) fn position(&self) -> u64 {
-        self.stream.position()
+    pub(super) fn archive_position(&self) -> u64 {
+        self.stream.archive_position()
     }
 
     pub(super) fn report_damage(&mut self, message: impl Into<String>) {
-        self.damages.push(ArchiveDamage { position: self.stream.position(), message: message.into() });
+        self.damages.push(ArchiveDamage { position: self.stream.archive_position(), message: message.into() });
     }
 
     /// Returns the next member. Damage is recorded and skipped where possible.
@@ -384,7 +384,11 @@ impl<S: TarInput> TarReader<S> {
 
     /// Feeds the current member's content to `consume` until it returns false, skipping sparse holes. Returns a
     /// description of any damage.
-    pub(super) fn read_content(&mut self, entry: &TarEntry, consume: &mut ChunkConsumer<'_>) -> Option<String> {
+    pub(super) fn read_and_describe_damage(
+        &mut self,
+        entry: &TarEntry,
+        consume: &mut ChunkConsumer<'_>,
+    ) -> Option<String> {
         let single_region = [(0, entry.size)];
         let mut buffer = vec![0; CHUNK_SIZE.min(usize::try_from(entry.size).unwrap_or(CHUNK_SIZE))];
         for &(offset, length) in entry.sparse_regions.as_deref().unwrap_or(&single_region) {
@@ -395,7 +399,9 @@ impl<S: TarInput> TarReader<S> {
                 let region = buffer.get_mut(..wanted).unwrap_or_default();
                 let (read, error) = fill_until_error(self, region);
                 let bytes = region.get(..read).unwrap_or_default();
-                if read > 0 && !consume(Chunk { bytes, member_position: position, archive_position: self.position() }) {
+                if read > 0
+                    && !consume(Chunk { bytes, member_position: position, archive_position: self.archive_position() })
+                {
                     return None;
                 }
                 position = position.saturating_add(read as u64);
@@ -409,7 +415,7 @@ impl<S: TarInput> TarReader<S> {
             }
         }
         // It may end with a hole.
-        consume(Chunk { bytes: &[], member_position: entry.size, archive_position: self.position() });
+        consume(Chunk { bytes: &[], member_position: entry.size, archive_position: self.archive_position() });
         None
     }
 }
@@ -492,7 +498,7 @@ impl<R: BufRead> TarInput for CountingReader<R> {
         Ok(bytes.saturating_sub(left))
     }
 
-    fn position(&self) -> u64 {
+    fn archive_position(&self) -> u64 {
         self.count
     }
 

@@ -63,7 +63,7 @@ pub(crate) struct Browser {
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
     pub(crate) reuses_stale_diagnosis: bool,
     /// The stacks that were visited, the current one last. Never empty.
-    stacks: Vec<ScreenStack>,
+    visited_stacks: Vec<ScreenStack>,
     /// Those left with Escape, kept so that they can be resumed.
     closed_stacks: Vec<ScreenStack>,
     pub(crate) detail: Option<DetailPane>,
@@ -76,13 +76,13 @@ pub(crate) struct Browser {
     /// The path that `cd` led to, unless that is the root.
     pub(crate) cd_path: Option<String>,
     /// Another copy that the user asked for; the model reads it.
-    pub(crate) requested_node_copy: Option<PathBuf>,
+    pub(crate) requested_log_copy: Option<PathBuf>,
 }
 
 impl Browser {
     pub(crate) fn new(ctx: Context, time: TimeTravel) -> Self {
         let mut browser = Self {
-            stacks: vec![ScreenStack::open(ScreenId::Overview, &ctx)],
+            visited_stacks: vec![ScreenStack::open(ScreenId::Overview, &ctx)],
             closed_stacks: Vec::new(),
             ctx,
             time_travel: time,
@@ -97,7 +97,7 @@ impl Browser {
             focus: Focus::View,
             banner: Vec::new(),
             cd_path: None,
-            requested_node_copy: None,
+            requested_log_copy: None,
         };
         browser.start_diagnosis();
         browser
@@ -119,7 +119,7 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.screen().panels.iter().chain(self.filler_panels()).any(|view| view.progress().is_some())
+        self.screen().panels.iter().chain(self.filler_panels()).any(|view| view.progress_percent().is_some())
             || self.time_travel.travel_percent().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
@@ -148,7 +148,7 @@ impl Browser {
     }
 
     fn reload_views(&mut self) {
-        for stack in self.stacks.iter_mut().chain(&mut self.closed_stacks) {
+        for stack in self.visited_stacks.iter_mut().chain(&mut self.closed_stacks) {
             let panels = stack.screens.iter_mut().flat_map(|screen| &mut screen.panels);
             panels.chain(&mut stack.filler_panels).for_each(|view| view.on_state_changed(&self.ctx));
         }
@@ -188,11 +188,11 @@ impl Browser {
     }
 
     fn stack(&self) -> &ScreenStack {
-        self.stacks.last().expect("there is always a stack")
+        self.visited_stacks.last().expect("there is always a stack")
     }
 
     fn stack_mut(&mut self) -> (&mut ScreenStack, &Context) {
-        (self.stacks.last_mut().expect("there is always a stack"), &self.ctx)
+        (self.visited_stacks.last_mut().expect("there is always a stack"), &self.ctx)
     }
 
     pub(crate) fn screen(&self) -> &Screen {
@@ -251,10 +251,10 @@ impl Browser {
         self.close_details();
         let take =
             |stacks: &mut Vec<ScreenStack>| stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i));
-        let existing = take(&mut self.stacks).or_else(|| take(&mut self.closed_stacks));
+        let existing = take(&mut self.visited_stacks).or_else(|| take(&mut self.closed_stacks));
         let mut stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.ctx));
         stack.screens.truncate(1);
-        self.stacks.push(stack);
+        self.visited_stacks.push(stack);
     }
 
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
@@ -331,7 +331,7 @@ impl Browser {
             }
             Target::DiffBetween(from, to) => self.push_view(diff::open(diff::DiffSource::Offsets(from, to))),
             Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
-            Target::NodeCopy(path) => self.requested_node_copy = Some(path),
+            Target::LogCopy(path) => self.requested_log_copy = Some(path),
         }
         None
     }
@@ -363,9 +363,9 @@ impl Browser {
 
     /// Goes to the previous screen. Returns false if there is none.
     pub(crate) fn try_go_back(&mut self) -> bool {
-        match self.stacks.as_mut_slice() {
+        match self.visited_stacks.as_mut_slice() {
             [.., stack] if stack.screens.len() > 1 => drop(stack.screens.pop()),
-            [_, _, ..] => self.closed_stacks.extend(self.stacks.pop()),
+            [_, _, ..] => self.closed_stacks.extend(self.visited_stacks.pop()),
             _ => return false,
         }
         self.close_details();
@@ -385,7 +385,7 @@ impl Browser {
     pub(crate) fn selected_node(&self) -> Option<Node> {
         match self.active_view().selected(&self.ctx)? {
             Selection::Node(node) => Some(node),
-            Selection::Custom(details) => self.find_node(&details.object_path),
+            Selection::Custom(details) => self.find_node(&details.path_or_selector),
             Selection::Record(_) => None,
         }
     }
@@ -456,7 +456,7 @@ impl Browser {
         }
         commands.extend((!self.time_travel.log_position.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ScreenId::Overview) {
-            commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextNodeCopy));
+            commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextLogCopy));
             commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
         }
         if self.time_travel.shows_time_bar {

@@ -96,7 +96,7 @@ pub(crate) enum Command {
     /// Lists a directory of the tree. It has no key: `cd` and `ls` send it.
     ExpandDirectory,
     /// Opens the next node's copy of the metadata.
-    NextNodeCopy,
+    NextLogCopy,
     /// Sets the mark that other moments are compared with.
     ToggleMark,
     Diff,
@@ -171,7 +171,7 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
         bind(Go, &[K::Char('q')], C::Close, "quit", "close what is on top; in a main view: quit"),
         bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
-        bind(Go, &[K::Char('C')], C::NextNodeCopy, "next copy", "switch to the next node's copy of the metadata"),
+        bind(Go, &[K::Char('C')], C::NextLogCopy, "next copy", "switch to the next node's copy of the metadata"),
         bind(Go, &[K::Char('R')], C::Reload, "reload", "reload the files"),
         bind(Go, &[K::Char('$')], C::ShowCommandLine, "command line", "show the equivalent command line"),
         bind(Go, &[K::Char('S')], C::ToggleSecrets, "secrets", "show or mask secrets, if started with --reveal"),

@@ -83,7 +83,7 @@ pub(super) enum Mode {
         /// What may be typed, what Tab found, or what is wrong, escaped.
         hint: Option<String>,
         /// The position in the input history.
-        history_index: usize,
+        history_steps_back: usize,
     },
     /// The help, from a line on: the keys that work here, or all of them.
     Help {
@@ -229,7 +229,7 @@ impl Model {
             }
             Action::TaskDone => None,
         };
-        let effect = effect.or_else(|| self.load_requested_node_copy());
+        let effect = effect.or_else(|| self.load_requested_log_copy());
         self.refresh();
         if effect.is_some() || !self.has_loaded_rows() || self.is_traveling() || self.prompt_search.is_busy() {
             return effect;
@@ -248,7 +248,7 @@ impl Model {
     fn has_loaded_rows(&self) -> bool {
         self.browser.as_ref().is_some_and(|browser| {
             let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
-            detail.is_none_or(|detail| !detail.is_loading()) && browser.active_view().is_loaded()
+            detail.is_none_or(|detail| !detail.is_loading_page()) && browser.active_view().is_loaded()
         })
     }
 
@@ -278,9 +278,9 @@ impl Model {
         (!std::mem::replace(&mut self.is_reloading, true)).then_some(Effect::Load { paths, copy })
     }
 
-    fn load_requested_node_copy(&mut self) -> Option<Effect> {
+    fn load_requested_log_copy(&mut self) -> Option<Effect> {
         let browser = self.browser.as_mut()?;
-        let (copy, paths) = (browser.requested_node_copy.take()?, browser.ctx.input.paths.clone());
+        let (copy, paths) = (browser.requested_log_copy.take()?, browser.ctx.input.paths.clone());
         self.request_load(paths, Some(copy))
     }
 
@@ -349,7 +349,7 @@ impl Model {
                     None => *message = Some("nothing to filter here; : finds any object".to_owned()),
                 }
             }
-            Command::Sort => match browser.active_view().sortable_columns() {
+            Command::Sort => match browser.active_view().sort_columns_and_current() {
                 (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
                 (columns, current) => {
                     let mut list = ListCursor::default();
@@ -381,8 +381,8 @@ impl Model {
                 view.end_filter(false);
             }
             Command::Back => _ = browser.try_go_back(),
-            Command::Reload | Command::NextNodeCopy => {
-                let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextNodeCopy);
+            Command::Reload | Command::NextLogCopy => {
+                let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextLogCopy);
                 let index = browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
                 let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {

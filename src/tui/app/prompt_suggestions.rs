@@ -175,7 +175,7 @@ fn find_best_matches(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Op
     };
     let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
     for part in parts.filter(is_walked) {
-        if !collect_subtree_matches(tree, part, &pattern, &mut matcher, progress, &mut matches) {
+        if !try_collect_matches(tree, part, &pattern, &mut matcher, progress, &mut matches) {
             return None;
         }
     }
@@ -184,7 +184,7 @@ fn find_best_matches(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Op
 }
 
 /// Adds the matches at and below a node. Returns false if canceled.
-fn collect_subtree_matches(
+fn try_collect_matches(
     tree: &Tree<'_>,
     node: Node,
     pattern: &Pattern,
@@ -206,7 +206,7 @@ fn collect_subtree_matches(
         && tree
             .children(&node)
             .into_iter()
-            .all(|child| collect_subtree_matches(tree, child.node, pattern, matcher, progress, matches))
+            .all(|child| try_collect_matches(tree, child.node, pattern, matcher, progress, matches))
 }
 
 fn parse_pattern(text: &str) -> Pattern {

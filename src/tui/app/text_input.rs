@@ -16,7 +16,8 @@ fn cancels_input(command: Command, line: &Input) -> bool {
 impl Model {
     pub(crate) fn open_prompt(&mut self) {
         self.prompt_search = Default::default();
-        self.mode = Mode::Prompt { line: Input::default(), hint: Some(PROMPT_EXAMPLES.to_owned()), history_index: 0 };
+        self.mode =
+            Mode::Prompt { line: Input::default(), hint: Some(PROMPT_EXAMPLES.to_owned()), history_steps_back: 0 };
     }
 
     pub(crate) fn handle_in_filter(&mut self, command: Command) {
@@ -36,7 +37,9 @@ impl Model {
     }
 
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Prompt { line, hint, history_index }, Some(browser)) = (&mut self.mode, &mut self.browser) else {
+        let (Mode::Prompt { line, hint, history_steps_back: history_index }, Some(browser)) =
+            (&mut self.mode, &mut self.browser)
+        else {
             return None;
         };
         match command {

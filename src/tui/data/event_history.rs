@@ -38,7 +38,7 @@ pub(crate) struct EventRow {
     /// The text while it is folded, with its effects.
     pub(crate) folded_text: String,
     /// The text while it is unfolded; None for an effect.
-    pub(crate) unfolded_text: Option<String>,
+    pub(crate) event_title: Option<String>,
     /// As `kraftlens history` takes it: `broker:2`.
     pub(crate) object_selector: Option<String>,
     /// The kind of object that it is about.
@@ -91,12 +91,12 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         end,
         status: Status::Plain,
         folded_text,
-        unfolded_text: None,
+        event_title: None,
         object_selector: None,
         object_kind,
     };
     let (unfolded_text, object_selector) = (Some(event.title()), event.selector_text());
-    rows.push(EventRow { status, unfolded_text, object_selector, ..plain_row(depth, 0, event.summary()) });
+    rows.push(EventRow { status, event_title: unfolded_text, object_selector, ..plain_row(depth, 0, event.summary()) });
     // The details of a topic's event repeat its children.
     for detail in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
         rows.push(plain_row(depth + 1, rows.len() + 1, detail));

@@ -34,7 +34,7 @@ pub(crate) struct Inputs {
     /// As the user gave them.
     pub(crate) paths: Vec<PathBuf>,
     /// The copies below them, newest first; empty if there is only one.
-    pub(crate) copies: Vec<NodeCopy>,
+    pub(crate) copies: Vec<LogCopy>,
     /// The `server.properties` files that were given or found beside the nodes.
     pub(crate) server_properties: Vec<ServerProperties>,
     pub(crate) options: ReadOptions,
@@ -46,7 +46,7 @@ pub(crate) struct Inputs {
 
 /// One node's copy of the metadata.
 #[derive(Clone, Debug)]
-pub(crate) struct NodeCopy {
+pub(crate) struct LogCopy {
     /// The metadata directory.
     pub(crate) path: PathBuf,
     pub(crate) node_id: Option<i32>,
@@ -71,11 +71,11 @@ impl Inputs {
         for cluster in &evidence.clusters {
             let nodes = cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty());
             let nodes = sorted_by_key(nodes, |(i, node)| Reverse((*i == cluster.best_node_index, node.log_end())));
-            copies.extend(nodes.into_iter().map(|(_, node)| NodeCopy::new(node)));
+            copies.extend(nodes.into_iter().map(|(_, node)| LogCopy::new(node)));
         }
         copies.extend(evidence.read_errors.iter().filter_map(|error| {
             let path = error.location().file.as_deref()?.to_owned();
-            Some(NodeCopy { path, node_id: None, cluster_id: None, last_record: Err(error.to_string()) })
+            Some(LogCopy { path, node_id: None, cluster_id: None, last_record: Err(error.to_string()) })
         }));
         let newest = copies.first().map(|copy| &copy.path).or(paths.first()).map_or(Path::new(""), PathBuf::as_path);
         let (timeline, point) = Timeline::open(copy.unwrap_or(newest), options.log.clone(), progress)?;
@@ -108,7 +108,7 @@ fn find_cluster(evidence: Evidence, state: &State) -> Option<Cluster> {
     evidence.clusters.into_iter().find(|cluster| cluster.nodes.iter().any(|node| node.log.path() == path))
 }
 
-impl NodeCopy {
+impl LogCopy {
     fn new(node: &Node) -> Self {
         let last = node.log.batches().rfind(|batch| batch.is_applied());
         let time = last.map_or(Timestamp(-1), |last| last.header.max_timestamp);

@@ -21,9 +21,9 @@ pub(crate) struct LogPosition {
     pub(crate) time: Option<Timestamp>,
     pub(crate) leader: Option<NodeId>,
     /// The first change of the last step.
-    pub(crate) first_step_change: Option<Arc<Difference>>,
+    pub(crate) last_step_first_change: Option<Arc<Difference>>,
     /// How many changes it made.
-    pub(crate) step_change_count: usize,
+    pub(crate) last_step_change_count: usize,
     /// The name of the record there.
     pub(crate) record_type_name: Option<&'static str>,
     /// Whether what the record says waits for its transaction to end.
@@ -51,8 +51,8 @@ impl LogPosition {
             is_end: point.is_end,
             time: Some(time).filter(|time| time.0 >= 0),
             leader: leader.map(|leader| leader.leader),
-            step_change_count: point.last_step_changes.total,
-            first_step_change: first.map(Arc::new),
+            last_step_change_count: point.last_step_changes.total,
+            last_step_first_change: first.map(Arc::new),
             record_type_name: record.and_then(|record| record_type_name(log, record)),
             is_in_open_transaction: point.state.open_transaction().is_some(),
         }
@@ -100,7 +100,7 @@ fn first_difference(point: &TimelinePoint) -> Option<Difference> {
 }
 
 /// The object with the sign of its action, and the fields that matter; escaped.
-pub(crate) fn describe_change(difference: &Difference, secrets: Secrets) -> [String; 2] {
+pub(crate) fn describe_object_and_change(difference: &Difference, secrets: Secrets) -> [String; 2] {
     let all = || difference.fields.iter().filter(|field| !field.has_no_values() && field.name != "name");
     let has_stable = all().any(|field| !field.is_volatile);
     // An ACL's id does not say what was removed.

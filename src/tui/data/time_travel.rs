@@ -138,7 +138,7 @@ impl TimeTravel {
                 }
                 // Records that existed before following began are not new.
                 StateUpdate::Changed { .. } if self.log_position.offset > following.start_offset => {
-                    following.change_count += self.log_position.step_change_count
+                    following.change_count += self.log_position.last_step_change_count
                 }
                 _ => {}
             }

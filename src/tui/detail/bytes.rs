@@ -61,7 +61,7 @@ pub(super) struct HexView {
     /// The byte of the file, or of the decompressed records, that it begins with.
     record_position: u64,
     /// None for those of a secret.
-    bytes: Vec<Option<u8>>,
+    masked_bytes: Vec<Option<u8>>,
     fields: Vec<DecodedField>,
     /// The selected field.
     field_cursor: ListCursor,
@@ -109,7 +109,7 @@ impl HexView {
         let mut view = Self {
             location_text: location,
             record_position: start,
-            bytes,
+            masked_bytes: bytes,
             fields,
             field_cursor: ListCursor::default(),
             selected_byte: 0,
@@ -118,11 +118,11 @@ impl HexView {
         };
         view.field_cursor.resize(view.fields.len(), 0);
         view.field_cursor.select_at_top(first);
-        view.select(first);
+        view.select_field(first);
         Some(view)
     }
 
-    fn select(&mut self, field: usize) {
+    fn select_field(&mut self, field: usize) {
         self.field_cursor.select(field);
         let selected = self.fields.get(self.field_cursor.cursor());
         self.selected_byte = selected.map_or(0, |field| field.span.start);
@@ -130,7 +130,7 @@ impl HexView {
 
     /// Goes to a byte, and with it to the field that it belongs to.
     fn select_byte(&mut self, byte: usize) {
-        self.selected_byte = byte.min(self.bytes.len().saturating_sub(1));
+        self.selected_byte = byte.min(self.masked_bytes.len().saturating_sub(1));
         let inside = |field: &DecodedField| !field.has_children && field.span.contains(&self.selected_byte);
         if let Some(field) = self.fields.iter().position(inside) {
             self.field_cursor.select(field);
@@ -143,7 +143,7 @@ impl HexView {
             Command::Left => self.select_byte(self.selected_byte - 1),
             Command::Right => self.select_byte(self.selected_byte + 1),
             _ => match line_delta(command, height / 2) {
-                Some(by) => self.select(self.field_cursor.cursor().saturating_add_signed(by)),
+                Some(by) => self.select_field(self.field_cursor.cursor().saturating_add_signed(by)),
                 None => return false,
             },
         }
@@ -154,7 +154,7 @@ impl HexView {
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
         let HexLayout { bytes_per_line, field_lines: fields, .. } = self.layout;
         if (1..=fields).contains(&line) && self.field_cursor.try_select_screen_line(line - 1) {
-            self.select(self.field_cursor.cursor());
+            self.select_field(self.field_cursor.cursor());
         }
         let byte = column
             .checked_sub(self.position_digits() + COLUMN_GAP)
@@ -167,14 +167,14 @@ impl HexView {
 
     /// Digits of the greatest position.
     fn position_digits(&self) -> usize {
-        (self.record_position + self.bytes.len() as u64).to_string().len()
+        (self.record_position + self.masked_bytes.len() as u64).to_string().len()
     }
 
     /// Shares an area among fields and bytes, and brings what is selected into both.
     pub(super) fn fit(&mut self, (width, height): (usize, usize)) {
         let fits = |count: &usize| self.position_digits() + COLUMN_GAP + count * 3 <= width + 1;
         let bytes_per_line = BYTES_PER_LINE_OPTIONS.into_iter().find(fits).unwrap_or(1);
-        let all = self.bytes.len().div_ceil(bytes_per_line);
+        let all = self.masked_bytes.len().div_ceil(bytes_per_line);
         // Two lines are headings.
         let room = height.saturating_sub(2);
         let left = room.saturating_sub(self.fields.len());
@@ -198,7 +198,7 @@ impl HexView {
         writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);
         let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
-        for (row, bytes) in self.bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows) {
+        for (row, bytes) in self.masked_bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows) {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
             let mut writer = canvas.line_writer(fields + 2 + row - self.top_byte_line);
             writer.write(

@@ -53,7 +53,7 @@ impl DetailPane {
     pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
         let (path, origin_record) = match &selection {
             Selection::Node(node) => (ctx.tree().path(node), ctx.tree().origin_record(node)),
-            Selection::Custom(details) => (details.object_path.clone(), details.record),
+            Selection::Custom(details) => (details.path_or_selector.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
                 _ => (format!("a record of a snapshot, at byte {}", record_ref.position()), Some(*record_ref)),
@@ -120,7 +120,7 @@ impl DetailPane {
     }
 
     /// Whether there is nothing to show yet.
-    pub(super) fn is_loading(&self) -> bool {
+    pub(super) fn is_loading_page(&self) -> bool {
         self.page_task.is_some()
     }
 
@@ -190,7 +190,7 @@ impl DetailPane {
     fn history_selector(&self, ctx: &Context) -> Option<String> {
         let subject = match &self.selection {
             Selection::Node(node) => ctx.tree().path(node),
-            Selection::Custom(details) => details.object_path.clone(),
+            Selection::Custom(details) => details.path_or_selector.clone(),
             Selection::Record(record_ref) => {
                 let names = TopicNames::from_image(ctx.state.image());
                 with_record(ctx.state.image().log(), *record_ref, &names, |record| match &record.subject().id {

@@ -29,7 +29,7 @@ pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Cont
         fields.add("position", origin);
     }
     let mut page = Page::default();
-    page.rows(fields.lines().into_iter().map(|(label, text)| Row::new(label, text)).collect());
+    page.rows(fields.labeled_lines().into_iter().map(|(label, text)| Row::new(label, text)).collect());
     page
 }
 
@@ -42,7 +42,7 @@ pub(super) fn describe_with_exact_times(
 ) -> Option<(Page, Option<Offset>)> {
     ctx.with_derived_state(progress, |derived| {
         let object = node.object_id().and_then(|id| derived.object(id));
-        let since = object.and_then(|object| derived.record_time(&object, |object| object.origin_record()));
+        let since = object.and_then(|object| derived.time_of_record(&object, |object| object.origin_record()));
         (
             describe_node(node, shows_all_fields, derived, ctx),
             since.filter(|since| since.is_exact).map(|since| since.offset),

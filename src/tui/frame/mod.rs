@@ -106,7 +106,7 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
 fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canvas: Canvas<'_>) {
     let Canvas { buffer, area, focus } = canvas;
     let mut summary = view.summary(ctx).map(|summary| format!(": {summary}")).unwrap_or_default();
-    match view.progress() {
+    match view.progress_percent() {
         Some(percent @ 1..) => summary += &format!(" … {percent}%"),
         Some(0) if !view.is_loaded() => summary += " …",
         _ => {}

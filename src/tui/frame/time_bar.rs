@@ -8,7 +8,7 @@
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted};
 use crate::tui::app::browser::Browser;
-use crate::tui::data::log_position::describe_change;
+use crate::tui::data::log_position::describe_object_and_change;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
 use ratatui::buffer::Buffer;
@@ -70,7 +70,7 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
             format!("following · {changes} since offset {}", Thousands(following.start_offset.0.unsigned_abs()));
         writer.write(&format!("{message}  "), theme::GOOD);
     }
-    let Some(first) = &log_position.first_step_change else {
+    let Some(first) = &log_position.last_step_first_change else {
         if browser.time_travel.following.is_some() {
             return;
         }
@@ -85,12 +85,12 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
         writer.write(&message, theme::DIM);
         return;
     };
-    let more = log_position.step_change_count.saturating_sub(1);
+    let more = log_position.last_step_change_count.saturating_sub(1);
     if more > 0 {
         let more = format!("  and {} more: D", Thousands(more as u64));
         writer.write_right(&more, theme::DIM);
     }
-    let [object, message] = describe_change(first, browser.ctx.secrets);
+    let [object, message] = describe_object_and_change(first, browser.ctx.secrets);
     writer.write(&object, theme::CHANGED_BY_STEP);
     writer.write(&format!("  {message}"), theme::TEXT);
     if let Some(record) = log_position.record_type_name

@@ -182,7 +182,7 @@ fn time_bar_names_record_of_shown_change() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "KKK");
     let here = &browser(&model).time_travel.log_position;
-    assert!(here.first_step_change.as_ref().unwrap().object_description().starts_with("broker "), "{here:?}");
+    assert!(here.last_step_first_change.as_ref().unwrap().object_description().starts_with("broker "), "{here:?}");
     assert_eq!(here.record_type_name, Some("BrokerRegistrationChangeRecord"));
 }
 

@@ -42,7 +42,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
     let image = ctx.state.image();
     let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
     let keys = layer_renderer.configs.compare_all();
-    let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::Overridden).count();
+    let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden).count();
     // With nothing that differs, there is room for the rest.
     let shows_all = shows_all || differing == 0;
     let mut rows = Vec::new();

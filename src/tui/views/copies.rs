@@ -6,28 +6,26 @@ use crate::base::text::{HumanDuration, Thousands, UtcNoSuffix, counted};
 use crate::render::{self, Page};
 use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::data::inputs::NodeCopy;
+use crate::tui::data::inputs::LogCopy;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 
 pub(super) fn open() -> Box<dyn View> {
     let mut columns = vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
     columns.extend([Column::untruncated("lag"), Column::bar(), Column::text("last record")]);
-    ListView::open("Copies", columns, &[Command::NextNodeCopy], |ctx, _, _| {
-        Some(load(ctx).with_command_line("compare"))
-    })
+    ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| Some(load(ctx).with_command_line("compare")))
 }
 
 fn load(ctx: &Context) -> Listing {
     let copies = &ctx.input.copies;
     // How many records and milliseconds a copy is behind the newest of its cluster.
-    let lag = |copy: &NodeCopy| {
+    let lag = |copy: &LogCopy| {
         let newest = copies.iter().find(|other| other.cluster_id == copy.cluster_id)?.last_record.as_ref().ok()?;
         let (offset, time) = copy.last_record.as_ref().ok()?;
         Some((newest.0.0.saturating_sub(offset.0), newest.1.0.saturating_sub(time.0)))
     };
     let max_lag = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
-    let row = |(index, copy): (usize, &NodeCopy)| {
+    let row = |(index, copy): (usize, &LogCopy)| {
         let relative = ctx.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
         let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
         let is_open = ctx.current_copy_index() == Some(index);
@@ -58,7 +56,7 @@ fn load(ctx: &Context) -> Listing {
         let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
         row.with_cell_style(4, theme::WARNING)
             .with_details(name, details, None)
-            .with_target(Target::NodeCopy(copy.path.clone()))
+            .with_target(Target::LogCopy(copy.path.clone()))
     };
     let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
     if copies.is_empty() { listing.with_summary("only this one; open a directory with several nodes") } else { listing }

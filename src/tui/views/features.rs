@@ -26,7 +26,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     let features = tree.children(&Node::Objects(model::Kind::Feature)).into_iter().map(|child| {
         let note = tree.annotation(&child.node);
         let name = child.node.object_id().map_or(child.name.into(), |id| id.name(None));
-        ListRow::new(Status::Plain, [name, note.text]).with_node(child.node)
+        ListRow::new(Status::Plain, [name, note.text]).with_node_details(child.node)
     });
     let mut rows: Vec<ListRow> = features.collect();
     let Some((now, _)) = tree.state().image().features().metadata_version() else {

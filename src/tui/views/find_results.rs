@@ -46,7 +46,7 @@ fn load(mut pending: Vec<Node>, recursive: bool, ctx: &Context, progress: &TaskP
         let note = tree.annotation(&node);
         let row =
             ListRow::new(ctx.annotation_status(&note), [tree.path(&node), note.text]).with_cell_style(1, theme::DIM);
-        rows.push(row.with_node(node.clone()).with_target(Target::NodeInTree(node)));
+        rows.push(row.with_node_details(node.clone()).with_target(Target::NodeInTree(node)));
     }
     Some(Listing::new(rows, "none"))
 }

@@ -39,7 +39,7 @@ impl ListRow {
         self
     }
 
-    pub(super) fn with_node(self, node: Node) -> Self {
+    pub(super) fn with_node_details(self, node: Node) -> Self {
         Self { detail_subject: Some(Selection::Node(node)), ..self }
     }
 
@@ -47,7 +47,7 @@ impl ListRow {
     pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
         let object_path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
         let record = node.and_then(|(node, ctx)| ctx.tree().origin_record(node));
-        let details = Arc::new(CustomDetails { title: title.into(), object_path, record, page });
+        let details = Arc::new(CustomDetails { title: title.into(), path_or_selector: object_path, record, page });
         Self { detail_subject: Some(Selection::Custom(details)), ..self }
     }
 
@@ -228,7 +228,7 @@ impl View for ListView {
         }
         if let Some(path) = self.path_to_select.take_if(|_| !self.is_stale) {
             let is_wanted = |line: &usize| match self.row_at_line(*line).and_then(|row| row.detail_subject.as_ref()) {
-                Some(Selection::Custom(details)) => details.object_path == path,
+                Some(Selection::Custom(details)) => details.path_or_selector == path,
                 _ => false,
             };
             self.list.select((0..self.matching_rows.len()).find(is_wanted).unwrap_or(0));
@@ -262,7 +262,7 @@ impl View for ListView {
         !self.is_stale
     }
 
-    fn progress(&self) -> Option<usize> {
+    fn progress_percent(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 

@@ -185,7 +185,7 @@ pub(super) enum Selection {
 pub(super) struct CustomDetails {
     pub(super) title: String,
     /// The tree path or query of the object that they are about; may be empty.
-    pub(super) object_path: String,
+    pub(super) path_or_selector: String,
     /// The record behind it, one of the state on the screen.
     pub(super) record: Option<RecordRef>,
     pub(super) page: Page,
@@ -217,7 +217,7 @@ pub(crate) enum Target {
     /// The timeline, at the event that includes an offset.
     TimelineEvent(Offset),
     /// Another node's metadata directory.
-    NodeCopy(PathBuf),
+    LogCopy(PathBuf),
 }
 
 impl Target {
@@ -292,7 +292,7 @@ pub(super) trait View {
     }
 
     /// The names of the columns that its rows can be sorted by, and the index of the current one.
-    fn sortable_columns(&self) -> (Vec<String>, usize) {
+    fn sort_columns_and_current(&self) -> (Vec<String>, usize) {
         (Vec::new(), 0)
     }
 
@@ -305,7 +305,7 @@ pub(super) trait View {
     }
 
     /// The progress of its background task, in percent.
-    fn progress(&self) -> Option<usize> {
+    fn progress_percent(&self) -> Option<usize> {
         None
     }
 

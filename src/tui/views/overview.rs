@@ -106,7 +106,7 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
         }
         let node = Node::Object(Id::Broker(broker.id));
         let row = row(status, broker.id.to_string(), state, led_by(broker), 1, rack.as_deref().unwrap_or("-"));
-        rows.push(row.with_node(node.clone()).with_target(Target::Node(node)));
+        rows.push(row.with_node_details(node.clone()).with_target(Target::Node(node)));
     }
     for ((rack, status, state), members) in racks {
         let (condition, rack) = rack
@@ -183,7 +183,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
         };
         let node = ctx.prefer_by_name_node(Node::Topic(TopicsBy::Id, topic.id()));
         let row = ListRow::new(status, [&**topic.name(), &note]);
-        row.with_node(node.clone()).with_target(Target::Node(node))
+        row.with_node_details(node.clone()).with_target(Target::Node(node))
     });
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     let summary = format!("{} with {partitions}", Thousands(topics.len() as u64));

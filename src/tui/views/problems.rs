@@ -10,7 +10,7 @@ use crate::tui::theme;
 use crate::tui::widgets::grid::Column;
 
 /// A list of this length has room for the notes.
-const MAX_ROWS_WITH_NOTES: usize = 10;
+const MAX_ROWS_TO_SHOW_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
 pub(super) fn open(is_full_list: bool) -> Box<dyn View> {
@@ -27,7 +27,7 @@ fn load(ctx: &Context, is_full_list: bool, expands_notes: bool) -> Listing {
     };
     let (notes, serious) =
         (diagnosis.count(Severity::Info), diagnosis.count(Severity::Error) + diagnosis.count(Severity::Warning));
-    let expands_notes = expands_notes || is_full_list && (serious == 0 || serious + notes <= MAX_ROWS_WITH_NOTES);
+    let expands_notes = expands_notes || is_full_list && (serious == 0 || serious + notes <= MAX_ROWS_TO_SHOW_NOTES);
     let shown = diagnosis.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
     let rows = shown.map(|problem| {
         let row =

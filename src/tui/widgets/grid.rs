@@ -79,7 +79,7 @@ pub(crate) struct Grid {
     /// How many columns after the first are scrolled out.
     scrolled_out_columns: usize,
     /// The column that rows are sorted by, and whether the greatest come first.
-    pub(crate) sort_order: Option<(usize, bool)>,
+    pub(crate) sort_column_and_desc: Option<(usize, bool)>,
 }
 
 impl Grid {
@@ -114,7 +114,10 @@ impl Grid {
     }
 
     fn title_with_sort_arrow(&self, index: usize, column: &Column) -> String {
-        let arrow = self.sort_order.filter(|(by, _)| *by == index).map_or("", |(_, down)| if down { "▼" } else { "▲" });
+        let arrow = self
+            .sort_column_and_desc
+            .filter(|(by, _)| *by == index)
+            .map_or("", |(_, down)| if down { "▼" } else { "▲" });
         format!("{}{arrow}", column.title)
     }
 

@@ -14,7 +14,7 @@ pub(crate) struct PageView {
     page: Page,
     width: usize,
     /// The page at that width. A line with a very long word may still be too wide.
-    wrapped_lines: Vec<render::StyledLine>,
+    page_lines: Vec<render::StyledLine>,
     /// The lines on the screen, each with its index in `lines`.
     screen_lines: Vec<(usize, Line<'static>)>,
     pub(crate) list: ListCursor,
@@ -31,8 +31,8 @@ impl PageView {
             self.width = width;
             // One column of margin, and two for the sign of a link.
             let width = width.saturating_sub(3);
-            self.wrapped_lines = self.page.pane_lines(Some(width));
-            let lines = self.wrapped_lines.iter().enumerate();
+            self.page_lines = self.page.pane_lines(Some(width));
+            let lines = self.page_lines.iter().enumerate();
             self.screen_lines = lines
                 .flat_map(|(index, line)| wrap_line(line, width).into_iter().map(move |line| (index, line)))
                 .collect();
@@ -41,7 +41,7 @@ impl PageView {
     }
 
     pub(crate) fn link(&self, line: usize) -> Option<&String> {
-        self.wrapped_lines.get(self.screen_lines.get(line)?.0)?.link.as_ref()
+        self.page_lines.get(self.screen_lines.get(line)?.0)?.link.as_ref()
     }
 
     /// Selects the first link among the first `height` lines, unless the cursor has been moved.
@@ -62,9 +62,9 @@ impl PageView {
         let is_continuation =
             |line: &render::StyledLine| matches!(&*line.spans, [(_, label), _] if label.trim().is_empty());
         let selected = self.screen_lines.get(self.list.cursor())?.0;
-        let first = self.wrapped_lines.get(..=selected)?.iter().rposition(|line| !is_continuation(line)).unwrap_or(0);
+        let first = self.page_lines.get(..=selected)?.iter().rposition(|line| !is_continuation(line)).unwrap_or(0);
         let row =
-            self.wrapped_lines.iter().skip(first).enumerate().take_while(|(n, line)| *n == 0 || is_continuation(line));
+            self.page_lines.iter().skip(first).enumerate().take_while(|(n, line)| *n == 0 || is_continuation(line));
         let parts = row.filter_map(|(_, line)| line.spans.last()).map(|(_, text)| text.trim().trim_end_matches(" \\"));
         Some(parts.collect::<Vec<_>>().join(" "))
     }

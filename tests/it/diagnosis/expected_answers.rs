@@ -242,13 +242,13 @@ fn situation_matches_end_of_log() {
     stopped("brokers/cluster-stopped/three-nodes-stopped");
     stopped("brokers/cluster-stopped/stopped-while-one-was-down");
     let running = assess("brokers/cluster-stopped/one-broker-down").diagnosis.situation;
-    assert!(matches!(running, Situation::Running { brokers: 1, .. }), "{running:?}");
+    assert!(matches!(running, Situation::Running { brokers_up: 1, .. }), "{running:?}");
     // Broker 1 left, and the other two went on.
     let running = assess("partitions/only-replica-came-back/another-replica-elected").diagnosis.situation;
-    assert!(matches!(running, Situation::Running { brokers: 2, .. }), "{running:?}");
+    assert!(matches!(running, Situation::Running { brokers_up: 2, .. }), "{running:?}");
     // Broker 1 registers again and again, and the other two are up.
     let running = assess("brokers/flapping-registration").diagnosis.situation;
-    assert!(matches!(running, Situation::Running { brokers: 2, .. }), "{running:?}");
+    assert!(matches!(running, Situation::Running { brokers_up: 2, .. }), "{running:?}");
     let gone = assess("disks/metadata-log-missing/without-its-log").diagnosis.situation;
     assert_eq!(gone, Situation::LogMissing);
     assert_eq!(assess("disks/metadata-log-missing/just-formatted").diagnosis.situation, Situation::NeverStarted);

@@ -125,10 +125,10 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![broker_config("1", "sasl.enabled.mechanisms", "PLAIN")], &[R::SecurityConfigChanged]),
         (vec![broker_config("", "listener.name.ext.sasl.enabled.mechanisms", "PLAIN")], &[R::SecurityConfigChanged]),
         (vec![remove_acl(DENY)], &[R::DenyRemoved]),
-        (vec![remove_acl(ALLOW)], &[R::AclClosed]),
-        (vec![acl(U, ("t", 3), ("User:eve", "*"), 4, 3)], &[R::AclOpened]),
-        (vec![acl(U, ("t", 3), ("User:eve", "*"), 4, 2)], &[R::AclClosed]),
-        (vec![acl(ALLOW, ("t", 3), ("User:*", "*"), 3, 3)], &[R::AclOpened, R::AclClosed]),
+        (vec![remove_acl(ALLOW)], &[R::AclNarrowed]),
+        (vec![acl(U, ("t", 3), ("User:eve", "*"), 4, 3)], &[R::AclWidened]),
+        (vec![acl(U, ("t", 3), ("User:eve", "*"), 4, 2)], &[R::AclNarrowed]),
+        (vec![acl(ALLOW, ("t", 3), ("User:*", "*"), 3, 3)], &[R::AclWidened, R::AclNarrowed]),
         (vec![scram("alice", 2, 2, 4096)], &[R::ScramWeakened]),
         (vec![scram("alice", 2, 9, 8192)], &[R::ScramChanged]),
         (vec![remove_scram("alice", 2)], &[R::ScramWeakened]),
@@ -158,7 +158,7 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1")])], &[R::VoterRemoved]),
         (
             vec![voters(&[(3000, 1, "c0"), (3001, 9, "c1"), (3002, 3, "elsewhere"), (3003, 4, "c3")])],
-            &[R::VoterReplaced, R::VoterMoved, R::VoterAdded],
+            &[R::VoterReplaced, R::VoterEndpointChanged, R::VoterAdded],
         ),
         (vec![feature("metadata.version", 23)], &[R::FeatureLowered]),
         // 4.3-IV0 changed metadata.

@@ -13,7 +13,7 @@ use kraftlens::internal::evidence::{
 };
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
-use kraftlens::internal::predict::Election;
+use kraftlens::internal::predict::QuorumElection;
 use std::path::{Path, PathBuf};
 
 fn paths_below(root: &Path, dirs: &[&str]) -> Vec<PathBuf> {
@@ -526,7 +526,7 @@ fn votes_are_counted_by_disks() {
     let burnt = assess_case("quorum/one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
     let replaced = assess_case("quorum/two-of-three-run-and-none-leads", &["node-0", "node-2"]);
     for (answer, voter) in [(&burnt, 1), (&replaced, 2)] {
-        let election = Election::new(&answer.cluster);
+        let election = QuorumElection::new(&answer.cluster);
         assert_eq!((ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()), (vec![voter], 2));
         assert_eq!(find(answer, "too-few-voters").map(|problem| problem.severity), Some(Severity::Error));
     }

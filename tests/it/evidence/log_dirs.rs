@@ -43,7 +43,7 @@ fn codes(answer: &Assessment) -> Vec<String> {
 
 fn can_start(answer: &Assessment) -> bool {
     let mut all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
-    all.all(|problem| problem.effect != Some(StartupEffect::Refuses))
+    all.all(|problem| problem.startup_effect != Some(StartupEffect::Refuses))
 }
 
 #[test]

@@ -99,7 +99,7 @@ fn occasional_restarts_are_not_flapping() {
     let flapping = |all: &[(i64, u8)]| {
         let records: Vec<_> = all.iter().map(|(time, value)| (*time, registration(*value))).collect();
         let growth = activity_of_records(&records);
-        growth.flapping_nodes().next().map(|(_, f)| (f.restarts, f.reappearances))
+        growth.flapping_nodes().next().map(|(_, f)| (f.restarts, f.id_conflicts))
     };
     assert_eq!(flapping(&[(0, 1)]), None);
     assert_eq!(flapping(&[(0, 1), (60, 2), (120, 3), (180, 4), (240, 5)]), None);

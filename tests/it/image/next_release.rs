@@ -94,7 +94,7 @@ fn mirror_requires_topic_and_is_removed_with_it() {
     assert_eq!(lines(&state(&bytes(&again)), "irror"), [""; 0]);
     // A level below has no record for it: Kafka writes no such image.
     let low = [feature("metadata.version", 34), topic("t", T), mirror(Some("m"), 3)];
-    assert!(codes(&low).contains(&Code::UnwritableState));
+    assert!(codes(&low).contains(&Code::UnrepresentableState));
 }
 
 #[test]

@@ -216,7 +216,7 @@ fn unclean_elections_lose_records() {
             simulate.predict_election(simulate.affected_partitions[0].topic, simulate.affected_partitions[0].partition);
         (simulate.affected_partitions[0].impact, simulate.affected_partitions[0].leader_after, outcome.isr)
     };
-    let (loss, waits) = ((Impact::Loss, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
+    let (loss, waits) = ((Impact::UncleanElection, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
     assert_eq!(hit(&[]), waits);
     assert_eq!(hit(&[config(2, "t", ENABLE, Some("true"))]), loss);
     let default = config(4, "", ENABLE, Some("true"));

@@ -121,7 +121,7 @@ fn diagnosis_agrees_with_kafka() {
         let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
         // Kafka was given an identity where a directory has none.
         let refuses = |cause: &Cause| {
-            cause.problem.effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoMetaProperties
+            cause.problem.startup_effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoMetaProperties
         };
         let fault = if diagnosis.worst_severity().is_none()
             && diagnosis.no_problem_caveat().is_none()

@@ -1,7 +1,9 @@
 //! Writes the typed records of `src/record/generated` from the schemas, and fails when the files there
 //! are not what it would write. `KRAFTLENS_REWRITE=1` writes them.
 
-use kraftlens::internal::record::schema::{DefaultValue, Field, Record, Schemas, Struct, Type, Versions, snake_case};
+use kraftlens::internal::record::schema::{
+    DefaultValue, Field, RecordSchema, Schemas, Struct, Type, Versions, snake_case,
+};
 use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -49,7 +51,7 @@ fn check(file: &str, text: &str) {
     );
 }
 
-fn metadata(records: &[Arc<Record>]) -> String {
+fn metadata(records: &[Arc<RecordSchema>]) -> String {
     let mut out = file_header("Metadata records");
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\nuse crate::record::schema::Schemas;\n");
     out.push_str("use crate::record::struct_macro::record_structs;\n");
@@ -62,7 +64,7 @@ fn metadata(records: &[Arc<Record>]) -> String {
     out
 }
 
-fn control(records: &[Arc<Record>]) -> String {
+fn control(records: &[Arc<RecordSchema>]) -> String {
     let mut out = file_header("Control records");
     out.push_str("use crate::base::bytes::{Cursor, CursorResult};\nuse crate::base::ids::Uuid;\n");
     out.push_str("use crate::record::struct_macro::record_structs;\n");
@@ -82,7 +84,7 @@ fn file_header(what: &str) -> String {
 
 /// One `record_structs!` with the records and the structs nested in them. It is indented here, because rustfmt leaves
 /// it alone. `key_name` is what the docs call a record's key, and `key_option` what the macro does.
-fn structs(out: &mut String, records: &[Arc<Record>], key_name: &str, key_option: &str) {
+fn structs(out: &mut String, records: &[Arc<RecordSchema>], key_name: &str, key_option: &str) {
     let mut declarations = Vec::new();
     let mut written = HashSet::new();
     for record in records {
@@ -104,7 +106,7 @@ fn structs(out: &mut String, records: &[Arc<Record>], key_name: &str, key_option
 }
 
 struct RecordGenerator<'s> {
-    record: &'s Record,
+    record: &'s RecordSchema,
 }
 
 impl RecordGenerator<'_> {
@@ -278,10 +280,10 @@ pub(crate) fn rust_name(field: &Field) -> String {
 }
 
 /// The enum of all metadata records.
-fn dispatch(out: &mut String, records: &[Arc<Record>]) {
+fn dispatch(out: &mut String, records: &[Arc<RecordSchema>]) {
     out.push_str("/// Any metadata record.\n#[derive(Clone, Debug, PartialEq)]\n#[non_exhaustive]\n");
     out.push_str("pub enum MetadataRecord<'a> {\n");
-    let each = |out: &mut String, line: &dyn Fn(&Record, &str) -> String| {
+    let each = |out: &mut String, line: &dyn Fn(&RecordSchema, &str) -> String| {
         for record in records {
             let variant = record.name().strip_suffix("Record").unwrap();
             out.push_str(&line(record, variant));

@@ -7,7 +7,7 @@ use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::byte_labels::label_bytes;
 use kraftlens::internal::record::dynamic::{self, Struct, Value};
 use kraftlens::internal::record::json::{record_json, struct_json};
-use kraftlens::internal::record::schema::{Record, Schemas, Type};
+use kraftlens::internal::record::schema::{RecordSchema, Schemas, Type};
 use kraftlens::internal::record::{
     ControlRecord, Field, Fields, MetadataRecord, OwnedValue, ParseError, SpanSink, control_type, decode_as_kafka,
     encode_body, fields, put_frame, read_control_with_spans, read_with_spans,
@@ -283,7 +283,7 @@ fn random_fields(rng: &mut Rng, layout: &kraftlens::internal::record::schema::St
 }
 
 /// What stays of fields when those tagged ones are left out that equal their default.
-fn retained_fields(record: &Record, version: i16, all: &Fields) -> Fields {
+fn retained_fields(record: &RecordSchema, version: i16, all: &Fields) -> Fields {
     let value = encode_body(record, version, all).unwrap();
     let mut framed = Vec::new();
     put_frame(&mut framed, record.type_id, version);

@@ -63,7 +63,7 @@ fn check_row(row: &Value) {
     let about_files =
         after.diagnosis.actionable_causes().filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
     assert_eq!(about_files.map(|cause| &cause.problem.summary).collect::<Vec<_>>(), [""; 0], "{name}");
-    assert!(after.plan.safety == Safety::Safe && !after.needs_new_metadata(), "{name}: {:?}", after.plan);
+    assert!(after.plan.safety == Safety::Safe && !after.needs_metadata_rebuild(), "{name}: {:?}", after.plan);
 }
 
 #[test]

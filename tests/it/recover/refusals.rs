@@ -10,7 +10,7 @@ use kraftlens::internal::record::record;
 fn every_node_is_given_or_declared_lost() {
     for (node, id) in [("broker-6", 6), ("controller-3", 3)] {
         let (drill, lost) = (Drill::healthy(), RecoverOptions { lost_nodes: vec![id], ..none() });
-        assert_eq!(drill.refusal(&lost), Reason::UnusedOption);
+        assert_eq!(drill.refusal(&lost), Reason::InvalidOption);
         drill.remove(node);
         assert_eq!(drill.refusal(&none()), Reason::Incomplete);
         assert_eq!(subjects(&drill.recover(&lost), NoteCode::LostNode), [format!("node {id}")]);
@@ -106,7 +106,7 @@ fn misspelled_options_are_refused() {
         RecoverOptions { source: Some(drill.path("broker-7")), ..none() },
         with_release("4.4"),
     ] {
-        assert_eq!(drill.refusal(&options), Reason::UnusedOption, "{options:?}");
+        assert_eq!(drill.refusal(&options), Reason::InvalidOption, "{options:?}");
     }
 }
 

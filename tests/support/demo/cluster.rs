@@ -453,7 +453,7 @@ impl Broker {
         ]);
         let reported =
             configs::all().iter().filter(|c| c.scope == Scope::Broker && c.has_validator && c.is_in_latest_release());
-        let value = |config: &configs::Config| file.get(config.name).map(String::as_str).or(config.default_value());
+        let value = |config: &configs::ConfigKey| file.get(config.name).map(String::as_str).or(config.default_value());
         reported.map(|config| fields().set("Name", config.name).set("Value", value(config))).collect()
     }
 }

@@ -3,10 +3,10 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::parse_time;
 
-const SECOND: i64 = 1000;
-const MINUTE: i64 = 60 * SECOND;
-const HOUR: i64 = 60 * MINUTE;
-const DAY: i64 = 24 * HOUR;
+const SECOND_MS: i64 = 1000;
+const MINUTE_MS: i64 = 60 * SECOND_MS;
+const HOUR_MS: i64 = 60 * MINUTE_MS;
+const DAY_MS: i64 = 24 * HOUR_MS;
 
 /// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -42,7 +42,7 @@ impl std::str::FromStr for TimeSpec {
         let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day_ms(clock.trim())? };
         match (day, parse_time(&format!("{day}T00:00:00Z"))) {
             ("today", _) => Ok(Self::MsFromLastMidnight(time)),
-            ("yesterday", _) => Ok(Self::MsFromLastMidnight(time.saturating_sub(DAY))),
+            ("yesterday", _) => Ok(Self::MsFromLastMidnight(time.saturating_sub(DAY_MS))),
             (_, Some(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
             _ => parse_time_of_day_ms(text).map(Self::TimeOfDayMs),
         }
@@ -52,14 +52,14 @@ impl std::str::FromStr for TimeSpec {
 impl TimeSpec {
     /// Resolves relative to `current`, in a log that ends at `last`. A time of day past the end means the day before.
     pub(crate) fn resolve(self, current: Timestamp, log_end: Timestamp) -> Timestamp {
-        let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY));
+        let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY_MS));
         Timestamp(match self {
             Self::Exact(time) => time.0,
             Self::RelativeMs(span) => current.0.saturating_add(span),
             Self::MsFromLastMidnight(span) => midnight(log_end).saturating_add(span),
             Self::TimeOfDayMs(time) => {
                 let today = midnight(current).saturating_add(time);
-                today.saturating_sub(if today > log_end.0 { DAY } else { 0 })
+                today.saturating_sub(if today > log_end.0 { DAY_MS } else { 0 })
             }
         })
     }
@@ -83,11 +83,11 @@ fn parse_duration_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
         let next = after.trim_start_matches(|c: char| c.is_ascii_alphabetic());
         let unit = match after.strip_suffix(next).unwrap_or_default() {
             "ms" => 1,
-            "s" | "sec" => SECOND,
-            "m" | "min" => MINUTE,
-            "h" => HOUR,
-            "d" => DAY,
-            "w" => 7 * DAY,
+            "s" | "sec" => SECOND_MS,
+            "m" | "min" => MINUTE_MS,
+            "h" => HOUR_MS,
+            "d" => DAY_MS,
+            "w" => 7 * DAY_MS,
             _ => return Err(ParseTimeSpecError),
         };
         total = total.saturating_add(number.saturating_mul(unit));

@@ -120,7 +120,8 @@ fn collect_evidence(
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<Evidence, Failure> {
-    let log_options = crate::log::LogOptions { reads_all_segment_tails: options.is_exhaustive, ..global.log_options() };
+    let log_options =
+        crate::log::LogOptions { reads_all_partition_tails: options.is_exhaustive, ..global.log_options() };
     let path = match paths {
         _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),
@@ -222,7 +223,7 @@ pub(crate) fn read_diagnosed_state(
     let state = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?.best_node().state();
     global.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
-    Ok((state.with_problems(&problems), causes.map(|cause| cause.omitted).sum()))
+    Ok((state.with_defects_from(&problems), causes.map(|cause| cause.omitted).sum()))
 }
 
 pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {

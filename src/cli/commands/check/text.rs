@@ -73,11 +73,12 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
         page.blank_line();
         let command = |name: &[&str]| command_for_paths(report, name, global);
         // `recover` takes the nodes of one cluster.
-        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_new_metadata()) && global.at.is_none() {
-            format!("plan a repair with `{}`", command(&["recover"]))
-        } else {
-            format!("browse with `{}`", command(&[]))
-        };
+        let next =
+            if matches!(report.clusters.as_slice(), [only] if only.needs_metadata_rebuild()) && global.at.is_none() {
+                format!("plan a repair with `{}`", command(&["recover"]))
+            } else {
+                format!("browse with `{}`", command(&[]))
+            };
         page.line(format!("More: -v, `{}`, or {next}", command(&["audit"])), Tone::Dim);
     }
 }
@@ -166,7 +167,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         );
         page.rows(plan);
     }
-    if assessment.needs_new_metadata() && global.at.is_none() {
+    if assessment.needs_metadata_rebuild() && global.at.is_none() {
         page.blank_line();
         let recover = command_for_paths(report, &["recover"], global);
         page.line(

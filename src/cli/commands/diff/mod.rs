@@ -134,7 +134,7 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
     global.print_queued_messages(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
-        args.selection.validate_only_for_diff(&selection, [before.image(), after.image()])?;
+        args.selection.check_terms_can_differ(&selection, [before.image(), after.image()])?;
     }
     let comparison = Comparison::new(before, after, &selection);
     let comparison = if global.untrusted { comparison.include_damage_artifacts() } else { comparison };

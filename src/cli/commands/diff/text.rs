@@ -2,7 +2,7 @@
 
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
-    DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape, escape_keeping_commands,
+    DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape, escape_keeping_shell_quotes,
 };
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
@@ -61,14 +61,14 @@ impl<'a> ChangeTable<'a> {
 
         let indent = indent + self.risk_width;
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
-        let message = wrap_text(&escape_keeping_commands(&row.message), room).join(&format!("\n{:indent$}", ""));
+        let message = wrap_text(&escape_keeping_shell_quotes(&row.message), room).join(&format!("\n{:indent$}", ""));
         writeln!(console.out, "{start}{message}")?;
         if self.args.verbose == 0 {
             return Ok(());
         }
         let change = &row.sample_changes[0];
         for Risk { code, reason } in &change.risks {
-            for line in wrap_text(&escape_keeping_commands(&format!("{}: {reason}", code.name())), room) {
+            for line in wrap_text(&escape_keeping_shell_quotes(&format!("{}: {reason}", code.name())), room) {
                 writeln!(console.out, "{:indent$}{}", "", paint.colorize(Tone::Dim, line))?;
             }
         }

@@ -3,7 +3,7 @@
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::shell::complete;
-use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, find_operands};
+use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, operands_and_pending_flag};
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
@@ -98,7 +98,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Vec<Pair> {
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
         return complete::name_candidates(visible.map(clap::Command::get_name), last);
     };
-    let operand_indexes = find_operands(&program, before).0;
+    let operand_indexes = operands_and_pending_flag(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
     match path {
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {

@@ -99,7 +99,7 @@ fn causes_page(messages: &[KnownMessage], is_server_log: bool) -> Page {
         if is_server_log {
             let times =
                 if message.count > 1 { format!(" ({} times)", Thousands(message.count)) } else { String::new() };
-            rows.push(Row::new(format!("line {}", message.line), format!("{}{times}", message.text)));
+            rows.push(Row::new(format!("line {}", message.last_line), format!("{}{times}", message.text)));
         }
         page.blank_line();
         if let [cause] = causes.as_slice() {

@@ -1,6 +1,6 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
-use super::{assess_for_sharing, check_outside_kafka_files};
+use super::{assess_redacting_crcs, check_outside_kafka_files};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
@@ -79,7 +79,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
             "export writes many files, so --out must be a directory; `kraftlens list` prints one table",
         ));
     }
-    let assessed = global.leak_if_exiting(assess_for_sharing(&args.paths, &args.server_properties, global)?);
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, &args.server_properties, global)?);
     check_outside_kafka_files(&args.out, &assessed)?;
     if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
         return Err(usage_error("these are several clusters, but --cluster-id and --server-properties apply to one"));
@@ -151,7 +151,7 @@ fn export_cluster(
     };
 
     let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
-    let state = node.state().with_problems(&problems);
+    let state = node.state().with_defects_from(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let configs = if global.reveal { configs } else { configs.iter().map(masked_config).collect() };
     for &kind in Kind::ALL {
@@ -160,7 +160,7 @@ fn export_cluster(
     }
     let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
-    let history = ClusterHistory::replay_longest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
+    let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
     write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
     let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));

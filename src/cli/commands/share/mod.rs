@@ -14,7 +14,7 @@ use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
 /// Judges the paths, and drops the CRCs of damaged batches: they would confirm a guessed password.
-fn assess_for_sharing(
+fn assess_redacting_crcs(
     paths: &[PathBuf],
     configs: &[PathBuf],
     global: &GlobalArgs,

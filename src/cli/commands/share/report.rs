@@ -1,6 +1,6 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
-use super::{assess_for_sharing, check_outside_kafka_files};
+use super::{assess_redacting_crcs, check_outside_kafka_files};
 use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
@@ -56,7 +56,7 @@ pub(crate) struct ReportArgs {
 }
 
 pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let assessed = global.leak_if_exiting(assess_for_sharing(&args.paths, &args.server_properties, global)?);
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, &args.server_properties, global)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered_if(true)) };
     let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());
@@ -109,7 +109,7 @@ fn replay_histories(
     sort_by_key(&mut groups, |nodes| !nodes.contains(&cluster.best_node_index));
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
     let replay = |nodes: Vec<NodeIndex>| {
-        let history = ClusterHistory::replay_longest(&cluster.nodes[nodes[0]].log, options, &progress);
+        let history = ClusterHistory::replay_from_earliest(&cluster.nodes[nodes[0]].log, options, &progress);
         Ok((nodes, history.ok_or_else(interrupted_error)?))
     };
     groups.into_iter().map(replay).collect()

@@ -68,7 +68,7 @@ impl<'a> KafkaShell<'a> {
         for target in if args.is_empty() { &default } else { args } {
             let mut refuse = |reason: &str, console: &mut Console<'_>| {
                 status = LineStatus::Failed;
-                console.write_raw_if_piped(&format!("{name}: {target}: {reason}"))
+                console.writeln_raw_or_escaped(&format!("{name}: {target}: {reason}"))
             };
             let found = self.tree.find(&self.cwd, target);
             match name {
@@ -80,7 +80,7 @@ impl<'a> KafkaShell<'a> {
             for entry in found {
                 match (name, self.tree.is_directory(&entry.node)) {
                     ("cat", true) => refuse("Is a directory", console)?,
-                    ("cat", false) => console.write_raw_if_piped(&self.tree.text(&entry.node))?,
+                    ("cat", false) => console.writeln_raw_or_escaped(&self.tree.text(&entry.node))?,
                     // Of several matches the last directory wins.
                     ("cd", true) => self.cwd = entry.path,
                     ("cd", false) => refuse("not a directory.", console)?,
@@ -106,7 +106,7 @@ impl<'a> KafkaShell<'a> {
     }
 
     fn write_paths(&self, node: &ShellNode, path: &mut String, console: &mut Console<'_>) -> io::Result<()> {
-        console.write_raw_if_piped(path)?;
+        console.writeln_raw_or_escaped(path)?;
         let length = path.len();
         for (name, child) in self.tree.children(node) {
             // Kafka: a slash at the end of what was typed is doubled, except the root's.
@@ -127,12 +127,12 @@ impl<'a> KafkaShell<'a> {
         }
         if !self.tree.is_directory(node) {
             for line in self.tree.text(node).split('\n') {
-                console.write_raw_if_piped(&format!("{blanks}{line}"))?;
+                console.writeln_raw_or_escaped(&format!("{blanks}{line}"))?;
             }
             return Ok(());
         }
         for (name, child) in self.tree.children(node) {
-            console.write_raw_if_piped(&format!("{blanks}{name}:"))?;
+            console.writeln_raw_or_escaped(&format!("{blanks}{name}:"))?;
             self.write_subtree(&child, depth + 1, console)?;
         }
         Ok(())
@@ -154,7 +154,7 @@ impl Interpreter for KafkaShell<'_> {
             return Ok(LineStatus::Done);
         };
         let refuse = |message: String, console: &mut Console<'_>| -> Result<_, Failure> {
-            Ok(console.write_raw_if_piped(&message).map(|()| LineStatus::Failed)?)
+            Ok(console.writeln_raw_or_escaped(&message).map(|()| LineStatus::Failed)?)
         };
         let command = match parse_command(typed, arguments, self.is_interactive) {
             Ok(command) => command,
@@ -169,7 +169,7 @@ impl Interpreter for KafkaShell<'_> {
             "history" => {
                 let count = arguments.first().map_or(lines.len(), |count| count.parse().unwrap_or(0));
                 for (number, line) in lines.iter().enumerate().skip(lines.len().saturating_sub(count)) {
-                    console.write_raw_if_piped(&format!("{number:5}  {line}"))?;
+                    console.writeln_raw_or_escaped(&format!("{number:5}  {line}"))?;
                 }
             }
             "man" => {
@@ -182,7 +182,7 @@ impl Interpreter for KafkaShell<'_> {
                 };
                 print_usage(command, console)?;
             }
-            "pwd" => console.write_raw_if_piped(&format!("/{}", self.cwd.join("/")))?,
+            "pwd" => console.writeln_raw_or_escaped(&format!("/{}", self.cwd.join("/")))?,
             name => return Ok(self.run_path_command(name, arguments, console)?),
         }
         Ok(LineStatus::Done)

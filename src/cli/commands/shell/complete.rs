@@ -47,7 +47,7 @@ pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], la
     let Some(command) = before.first().and_then(|name| program.find_subcommand(name)) else {
         return Vec::new();
     };
-    let (operands, pending_flag) = tokens::find_operands(program, before);
+    let (operands, pending_flag) = tokens::operands_and_pending_flag(program, before);
     let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
     let positional = positionals.nth(operands.len());
     let names: Vec<String> = if last.starts_with("--") {

@@ -14,7 +14,7 @@ pub(super) struct Token {
 }
 
 /// The indexes of the positional arguments, and the flag that still awaits a value, if any.
-pub(crate) fn find_operands<'c>(program: &'c Command, tokens: &[String]) -> (Vec<usize>, Option<&'c Arg>) {
+pub(crate) fn operands_and_pending_flag<'c>(program: &'c Command, tokens: &[String]) -> (Vec<usize>, Option<&'c Arg>) {
     let command = tokens.first().and_then(|name| program.find_subcommand(name));
     let own = command.into_iter().flat_map(Command::get_arguments);
     let flags: Vec<&Arg> = program.get_arguments().chain(own).collect();
@@ -46,7 +46,7 @@ pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Optio
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
     arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
-    let other = find_operands(program, tokens).0.first().copied();
+    let other = operands_and_pending_flag(program, tokens).0.first().copied();
     Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0) + 1)
 }
 

@@ -57,7 +57,7 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
         let path = tree.path(node);
         let kafka_text = (args.format == CatFormat::Kafka).then(|| tree.metadata_shell_text(node));
         if let Some(Some(text)) = kafka_text {
-            console.write_raw_if_piped(&text)?;
+            console.writeln_raw_or_escaped(&text)?;
         } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory()) {
             let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
             let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");

@@ -275,12 +275,12 @@ fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Co
     if !node.is_directory() {
         let text = tree.metadata_shell_text(node).unwrap_or_default();
         for line in text.split('\n') {
-            console.write_raw_if_piped(&format!("{blanks}{line}"))?;
+            console.writeln_raw_or_escaped(&format!("{blanks}{line}"))?;
         }
         return Ok(());
     }
     for child in tree.children(node) {
-        console.write_raw_if_piped(&format!("{blanks}{}:", child.name))?;
+        console.writeln_raw_or_escaped(&format!("{blanks}{}:", child.name))?;
         write_kafka_tree(tree, &child.node, depth + 1, console)?;
     }
     Ok(())

@@ -26,7 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
     // Restarts are routine only as long as they leave a quorum.
     let has_quorum = stopped_voters_if_no_quorum(context.image()).is_none();
-    let longest_up = longest_up_broker_by_epoch(context);
+    let longest_up = longest_up_by_quorum_epoch(context);
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition_name));
     let waits = waits.unwrap_or_default();
     for (broker, placement, (verb, state)) in &down {
-        violations.set_summary_and_hide_detail(format!("broker {} {verb}{state}{waits}", broker.id));
+        violations.set_full_summary_if_one(format!("broker {} {verb}{state}{waits}", broker.id));
         let detail = format!("{state}; {}", describe_impact(placement));
         violations.add(Id::Broker(broker.id), broker.fenced_change_record, detail);
     }
@@ -57,8 +57,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leaderships).sum(), None);
     if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
-        violations
-            .set_summary(Summary::WithNames("broker", "{is down|are down, and none of them by a controlled shutdown}"));
+        violations.set_summary_template(Summary::WithNames(
+            "broker",
+            "{is down|are down, and none of them by a controlled shutdown}",
+        ));
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
     let is_only_in_snapshot = |broker: &Broker| {
@@ -152,7 +154,7 @@ fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
 
 /// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
 /// restarted, so have the others, and a cluster with many brokers is not searched once for each.
-fn longest_up_broker_by_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
+fn longest_up_by_quorum_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
     let origin = |record| context.log().origin(record);
     let up =
         sorted_by_key(context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker), |broker| {

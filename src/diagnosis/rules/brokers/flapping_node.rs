@@ -28,7 +28,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             NodeRole::Controller => (Id::Controller(node.id), controllers.get(&node.id).map(|c| c.registration)),
         };
         violations.add(id.clone(), record, describe(node, &flapping));
-        if flapping.reappearances > 0 {
+        if flapping.id_conflicts > 0 {
             let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
             let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
@@ -49,7 +49,7 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
     if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {
         description.push_str(&format!(" ({rate:.1} a minute)"));
     }
-    if flapping.reappearances > 0 {
+    if flapping.id_conflicts > 0 {
         let mut processes = node.processes.iter().take(MAX_LISTED).map(|process| {
             let host = process.host.as_deref().unwrap_or("no host");
             let count = counted(process.registration_count, "registration", "registrations");
@@ -64,7 +64,7 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
 fn is_still_flapping(context: &Context<'_>, flapping: &Flapping) -> bool {
     let activity = context.activity();
     let quiet_ms = activity.uptime_ms(flapping.last.time, context.now);
-    if flapping.reappearances > 0 {
+    if flapping.id_conflicts > 0 {
         return quiet_ms < 86_400_000;
     }
     let offsets = flapping.first.offset..flapping.last.offset;

@@ -13,15 +13,19 @@ pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check:
 });
 
 /// A node's id, and the record that has its addresses.
-type Owner = (i32, RecordRef);
+type NodeAndRecord = (i32, RecordRef);
 
 /// Maps each address to the first node that claimed it.
 #[derive(Default)]
-struct AddressOwners(BTreeMap<(String, u16), Owner>);
+struct AddressOwners(BTreeMap<(String, u16), NodeAndRecord>);
 
 impl AddressOwners {
     /// Claims a node's addresses. Returns the first one that is already taken, with its owner.
-    fn claim_and_find_conflict(&mut self, node: Owner, addresses: Vec<(String, u16)>) -> Option<(String, Owner)> {
+    fn claim_and_find_conflict(
+        &mut self,
+        node: NodeAndRecord,
+        addresses: Vec<(String, u16)>,
+    ) -> Option<(String, NodeAndRecord)> {
         let mut shared = None;
         for (host, port) in addresses.into_iter().filter(|(host, port)| !host.is_empty() && *port != 0) {
             let owner = *self.0.entry((host.to_lowercase(), port)).or_insert(node);

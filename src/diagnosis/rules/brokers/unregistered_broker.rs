@@ -10,7 +10,8 @@ pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHEC
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
 
-const CHECK: Check = Check::Log { should_keep: |change| as_unregistration(change).is_some(), limit: usize::MAX, check };
+const CHECK: Check =
+    Check::Log { should_keep: |change| as_unregistration(change).is_some(), max_changes: usize::MAX, check };
 
 /// The broker that a change unregisters, and its registration.
 fn as_unregistration(change: &Change) -> Option<(i32, RecordRef)> {

@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{Scope, exact_definition, is_kept_by_replay};
+use crate::kafka::configs::{Scope, exact_definition, survives_kafka_replay};
 
 pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::State(check), {
     title: "Configs that Kafka 4.2 and later drop",
@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::Sta
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in context.image().configs().iter() {
         let kind = ConfigResourceType(resource.kind);
-        for (key, record) in configs.iter().filter(|(key, _)| !is_kept_by_replay(kind, key)) {
+        for (key, record) in configs.iter().filter(|(key, _)| !survives_kafka_replay(kind, key)) {
             violations.add_lazy(|| {
                 let known = Scope::from_resource_type(kind).and_then(|scope| exact_definition(scope, key));
                 let detail = match known {

@@ -22,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in image.configs().iter().filter(|(r, _)| r.kind == ConfigResourceType::BROKER.0) {
         let Some(&record) = configs.get(MIN_ISR_KEY) else { continue };
         let value = image.config_value(record).unwrap_or_default();
-        let value = context.hide_secret(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();
+        let value = context.redact_if_secret(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();
         if resource.name.is_empty() {
             default = Some(value);
             continue;

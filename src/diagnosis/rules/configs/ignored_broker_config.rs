@@ -24,7 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 continue;
             };
             violations.add_lazy(|| {
-                let shown = match context.hide_secret(ConfigResourceType::BROKER, key, &value, record) {
+                let shown = match context.redact_if_secret(ConfigResourceType::BROKER, key, &value, record) {
                     "" => "an empty value",
                     value => value,
                 };

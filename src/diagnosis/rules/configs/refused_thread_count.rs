@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, C
     server_log_messages: &["Dynamic thread count update validation failed"],
 });
 
-const CHECK: Check = Check::Log { should_keep: sets_thread_count, limit: usize::MAX, check };
+const CHECK: Check = Check::Log { should_keep: sets_thread_count, max_changes: usize::MAX, check };
 
 const THREAD_COUNT_KEYS: [&str; 6] = [
     "background.threads",

@@ -23,7 +23,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut topics: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for refused in image.invalid_topic_configs() {
         let is_new = violations.add_lazy(|| {
-            let shown = context.hide_secret(ConfigResourceType::TOPIC, refused.key, &refused.value, refused.record);
+            let shown =
+                context.redact_if_secret(ConfigResourceType::TOPIC, refused.key, &refused.value, refused.record);
             let key = Id::Config(refused.resource.clone(), refused.key.clone());
             (key, Some(refused.record), format!("{shown}: {}", refused.reason))
         });

@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (mut blocking, mut stale_ids) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
-        if voters.contains(&NodeId(controller.id)) || controller.decommission.is_some() {
+        if voters.contains(&NodeId(controller.id)) || controller.decommission_record.is_some() {
             continue;
         }
         let own = nodes.controllers.get(&controller.id).map(|node| node.range(METADATA_VERSION).1);
@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if blocking == 0 {
         violations.set_severity(Severity::Info);
     } else if blocking == stale_ids.len() {
-        violations.set_summary(Summary::WithNames(
+        violations.set_summary_template(Summary::WithNames(
             "controller",
             "{blocks|block} upgrades, although {it is not a voter|they are not voters}",
         ));

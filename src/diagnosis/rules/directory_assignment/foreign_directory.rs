@@ -20,6 +20,6 @@ const CHECK: Check = Check::Partitions {
             partition.context.brokers.describe_ids(partition.replicas_with_dir_status(DirectoryStatus::OnOtherBroker));
         (partition.state.last_record(), format!("on broker {on}, in another broker's directory"))
     },
-    categories: &[],
+    consequences: &[],
     add_fixes: None,
 };

@@ -19,6 +19,6 @@ const CHECK: Check = Check::Partitions {
         let on = partition.context.brokers.describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Lost));
         (partition.state.last_record(), format!("lost on broker {on}"))
     },
-    categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+    consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
     add_fixes: Some(|_, violations| violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)),
 };

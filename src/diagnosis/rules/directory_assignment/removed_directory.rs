@@ -25,6 +25,6 @@ const CHECK: Check = Check::Partitions {
         };
         (partition.state.last_record(), detail)
     },
-    categories: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+    consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
     add_fixes: Some(|_, violations| violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)),
 };

@@ -19,7 +19,7 @@ const CHECK: Check = Check::Partitions {
         let detail = format!("eligible {:?}, last known {:?}", partition.view.elr, partition.view.last_known_elr);
         (partition.state.last_record(), detail)
     },
-    categories: &[],
+    consequences: &[],
     add_fixes: Some(add_fixes),
 };
 

@@ -123,7 +123,7 @@ impl<'a> Acl<'a> {
 pub struct Acls<'a>(Vec<Acl<'a>>);
 
 /// An ACL that has little or no effect, and the one that overrides or covers it.
-type RedundantAclPair<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
+type AclAndCoveringAcl<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
 
 impl<'a> Acls<'a> {
     pub(crate) fn from_image(image: &'a Image) -> Self {
@@ -182,13 +182,13 @@ impl<'a> Acls<'a> {
     }
 
     /// Returns the ACLs that duplicate an older one, each paired with the original.
-    pub(crate) fn duplicates(&self) -> impl Iterator<Item = RedundantAclPair<'a, '_>> {
+    pub(crate) fn duplicates(&self) -> impl Iterator<Item = AclAndCoveringAcl<'a, '_>> {
         let groups = self.0.chunk_by(Acl::is_equivalent);
         groups.flat_map(|same| same[1..].iter().map(|acl| (acl, &same[0])))
     }
 
     /// Returns the ACLs that have no effect because of a wider ACL or a DENY.
-    pub(crate) fn shadowed(&self) -> Vec<RedundantAclPair<'a, '_>> {
+    pub(crate) fn shadowed(&self) -> Vec<AclAndCoveringAcl<'a, '_>> {
         let index = AclIndex::new(&self.0);
         let mut found = Vec::new();
         // The prefixes of the current name, shortest first.

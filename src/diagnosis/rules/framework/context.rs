@@ -59,7 +59,7 @@ pub struct Context<'a> {
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
     /// The static configs that brokers report, beside their dynamic ones.
-    pub(crate) static_configs: BrokerConfigs<'a>,
+    pub(crate) reported_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: Acls<'a>,
     features: OnceLock<ClusterFeatures>,
@@ -93,7 +93,7 @@ impl<'a> Context<'a> {
             shared_address_impact: PartitionImpact::default(),
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
-            static_configs: BrokerConfigs::new(state.image(), &[]),
+            reported_configs: BrokerConfigs::new(state.image(), &[]),
             acls: Acls::default(),
             features: OnceLock::new(),
             activity: OnceLock::new(),
@@ -133,7 +133,7 @@ impl<'a> Context<'a> {
     }
 
     /// The value of a dynamic config, or a placeholder if it may be a secret.
-    pub(crate) fn hide_secret<'v>(
+    pub(crate) fn redact_if_secret<'v>(
         &self,
         kind: ConfigResourceType,
         key: &str,

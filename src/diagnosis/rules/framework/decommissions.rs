@@ -34,7 +34,7 @@ impl DecommissionHistory {
                 self.metadata_version = after.map(|(level, _)| level);
             }
             Change::Controller { id, after, .. } => {
-                let is_decommissioned = after.as_ref().is_some_and(|c| c.decommission.is_some());
+                let is_decommissioned = after.as_ref().is_some_and(|c| c.decommission_record.is_some());
                 self.on_registration(*id, record, is_decommissioned);
             }
             _ => {}

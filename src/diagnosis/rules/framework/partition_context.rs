@@ -78,7 +78,7 @@ impl<'a> PartitionContext<'a> {
             self.leader_candidates();
         let is_stuck = electable.is_empty()
             && !self.will_elect_unclean(&out_of_sync_active)
-            && self.unclean_candidate_in_elr().is_none();
+            && self.lossless_unclean_candidate().is_none();
         let is_away = |id: i32| self.context.brokers.state(id) != BrokerState::Active;
         let waits = if electable_once_active.is_empty() {
             // Kafka elects the last known leader when it returns.
@@ -176,7 +176,7 @@ impl<'a> PartitionContext<'a> {
 
     /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
     /// consults the ELR only when the ISR is empty.
-    pub(crate) fn unclean_candidate_in_elr(&self) -> Option<i32> {
+    pub(crate) fn lossless_unclean_candidate(&self) -> Option<i32> {
         let first = self.leader_candidates().out_of_sync_active.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))
     }

@@ -69,7 +69,7 @@ pub enum Check {
         /// a baseline.
         describe: fn(&PartitionContext<'_>) -> (RecordRef, String),
         /// Categories of violations that are counted separately.
-        categories: &'static [PartitionCategory],
+        consequences: &'static [ConsequencePredicate],
         /// Adds fixes after the pass, in place of the rule's general advice.
         add_fixes: Option<fn(&Context<'_>, &mut Violations<'_>)>,
     },
@@ -81,14 +81,14 @@ pub enum Check {
         /// `EventFilter::SkipRoutineChanges`.
         should_keep: fn(&Change) -> bool,
         /// How many changes to keep. Later ones are only counted.
-        limit: usize,
+        max_changes: usize,
         /// Runs after the partition pass.
         check: fn(&Context<'_>, &CollectedChanges, &mut Violations<'_>),
     },
 }
 
 /// A category of partitions: its kind and its predicate.
-pub(crate) type PartitionCategory = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
+pub(crate) type ConsequencePredicate = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 
 /// The changes that a [`Check::Log`] asked for.
 #[derive(Debug, Default)]

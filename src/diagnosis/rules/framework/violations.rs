@@ -224,7 +224,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Like `set_summary_if_one`, for a summary that makes the object's description redundant.
-    pub(crate) fn set_summary_and_hide_detail(&mut self, summary: String) {
+    pub(crate) fn set_full_summary_if_one(&mut self, summary: String) {
         self.set_summary_if_one(summary);
         self.affected.is_described_by_summary = true;
     }
@@ -254,7 +254,7 @@ impl<'a> Violations<'a> {
     }
 
     /// Overrides the rule's summary.
-    pub(crate) fn set_summary(&mut self, template: Summary) {
+    pub(crate) fn set_summary_template(&mut self, template: Summary) {
         self.summary_template = template;
     }
 

@@ -10,8 +10,11 @@ pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHEC
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
 });
 
-const CHECK: Check =
-    Check::Log { should_keep: |change| matches!(change, Change::ZkMigration { before: None, .. }), limit: 1, check };
+const CHECK: Check = Check::Log {
+    should_keep: |change| matches!(change, Change::ZkMigration { before: None, .. }),
+    max_changes: 1,
+    check,
+};
 
 /// `kept` has the first migration state in the log.
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {

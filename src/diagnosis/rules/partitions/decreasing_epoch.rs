@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, 
     kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
 });
 
-const CHECK: Check = Check::Log { should_keep: is_epoch_decrease, limit: MAX_KEPT_EVENTS, check };
+const CHECK: Check = Check::Log { should_keep: is_epoch_decrease, max_changes: MAX_KEPT_EVENTS, check };
 
 fn is_epoch_decrease(change: &Change) -> bool {
     PartitionEvent::from_change(change).is_some_and(|event| describe_decrease(&event).is_some())

@@ -20,7 +20,7 @@ const CHECK: Check = Check::Partitions {
             fault_flags_and_messages(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
         (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
     },
-    categories: &[],
+    consequences: &[],
     add_fixes: Some(add_fixes),
 };
 

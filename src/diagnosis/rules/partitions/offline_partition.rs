@@ -33,7 +33,7 @@ impl ElectionPrediction {
         let leader_candidates = partition.leader_candidates();
         if !leader_candidates.electable.is_empty() {
             Self::CleanElection
-        } else if partition.unclean_candidate_in_elr().is_some() {
+        } else if partition.lossless_unclean_candidate().is_some() {
             Self::ManualElectionFromElr
         } else if partition.will_elect_unclean(&leader_candidates.out_of_sync_active) {
             Self::UncleanElection
@@ -70,7 +70,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
     let election = partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
         ElectionPrediction::CleanElection => electable.first().copied(),
-        ElectionPrediction::ManualElectionFromElr => partition.unclean_candidate_in_elr(),
+        ElectionPrediction::ManualElectionFromElr => partition.lossless_unclean_candidate(),
         ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => last_known_leader
             .filter(|id| out_of_sync_active.contains(id))
             .or_else(|| out_of_sync_active.first().copied()),
@@ -105,7 +105,7 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
         let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
         return format!("{first} is up and {list}: an active controller elects it without loss{others}");
     }
-    if let Some(first) = partition.unclean_candidate_in_elr() {
+    if let Some(first) = partition.lossless_unclean_candidate() {
         return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
     }
     if partition.will_elect_unclean(&out_of_sync_active) {

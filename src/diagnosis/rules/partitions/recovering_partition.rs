@@ -15,7 +15,7 @@ const CHECK: Check = Check::Partitions {
         let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
         (partition.state.leader_record(), format!("led by {leader} since the election"))
     },
-    categories: &[(ConsequenceKind::ReplicaDown, |partition| {
+    consequences: &[(ConsequenceKind::ReplicaDown, |partition| {
         partition.out_of_sync_replicas().any(|id| partition.context.brokers.is_down(id))
     })],
     add_fixes: Some(add_fixes),

@@ -29,6 +29,6 @@ const CHECK: Check = Check::Partitions {
         let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
         (partition.state.leader_record(), format!("led by broker {leader}"))
     },
-    categories: &[],
+    consequences: &[],
     add_fixes: None,
 };

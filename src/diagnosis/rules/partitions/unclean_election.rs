@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK
     kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
 });
 
-const CHECK: Check = Check::Log { should_keep: is_unclean_election, limit: MAX_KEPT_EVENTS, check };
+const CHECK: Check = Check::Log { should_keep: is_unclean_election, max_changes: MAX_KEPT_EVENTS, check };
 
 /// A partition that starts recovering had an unclean election.
 fn is_unclean_election(change: &Change) -> bool {

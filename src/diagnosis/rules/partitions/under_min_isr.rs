@@ -32,7 +32,7 @@ const CHECK: Check = Check::Partitions {
         }
         (partition.state.isr_record(), detail)
     },
-    categories: &[
+    consequences: &[
         (ConsequenceKind::ReplicasBelowMinIsr, |partition| {
             partition.state.isr_count() >= partition.state.replica_count()
         }),

@@ -19,7 +19,7 @@ const CHECK: Check = Check::Partitions {
         let missing = partition.context.brokers.describe_ids(partition.out_of_sync_replicas());
         (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
     },
-    categories: &[],
+    consequences: &[],
     add_fixes: Some(add_fixes),
 };
 

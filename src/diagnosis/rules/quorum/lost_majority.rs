@@ -31,7 +31,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     // From 4.0 on a follower keeps its last leader in quorum-state while it asks for pre-votes.
     let has_no_leader = file.leader_id.0 < 0
-        || down.contains(&file.leader_id.0) && context.cluster_uptime_ms_since(last) <= Shutdown::MAX_NODE_STOP_MS;
+        || down.contains(&file.leader_id.0)
+            && context.cluster_uptime_ms_since(last) <= Shutdown::MAX_CONTROLLER_STOP_LAG_MS;
     if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
         let (nodes, time) = (join_with_noun("node", &down), context.format_at(last));
         violations.set_summary_if_one(format!(

@@ -11,7 +11,8 @@ pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning,
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
 });
 
-const CHECK: Check = Check::Log { should_keep: |change| deleted_auth_record(change).is_some(), limit: 10_000, check };
+const CHECK: Check =
+    Check::Log { should_keep: |change| deleted_auth_record(change).is_some(), max_changes: 10_000, check };
 
 /// The record of the ACL, credential or token that a change deletes.
 fn deleted_auth_record(change: &Change) -> Option<RecordRef> {

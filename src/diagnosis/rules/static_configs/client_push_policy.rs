@@ -16,7 +16,7 @@ pub(super) const PUSH_SIZE_KEY: &str = "client.configs.max.bytes";
 pub(super) fn client_push_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
     let policy = |id: i32| match context.redacted_broker_config(id, PUSH_POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
-        None => (context.static_configs.knows_static_configs(id) || context.server_properties.is_some())
+        None => (context.reported_configs.knows_static_configs(id) || context.server_properties.is_some())
             .then_some((id, None)),
     };
     context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()

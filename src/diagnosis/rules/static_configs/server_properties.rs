@@ -39,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         check_values(context, file).or_else(|| check_listeners(file).filter(|_| knows(&["process.roles"]))),
         check_broker_id(file),
         check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)),
-        check_controller_role(context, file)
+        check_role_against_voters(context, file)
             .or_else(|| check_missing_role(context, file))
             .filter(|_| knows(&["process.roles"])),
         check_metadata_dir(context, file).filter(|_| knows_dirs),
@@ -54,7 +54,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             .filter(|_| knows(&["super.users", "controller.listener.names", "listener.security.protocol.map"])),
     ];
     for Misconfiguration { detail, fix } in all.into_iter().flatten() {
-        violations.set_summary_and_hide_detail(detail.clone());
+        violations.set_full_summary_if_one(detail.clone());
         violations.add_file(&file.path, None, detail);
         violations.add_fix(fix);
     }
@@ -67,7 +67,7 @@ struct Misconfiguration {
 
 impl Misconfiguration {
     /// A setting with which `KafkaConfig` throws.
-    fn refused(fault: &str, fix: impl Into<String>) -> Self {
+    fn refuses_to_start(fault: &str, fix: impl Into<String>) -> Self {
         Self { detail: format!("{fault}: the node refuses to start"), fix: fix.into() }
     }
 }
@@ -91,15 +91,15 @@ fn check_values(context: &Context<'_>, file: &ServerProperties) -> Option<Miscon
         .or_else(|| Some((retention.filter(|(_, value)| *value == "0")?.0, "it must be -1, or 1 or more".into())))?;
     let hint = if file.get(key)?.contains('#') { "; a comment needs a line of its own" } else { "" };
     let fix = format!("correct {key} in server.properties: {reason}{hint}");
-    Some(Misconfiguration::refused(&format!("the value of {key} is invalid"), fix))
+    Some(Misconfiguration::refuses_to_start(&format!("the value of {key} is invalid"), fix))
 }
 
 fn check_listeners(file: &ServerProperties) -> Option<Misconfiguration> {
-    Some(Misconfiguration::refused(&listener_error(file)?, "correct the listeners in server.properties"))
+    Some(Misconfiguration::refuses_to_start(&listener_error(file)?, "correct the listeners in server.properties"))
 }
 
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
-fn unambiguous_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
+fn node_id_unless_zk_broker(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
     let is_migrating = |id: &i32| context.image().cluster().brokers().get(id).is_some_and(|b| is_zk_broker(context, b));
     file.node_id().filter(|id| !is_migrating(id))
 }
@@ -107,32 +107,33 @@ fn unambiguous_node_id(context: &Context<'_>, file: &ServerProperties) -> Option
 // Kafka: KafkaConfig.validateValues.
 fn check_broker_id(file: &ServerProperties) -> Option<Misconfiguration> {
     let old: i32 = file.get("process.roles").and(file.get("broker.id"))?.trim().parse().ok()?;
-    (old != file.node_id()?).then(|| Misconfiguration::refused("broker.id differs from node.id", "remove broker.id"))
+    (old != file.node_id()?)
+        .then(|| Misconfiguration::refuses_to_start("broker.id differs from node.id", "remove broker.id"))
 }
 
 // Kafka: MetaPropertiesEnsemble.verify.
 fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let own = context.log().side_files().meta_properties.as_ref()?.node_id?;
     let configured = file.node_id().filter(|configured| *configured != own.0)?;
-    Some(Misconfiguration::refused(
+    Some(Misconfiguration::refuses_to_start(
         &format!("node.id is {configured} in the file, but the directory belongs to node {own}"),
         format!("start node {configured} on its own log directories; set node.id={own} only if this is node {own}"),
     ))
 }
 
 // Kafka: KafkaConfig.validateValues.
-fn check_controller_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_role_against_voters(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
-    let node = unambiguous_node_id(context, file)?;
+    let node = node_id_unless_zk_broker(context, file)?;
     let is_controller = file.get_list("process.roles")?.contains(&"controller");
     match (is_controller, voters.contains(&node)) {
-        (true, false) => Some(Misconfiguration::refused(
+        (true, false) => Some(Misconfiguration::refuses_to_start(
             &format!("process.roles has controller, but {STATIC_VOTERS_KEY} lacks node {node}"),
             format!(
                 "add node {node} to {STATIC_VOTERS_KEY} if it is a voter, otherwise remove controller from process.roles"
             ),
         )),
-        (false, true) => Some(Misconfiguration::refused(
+        (false, true) => Some(Misconfiguration::refuses_to_start(
             &format!("{STATIC_VOTERS_KEY} has node {node}, but process.roles lacks controller"),
             format!(
                 "add controller to process.roles if node {node} is a voter, otherwise remove it from {STATIC_VOTERS_KEY}"
@@ -199,7 +200,8 @@ fn check_voter_hosts_in_file(context: &Context<'_>, file: &ServerProperties) -> 
 /// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
 fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     file.get("sasl.mechanism.controller.protocol").filter(|value| value.trim().starts_with("SCRAM"))?;
-    let has_sasl = controller_listener(file).and_then(|(_, protocol)| protocol).is_none_or(|p| p.contains("SASL"));
+    let has_sasl =
+        controller_listener_and_protocol(file).and_then(|(_, protocol)| protocol).is_none_or(|p| p.contains("SASL"));
     (has_sasl && has_other_voters(context, file)).then(|| Misconfiguration {
         detail:
             "controllers log in to each other with SCRAM, which fails when none of them leads, because the users are \
@@ -220,7 +222,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     {
         return None;
     }
-    let (listener, protocol) = controller_listener(file)?;
+    let (listener, protocol) = controller_listener_and_protocol(file)?;
     let user = match protocol.unwrap_or("PLAINTEXT") {
         "PLAINTEXT" => "ANONYMOUS",
         "SASL_PLAINTEXT" | "SASL_SSL" if file.get("sasl.mechanism.controller.protocol")?.trim() == "PLAIN" => {
@@ -242,7 +244,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
 }
 
 /// The listener on which controllers reach each other, and its protocol if the file maps it.
-fn controller_listener(file: &ServerProperties) -> Option<(&str, Option<&str>)> {
+fn controller_listener_and_protocol(file: &ServerProperties) -> Option<(&str, Option<&str>)> {
     let listener = *file.get_list("controller.listener.names")?.first()?;
     let protocols = file.get_list("listener.security.protocol.map").unwrap_or_default();
     let mut protocols = protocols.into_iter().filter_map(|entry| entry.split_once(':'));
@@ -255,7 +257,7 @@ fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
 
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (node, roles) = (unambiguous_node_id(context, file)?, file.get_list("process.roles")?);
+    let (node, roles) = (node_id_unless_zk_broker(context, file)?, file.get_list("process.roles")?);
     let (image, lacks) = (context.image(), |role| !roles.contains(&role));
     let (role, why) = if lacks("controller") && image.quorum().voter_ids().contains(&NodeId(node)) {
         ("controller", "is a voter")
@@ -283,7 +285,7 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
     let configured = redact_free_text(configured);
     let actual = redact_free_text(actual);
     let fault = format!("the metadata log is in {actual}, but the file expects it in {configured}");
-    Some(Misconfiguration::refused(&fault, format!("set metadata.log.dir={actual}")))
+    Some(Misconfiguration::refuses_to_start(&fault, format!("set metadata.log.dir={actual}")))
 }
 
 /// The file has fewer log directories than the broker keeps replicas in.
@@ -310,7 +312,10 @@ fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
     let needed: [&[&str]; 2] =
         [&["controller.listener.names"], &["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY]];
     let key = needed.into_iter().find(|keys| keys.iter().all(|key| file.get(key).is_none()))?.first()?;
-    Some(Misconfiguration::refused(&format!("the file has no {key}"), format!("set {key} as on the other nodes")))
+    Some(Misconfiguration::refuses_to_start(
+        &format!("the file has no {key}"),
+        format!("set {key} as on the other nodes"),
+    ))
 }
 
 /// The node does not listen where the other voters of a dynamic quorum look for it.

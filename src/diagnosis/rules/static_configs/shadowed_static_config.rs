@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let configs = &context.static_configs;
+    let configs = &context.reported_configs;
     let dynamic =
         context.image().configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
     let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();

@@ -22,7 +22,7 @@ type ValuesByRelease = BTreeMap<i16, Vec<ValueGroup>>;
 /// The reported keys whose static values are in force and differ between brokers. Leaves out keys that are per node by
 /// nature, and those of client config push, which have their own rules.
 pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
-    let configs = &context.static_configs;
+    let configs = &context.reported_configs;
     let reports: Vec<_> =
         context.registered_brokers().filter_map(|broker| configs.reported_static_configs(broker.id)).collect();
     let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();

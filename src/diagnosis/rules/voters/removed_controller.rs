@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
     let removed = format!("removed {}", context.format_at(*record));
-    violations.set_summary_and_hide_detail(format!("controller {node} is no longer a voter: it was {removed}"));
+    violations.set_full_summary_if_one(format!("controller {node} is no longer a voter: it was {removed}"));
     violations.add(Id::Voter(node.0), *record, removed);
     let (if_started, rejoin) = if is_dynamic {
         let add = Fix::new("start it, then run this on it").command(context.admin_command(AdminCommand::AddController));

@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
     if quorum.voters().is_none() && in_list != voters {
         violations.set_severity(Severity::Error);
-        violations.set_summary(Summary::WithCount(
+        violations.set_summary_template(Summary::WithCount(
             "voter(s) {differs|differ} between controller.quorum.voters and the log: older releases refuse to \
              {start|start, and newer ones can elect two leaders}",
         ));

@@ -60,7 +60,7 @@ impl DumpLogFormatter {
         {
             let before = out.len();
             write_record_prefix(template.schema, template.version, out);
-            match template.try_write(frame.body, out) {
+            match template.try_write_with_tag_mask(frame.body, out) {
                 Some(_) => return out.push_str("}\n"),
                 None => out.truncate(before),
             }

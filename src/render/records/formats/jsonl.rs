@@ -181,7 +181,7 @@ impl RecordJson<'_, '_, '_> {
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
-            if let Some(tags) = template.try_write(frame.body, out.add(",\"data\":")) {
+            if let Some(tags) = template.try_write_with_tag_mask(frame.body, out.add(",\"data\":")) {
                 let write =
                     |out: &mut String| write_absent_fields(&template.schema.layout, template.version, tags, out);
                 return out.push_str(
@@ -282,7 +282,7 @@ impl RecordJson<'_, '_, '_> {
             format!("{} bytes left over", left.len())
         };
         let fault = match content {
-            D::Builtin(_) | D::SuppliedSchema(..) | D::SuppliedOnlyType(_) => None,
+            D::Builtin(_) | D::SuppliedSchema(..) | D::SuppliedNewType(_) => None,
             D::AssumedCompatible(_, decoded, _) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
             }

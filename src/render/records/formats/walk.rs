@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// The most records that are framed before they are formatted.
 const MAX_PENDING_RECORDS: usize = 1 << 16;
 /// Up to this many records are not worth other threads.
-const PARALLEL_THRESHOLD: usize = 1 << 8;
+const MAX_SERIAL_RECORDS: usize = 1 << 8;
 
 /// An output format and its destination.
 pub(crate) struct Printer<'o> {
@@ -202,7 +202,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             }
             Ok(())
         };
-        if pending.len() > PARALLEL_THRESHOLD && !batch.header.is_control() {
+        if pending.len() > MAX_SERIAL_RECORDS && !batch.header.is_control() {
             let formatter = self.printer.formatter.clone_for_thread();
             let make = |rows| context.format_chunk(&*formatter, batch, pending, rows);
             return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));

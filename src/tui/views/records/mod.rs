@@ -166,7 +166,7 @@ fn log(ctx: &Context) -> &Log {
 
 /// The record at an offset, or the next one if it is missing.
 pub(crate) fn record_at_or_after(log: &Log, offset: Offset) -> Option<RecordRef> {
-    let (beyond, parts) = log.split_batches_at(offset.plus(-1));
+    let (beyond, parts) = log.split_index_and_straddlers(offset.plus(-1));
     let batches = parts.into_iter().chain(beyond..log.batch_count());
     let batches = batches.filter_map(|index| log.batch(index));
     let mut records = batches.take(2).flat_map(|batch| batch.records());
@@ -285,7 +285,7 @@ impl View for RecordsView {
         !self.rows.is_empty() || self.task.is_none()
     }
 
-    fn progress(&self) -> Option<usize> {
+    fn progress_percent(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent).or(self.topic_names_task.as_ref().map(|_| 0))
     }
 

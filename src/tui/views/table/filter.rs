@@ -27,7 +27,7 @@ enum ParsedFilter {
 
 impl FilterInput {
     /// Parses the input. Returns whether the rows need updating.
-    pub(super) fn set(&mut self, text: &str, kind: Kind) -> bool {
+    pub(super) fn set_if_changed(&mut self, text: &str, kind: Kind) -> bool {
         if text == self.matcher.text() {
             return false;
         }
@@ -134,7 +134,7 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
         let inner = rest.strip_suffix(['"', '\'']).unwrap_or(rest);
         return ParsedFilter::Text(inner.to_owned());
     }
-    let text = &title_to_field_name(text, kind);
+    let text = &replace_column_title(text, kind);
     let Err(error) = Filter::parse(text, kind) else {
         return ParsedFilter::Condition(text.clone());
     };
@@ -156,7 +156,7 @@ fn starts_with_comparison(text: &str) -> bool {
 }
 
 /// Turns `RF = 1`, as the table's heading suggests it, into `replicationFactor = 1`.
-fn title_to_field_name(text: &str, kind: Kind) -> String {
+fn replace_column_title(text: &str, kind: Kind) -> String {
     let with_name = |field: &Field| {
         let rest = text.strip_prefix(&column_title(field)).filter(|rest| starts_with_comparison(rest))?;
         Some(format!("{}{rest}", field.name))

@@ -51,7 +51,7 @@ pub(crate) struct TableView {
     /// Whether those are all fields, or the usual ones.
     shows_all_fields: bool,
     /// The field that rows are sorted by, and whether the greatest come first.
-    sort_order: Option<(&'static Field, bool)>,
+    sort_field_and_desc: Option<(&'static Field, bool)>,
     grid: Grid,
     width: usize,
     last_unfiltered_count: usize,
@@ -93,7 +93,7 @@ impl TableView {
             filter_input: FilterInput::default(),
             column_fields: Vec::new(),
             shows_all_fields: false,
-            sort_order: None,
+            sort_field_and_desc: None,
             grid: Grid::default(),
             width: 0,
             last_unfiltered_count: 0,
@@ -275,8 +275,8 @@ impl View for TableView {
             self.set_result(result, ctx);
         }
         self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
-        self.grid.sort_order = self
-            .sort_order
+        self.grid.sort_column_and_desc = self
+            .sort_field_and_desc
             .and_then(|(by, descending)| Some((self.column_fields.iter().position(|field| *field == by)?, descending)));
         self.list.resize(self.len(), height);
         self.build_visible_rows(ctx, self.list.page_height(height));
@@ -298,9 +298,9 @@ impl View for TableView {
         &mut self.list
     }
 
-    fn sortable_columns(&self) -> (Vec<String>, usize) {
+    fn sort_columns_and_current(&self) -> (Vec<String>, usize) {
         let titles = self.grid.columns.iter().map(|column| column.title.clone());
-        (titles.collect(), self.grid.sort_order.map_or(0, |(index, _)| index))
+        (titles.collect(), self.grid.sort_column_and_desc.map_or(0, |(index, _)| index))
     }
 
     /// Stays at the top unless the user has moved the cursor.
@@ -308,8 +308,8 @@ impl View for TableView {
         let Some(&field) = self.column_fields.get(column) else { return };
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
-        let current = self.sort_order.filter(|(by, _)| *by == field);
-        self.sort_order = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
+        let current = self.sort_field_and_desc.filter(|(by, _)| *by == field);
+        self.sort_field_and_desc = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
         self.should_select_first_row = self.list.cursor() == 0;
         self.needs_query = true;
     }
@@ -328,7 +328,7 @@ impl View for TableView {
         if self.list.try_select_screen_line(line) && double { self.open_selected(ctx) } else { Response::Handled }
     }
 
-    fn progress(&self) -> Option<usize> {
+    fn progress_percent(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 
@@ -342,7 +342,7 @@ impl View for TableView {
     }
 
     fn set_filter(&mut self, text: &str) {
-        self.needs_query |= self.filter_input.set(text, self.kind);
+        self.needs_query |= self.filter_input.set_if_changed(text, self.kind);
     }
 
     fn end_filter(&mut self, keep: bool) -> Response {
@@ -391,7 +391,7 @@ impl View for TableView {
         for condition in conditions.chain(self.filter_input.as_condition(self.kind)) {
             args.extend(["--where".to_owned(), condition]);
         }
-        if let Some((column, descending)) = self.sort_order {
+        if let Some((column, descending)) = self.sort_field_and_desc {
             args.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
         }
         args

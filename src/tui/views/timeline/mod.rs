@@ -39,7 +39,7 @@ struct TimelineView {
     fold_toggled_rows: HashSet<usize>,
     matcher: Matcher,
     /// The visible rows by index, each with whether it is unfolded.
-    listed_rows: Vec<(usize, bool)>,
+    listed_and_unfolded: Vec<(usize, bool)>,
     /// How many rows there are while nothing is unfolded or filtered.
     top_level_count: usize,
     list: ListCursor,
@@ -47,7 +47,7 @@ struct TimelineView {
     visible_rows: Vec<GridRow>,
     /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
     /// at the selected event.
-    lane_cursor: Option<(i64, usize)>,
+    cursor_ms_and_line: Option<(i64, usize)>,
     zoom: u32,
     center_ms: i64,
     width: usize,
@@ -87,11 +87,11 @@ pub(crate) fn short_time(time: Timestamp, today: Option<Timestamp>) -> String {
 
 impl TimelineView {
     fn row_at_line(&self, line: usize) -> Option<&EventRow> {
-        self.history.as_ref()?.rows.get(self.listed_rows.get(line)?.0)
+        self.history.as_ref()?.rows.get(self.listed_and_unfolded.get(line)?.0)
     }
 
     fn cursor_time(&self) -> Option<i64> {
-        let moved = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
+        let moved = self.cursor_ms_and_line.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
         moved.or_else(|| Some(self.row_at_line(self.list.cursor())?.start.time.0))
     }
 
@@ -102,14 +102,14 @@ impl TimelineView {
     /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
     fn rebuild_listed_rows(&mut self) {
         let Some(history) = &self.history else { return };
-        let selected = self.listed_rows.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
+        let selected = self.listed_and_unfolded.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
         // How many rows before each index match, to tell at once whether a descendant does.
         let mut hits = vec![0];
         for row in history.rows.iter().filter(|_| !self.matcher.is_empty()) {
             hits.push(hits.last().unwrap_or(&0) + usize::from(self.matcher.accepts_row([&row.folded_text])));
         }
         let has_hit = |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
-        self.listed_rows.clear();
+        self.listed_and_unfolded.clear();
         // Everything inside a matching event is shown when that is unfolded.
         let (mut index, mut inside_match) = (0, 0);
         while let Some(row) = history.rows.get(index) {
@@ -117,19 +117,19 @@ impl TimelineView {
             let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
             let is_unfolded =
                 is_shown && row.subtree_end > index + 1 && matches == self.fold_toggled_rows.contains(&index);
-            self.listed_rows.extend(is_shown.then_some((index, is_unfolded)));
+            self.listed_and_unfolded.extend(is_shown.then_some((index, is_unfolded)));
             inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
             index = if is_unfolded { index + 1 } else { row.subtree_end };
         }
-        self.list.resize(self.listed_rows.len(), 0);
-        self.list.select(self.listed_rows.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
+        self.list.resize(self.listed_and_unfolded.len(), 0);
+        self.list.select(self.listed_and_unfolded.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
     }
 
     /// Selects the last visible event that passes a test, or else the first.
     fn select_last_event_where(&mut self, predicate: impl Fn(&EventRow) -> bool) {
         let is_match =
-            |line: &usize| self.row_at_line(*line).is_some_and(|row| row.unfolded_text.is_some() && predicate(row));
-        self.list.select((0..self.listed_rows.len()).rfind(is_match).unwrap_or(0));
+            |line: &usize| self.row_at_line(*line).is_some_and(|row| row.event_title.is_some() && predicate(row));
+        self.list.select((0..self.listed_and_unfolded.len()).rfind(is_match).unwrap_or(0));
     }
 
     /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
@@ -137,34 +137,32 @@ impl TimelineView {
         let (first, last) = self.history.as_ref()?.log_range?;
         let time = self.window()?.column_end_time(column).min(last.time.0).max(first.time.0);
         self.select_last_event_where(|row| row.start.time.0 <= time);
-        self.lane_cursor = Some((time, self.list.cursor()));
+        self.cursor_ms_and_line = Some((time, self.list.cursor()));
         Some(())
     }
 
     fn toggle_fold(&mut self) -> Option<()> {
         let (history, cursor) = (self.history.as_ref()?, self.list.cursor());
         // On a row that has nothing inside, fold the event that it belongs to.
-        let index = self.listed_rows.get(cursor)?.0;
-        let mut above = self.listed_rows.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
+        let index = self.listed_and_unfolded.get(cursor)?.0;
+        let mut above = self.listed_and_unfolded.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
         let index =
             above.find(|above| history.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
         if !self.fold_toggled_rows.remove(&index) {
             self.fold_toggled_rows.insert(index);
         }
-        let before = self.listed_rows.len();
+        let before = self.listed_and_unfolded.len();
         self.rebuild_listed_rows();
-        self.list.reveal_lines_below(self.listed_rows.len().saturating_sub(before), self.height);
+        self.list.reveal_lines_below(self.listed_and_unfolded.len().saturating_sub(before), self.height);
         Some(())
     }
 
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
         let (history, (index, is_unfolded), row) =
-            (self.history.as_ref()?, *self.listed_rows.get(line)?, self.row_at_line(line)?);
-        let time = row
-            .unfolded_text
-            .as_ref()
-            .map(|_| short_time(row.start.time, history.log_range.map(|(_, last)| last.time)));
-        let (arrow, text) = match (&row.unfolded_text, is_unfolded) {
+            (self.history.as_ref()?, *self.listed_and_unfolded.get(line)?, self.row_at_line(line)?);
+        let time =
+            row.event_title.as_ref().map(|_| short_time(row.start.time, history.log_range.map(|(_, last)| last.time)));
+        let (arrow, text) = match (&row.event_title, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
             _ => ("  ", &row.folded_text),
@@ -182,7 +180,7 @@ impl TimelineView {
     fn event_details(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
         let history = self.history.as_ref()?;
         // An effect is described by its event.
-        let index = history.rows.get(..=index)?.iter().rposition(|row| row.unfolded_text.is_some())?;
+        let index = history.rows.get(..=index)?.iter().rposition(|row| row.event_title.is_some())?;
         let event = history.rows.get(index)?;
         let (start, end) = (event.start, event.end);
         let tone = match event.status {
@@ -191,11 +189,10 @@ impl TimelineView {
             _ => Tone::Heading,
         };
         let mut page = Page::default();
-        page.line(event.unfolded_text.as_ref()?, tone);
+        page.line(event.event_title.as_ref()?, tone);
         let inside = history.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
-        let (timed, effects): (Vec<_>, Vec<_>) = inside
-            .take(MAX_DETAIL_ROWS)
-            .partition(|row| row.unfolded_text.is_some() && end.millis_since(start) >= 1000);
+        let (timed, effects): (Vec<_>, Vec<_>) =
+            inside.take(MAX_DETAIL_ROWS).partition(|row| row.event_title.is_some() && end.millis_since(start) >= 1000);
         effects.iter().for_each(|row| page.line(format!("• {}", row.folded_text), None));
         let steps = timed.iter().map(|row| Row::new(short_time(row.start.time, Some(start.time)), &row.folded_text));
         let until = if end.millis_since(start) < 1000 {
@@ -217,7 +214,7 @@ impl TimelineView {
             record_at_or_after(ctx.state.image().log(), start.offset).filter(|at| is_at_offset(ctx, *at, start.offset));
         Some(CustomDetails {
             title: "Event".to_owned(),
-            object_path: event.object_selector.clone().unwrap_or_default(),
+            path_or_selector: event.object_selector.clone().unwrap_or_default(),
             record,
             page,
         })
@@ -264,7 +261,7 @@ impl View for TimelineView {
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
         let event = self.row_at_line(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
-            (Command::Open, Some((_, time)), _) if self.lane_cursor.is_some() => {
+            (Command::Open, Some((_, time)), _) if self.cursor_ms_and_line.is_some() => {
                 return Response::Go(Target::OverviewAt(Destination::MomentText(Rfc3339(Timestamp(time)).to_string())));
             }
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAt(Destination::Offset(last))),
@@ -277,7 +274,7 @@ impl View for TimelineView {
                 (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
             }
             (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
-            _ if self.list.try_handle_movement(command, height) => self.lane_cursor = None,
+            _ if self.list.try_handle_movement(command, height) => self.cursor_ms_and_line = None,
             _ => {}
         }
         Response::Handled
@@ -287,7 +284,7 @@ impl View for TimelineView {
         if line < self.lanes_height {
             column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to_column(column as isize));
         } else if self.list.try_select_screen_line(line) {
-            self.lane_cursor = None;
+            self.cursor_ms_and_line = None;
         }
         if double { self.handle(Command::Open, ctx, 1) } else { Response::Handled }
     }
@@ -295,35 +292,37 @@ impl View for TimelineView {
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         if self.history.as_ref().map(Arc::as_ptr) != ctx.event_history.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log is followed.
-            let selected =
-                self.row_at_line(self.list.cursor()).filter(|_| self.list.cursor() + 1 < self.listed_rows.len());
+            let selected = self
+                .row_at_line(self.list.cursor())
+                .filter(|_| self.list.cursor() + 1 < self.listed_and_unfolded.len());
             self.offset_to_select =
                 self.offset_to_select.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
-            (self.history, self.fold_toggled_rows, self.details, self.listed_rows) =
+            (self.history, self.fold_toggled_rows, self.details, self.listed_and_unfolded) =
                 (ctx.event_history.clone(), HashSet::new(), None, Vec::new());
             self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level_events().count());
             self.rebuild_listed_rows();
         }
         if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
             self.select_last_event_where(|row| row.start.offset <= offset);
-            self.lane_cursor = None;
+            self.cursor_ms_and_line = None;
         }
         (self.width, self.height) = (width, height);
-        self.lane_cursor = self.lane_cursor.filter(|(_, line)| *line == self.list.cursor());
+        self.cursor_ms_and_line = self.cursor_ms_and_line.filter(|(_, line)| *line == self.list.cursor());
         if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
         {
             self.center_ms = time;
         }
         let history = self.history.as_ref().filter(|history| history.log_range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
-        let room = (height * 11 / 20).max(height.saturating_sub(self.listed_rows.len().max(self.top_level_count) + 1));
+        let room =
+            (height * 11 / 20).max(height.saturating_sub(self.listed_and_unfolded.len().max(self.top_level_count) + 1));
         self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.lane_broker_ids.len() + 1));
         self.list.header_lines = self.lanes_height;
-        self.list.resize(self.listed_rows.len(), height);
+        self.list.resize(self.listed_and_unfolded.len(), height);
         let lines = (self.list.top()..).take(self.list.page_height(height));
         self.visible_rows = lines.map_while(|line| self.grid_row(line, ctx)).collect();
         self.grid.widen_to_fit(&self.visible_rows);
-        let index = self.listed_rows.get(self.list.cursor()).map(|(index, _)| *index);
+        let index = self.listed_and_unfolded.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
             self.details = index.and_then(|index| Some((index, Arc::new(self.event_details(index, ctx)?))));
         }

@@ -53,7 +53,7 @@ impl TreeView {
     }
 
     /// Has the rows listed again, and a node selected.
-    fn request_rebuild_at(&mut self, node: Node) {
+    fn relist_and_select(&mut self, node: Node) {
         (self.pending_selection, self.task, self.should_select_next_match) = (Some(node), None, false);
     }
 
@@ -63,7 +63,7 @@ impl TreeView {
         let was_filtered = !query.filter.is_empty() && query.unfiltered_dirs.insert(node.clone());
         let shows_more = node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
         if shows_more {
-            self.request_rebuild_at(node);
+            self.relist_and_select(node);
         }
         shows_more
     }
@@ -73,7 +73,7 @@ impl TreeView {
         let node = self.selected_node();
         let was_open = node != Node::Root && self.query.open_dirs.remove(&node);
         if was_open {
-            self.request_rebuild_at(node);
+            self.relist_and_select(node);
         }
         was_open
     }
@@ -214,7 +214,7 @@ impl View for TreeView {
         self.pending_selection.is_none()
     }
 
-    fn progress(&self) -> Option<usize> {
+    fn progress_percent(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
 
@@ -231,7 +231,7 @@ impl View for TreeView {
             self.query.filter = Matcher::new(text);
             self.query.unfiltered_dirs.clear();
             // From where the prompt was opened, so that an erased letter undoes what it did.
-            self.request_rebuild_at(self.pre_filter_node.clone().unwrap_or(Node::Root));
+            self.relist_and_select(self.pre_filter_node.clone().unwrap_or(Node::Root));
             self.should_select_next_match = true;
         }
     }
@@ -257,7 +257,7 @@ impl View for TreeView {
         if let Target::Node(node) = target {
             self.set_filter("");
             self.query.open_dirs.extend(ctx.tree().self_and_ancestors(node).skip(1));
-            self.request_rebuild_at(node.clone());
+            self.relist_and_select(node.clone());
             if std::mem::take(&mut self.is_stale) {
                 (self.listed, self.list) = Default::default();
             }
@@ -265,7 +265,7 @@ impl View for TreeView {
     }
 
     fn on_state_changed(&mut self, _: &Context) {
-        self.request_rebuild_at(self.selected_node());
+        self.relist_and_select(self.selected_node());
         self.is_stale = true;
     }
 

@@ -128,7 +128,7 @@ fn each_bad_record_reports_whether_rest_loads() {
         let step = report
             .at_start
             .iter()
-            .find(|s| matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsReading));
+            .find(|s| matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch));
         assert_eq!(
             step.and_then(|s| s.location.offset).map(|o| o.0),
             expected.first().map(|e| e.0),
@@ -163,10 +163,10 @@ fn damaged_log_predicts_startup_effect() {
         ("sound", made(&|_, _| {}), &[]),
         ("an epoch that falls", made(&patched(12, &[0, 0, 0, 0])), &[]),
         ("more offsets than records", made(&patched(23, &[0, 0, 0, 5])), &[]),
-        ("fewer records than counted", made(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsReading]),
-        ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsReading]),
-        ("gzip that is none", made(&patched(21, &[0, 1])), &[StartupEffect::FailsReading]),
-        ("codec 7", made(&patched(21, &[0, 7])), &[StartupEffect::FailsReading]),
+        ("fewer records than counted", made(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsAtBatch]),
+        ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsAtBatch]),
+        ("gzip that is none", made(&patched(21, &[0, 1])), &[StartupEffect::FailsAtBatch]),
+        ("codec 7", made(&patched(21, &[0, 7])), &[StartupEffect::FailsAtBatch]),
         ("a flipped bit", made(&|dir, position| dir.segment[position + 65] ^= 1), &[StartupEffect::Truncates]),
         (
             "a cut",
@@ -186,7 +186,7 @@ fn damaged_log_predicts_startup_effect() {
     // Magic 3 has no part in the CRC: recovery keeps the batch, and the reader stops at it.
     let dir = made(&|dir, position| dir.segment[position + 16] = 3);
     let effects = dir.report().effects();
-    assert_eq!(effects, [StartupEffect::FailsReading]);
+    assert_eq!(effects, [StartupEffect::FailsAtBatch]);
     // Small files that do not read.
     for (name, text) in [
         ("quorum-state", "{\"leaderId\":"),

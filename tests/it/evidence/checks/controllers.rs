@@ -106,9 +106,9 @@ fn unloadable_state_is_reported() {
     let begin = record("BeginTransactionRecord", 0).set("Name", "x");
     for (code, records) in [
         // "the following could not be represented in metadata.version 3.6-IV2: controller registration data".
-        (Code::UnwritableState, vec![of(14), controller.to_bytes().unwrap()]),
+        (Code::UnrepresentableState, vec![of(14), controller.to_bytes().unwrap()]),
         // "the online log directories of one or more brokers".
-        (Code::UnwritableState, vec![of(25), broker(1, 3, 7), of(14)]),
+        (Code::UnrepresentableState, vec![of(25), broker(1, 3, 7), of(14)]),
         // "the metadata.version 3.6-IV0 does not support transactions. Cannot continue."
         (Code::OpenTransaction, vec![of(12), begin.to_bytes().unwrap(), topic("orders", 7)]),
     ] {

@@ -104,5 +104,5 @@ fn batch_without_records_stops_reader() {
     dir.data(1, &[]);
     let report = dir.report();
     let effects = report.effects();
-    assert_eq!(effects, [StartupEffect::FailsReading], "{}", describe(&report));
+    assert_eq!(effects, [StartupEffect::FailsAtBatch], "{}", describe(&report));
 }

@@ -162,7 +162,7 @@ fn damaged_snapshot_is_skipped_for_older_one() {
                 f.code == Code::CrcMismatch && f.location.file.as_ref().is_some_and(|f| f.ends_with(NEWEST))
             });
         assert_eq!(newest.count(), 1, "{}", describe(&report));
-        assert!(report.effects().contains(&StartupEffect::FailsLoading));
+        assert!(report.effects().contains(&StartupEffect::FailsInSnapshot));
     }
 }
 

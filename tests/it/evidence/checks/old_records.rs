@@ -108,8 +108,8 @@ fn frames_of_2_8_among_others_are_reported() {
     let description = check_record(&preview, &[(Severity::Error, Code::PreviewFrame)]);
     assert!(description.contains("2.8"), "{description}");
     let later = [2, 2, 0, 0];
-    check_record(&later, &[(Severity::Error, Code::BadFrame)]);
-    let description = check_record(&[], &[(Severity::Error, Code::BadFrame)]);
+    check_record(&later, &[(Severity::Error, Code::BadValueFrame)]);
+    let description = check_record(&[], &[(Severity::Error, Code::BadValueFrame)]);
     assert!(description.contains("a record without a value"), "{description}");
 }
 

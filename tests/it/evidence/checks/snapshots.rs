@@ -55,12 +55,12 @@ fn snapshot_is_checked_against_name_and_log() {
         (snapshot_name(4, 1), snapshot_bytes(1, right, &state()), &[][..]),
         // It may be older than the log, and its time is then not to be had.
         (snapshot_name(2, 1), snapshot_bytes(1, right, &[level()]), &[]),
-        (snapshot_name(4, 1), snapshot_bytes(2, right, &state()), &[(ERROR, Code::SnapshotMismatch)]),
+        (snapshot_name(4, 1), snapshot_bytes(2, right, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
         // Seen on a real leader of 3.5.2.
         (snapshot_name(4, 1), snapshot_bytes(1, Timestamp(TIME.0 + 41), &state()), &[]),
-        (snapshot_name(4, 1), snapshot_bytes(1, late, &state()), &[(WARNING, Code::SnapshotMismatch)]),
+        (snapshot_name(4, 1), snapshot_bytes(1, late, &state()), &[(WARNING, Code::SnapshotIdMismatch)]),
         // The log has epoch 1 at offset 3.
-        (snapshot_name(4, 0), snapshot_bytes(0, right, &state()), &[(ERROR, Code::SnapshotMismatch)]),
+        (snapshot_name(4, 0), snapshot_bytes(0, right, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
         (
             snapshot_name(4, 1),
             snapshot_bytes(1, right, &[]),
@@ -203,15 +203,15 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
     flipped[140] ^= 1;
     let zeros = [intact.clone(), vec![0; 100]].concat();
     for (bytes, effect, detail) in [
-        (flipped, StartupEffect::FailsLoading, None),
-        (intact[..intact.len() / 2].to_vec(), StartupEffect::FailsLoading, Some("4.x")),
+        (flipped, StartupEffect::FailsInSnapshot, None),
+        (intact[..intact.len() / 2].to_vec(), StartupEffect::FailsInSnapshot, Some("4.x")),
         // Without a batch there is no lastContainedLogTimestamp, and whoever loads it asks for that.
-        (intact[..40].to_vec(), StartupEffect::FailsLoading, None),
-        (vec![], StartupEffect::FailsLoading, None),
-        (zeros, StartupEffect::FailsLoading, None),
-        (vec![0; intact.len()], StartupEffect::FailsLoading, None),
+        (intact[..40].to_vec(), StartupEffect::FailsInSnapshot, None),
+        (vec![], StartupEffect::FailsInSnapshot, None),
+        (zeros, StartupEffect::FailsInSnapshot, None),
+        (vec![0; intact.len()], StartupEffect::FailsInSnapshot, None),
         (parts[..2].concat(), StartupEffect::LoadsPartialSnapshot, None),
-        (parts[1..].concat(), StartupEffect::FailsLoading, None),
+        (parts[1..].concat(), StartupEffect::FailsInSnapshot, None),
         ([parts[0].clone(), parts[2].clone()].concat(), StartupEffect::LoadsPartialSnapshot, Some("empty")),
     ] {
         let dir = log();
@@ -257,7 +257,7 @@ fn snapshot_ahead_of_newer_log_is_another_history() {
     dir.write_file(&snapshot_name(50, 1), snapshot_bytes(1, TIME, &state()));
     let report = dir.report();
     let found =
-        report.problems.stored().iter().any(|f| f.code == Code::SnapshotMismatch && f.summary.contains("diverged"));
+        report.problems.stored().iter().any(|f| f.code == Code::SnapshotIdMismatch && f.summary.contains("diverged"));
     assert!(found, "{}", describe(&report));
 }
 

@@ -111,7 +111,7 @@ fn snapshot_without_first_data_batch_stops_node() {
                 bytes.truncate(header + keep);
             });
         };
-        expect(cut, &[StartupEffect::FailsLoading], 6);
+        expect(cut, &[StartupEffect::FailsInSnapshot], 6);
     }
     // Without its footer alone it has all of the state.
     let cut = |node: &Node| {
@@ -128,11 +128,11 @@ fn snapshot_without_first_data_batch_stops_node() {
 fn short_tail_after_snapshot_is_ignored() {
     for (tail, expected) in [
         (vec![0; 11], &[][..]),
-        (vec![0; 12], &[StartupEffect::FailsLoading]),
+        (vec![0; 12], &[StartupEffect::FailsInSnapshot]),
         (vec![1; 17], &[]),
         // A magic that is none.
-        (vec![3; 17], &[StartupEffect::FailsLoading]),
-        (vec![0xff; 17], &[StartupEffect::FailsLoading]),
+        (vec![3; 17], &[StartupEffect::FailsInSnapshot]),
+        (vec![0xff; 17], &[StartupEffect::FailsInSnapshot]),
     ] {
         expect(|node| node.edit(NEWEST, |bytes| bytes.extend(&tail)), expected, 6);
     }
@@ -156,7 +156,7 @@ fn segment_named_as_snapshot_is_rejected() {
     let damage = |node: &Node| {
         fs::copy(node.path(SEGMENTS[0]), node.path(NEWEST)).unwrap();
     };
-    expect(damage, &[StartupEffect::FailsLoading], 6);
+    expect(damage, &[StartupEffect::FailsInSnapshot], 6);
 }
 
 #[test]
@@ -198,7 +198,7 @@ fn segment_with_lower_last_offset_is_read_in_loop() {
             bytes.rotate_left(first);
         });
     };
-    expect(damage, &[StartupEffect::FailsReading], 6);
+    expect(damage, &[StartupEffect::FailsAtBatch], 6);
 }
 
 /// "Can't create a new in-memory snapshot at epoch 8 because there is already a snapshot with epoch 40".
@@ -272,6 +272,6 @@ fn truncated_bad_record_does_not_stop_node() {
             *bytes.last_mut().unwrap() ^= u8::from(is_cut_off);
             bytes.extend(batch(6, 1, &[vec![1, 99, 0, 0]]));
         });
-        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsReading), !is_cut_off);
+        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsAtBatch), !is_cut_off);
     }
 }

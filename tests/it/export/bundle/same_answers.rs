@@ -20,7 +20,7 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
         for (cause, problem) in diagnosis.causes.iter().flat_map(|cause| cause.problems().map(move |own| (cause, own)))
         {
             let nodes: Vec<_> = cause.nodes.iter().map(|&node| cluster.nodes[node].id()).collect();
-            let (place, effect) = ((problem.location.offset, problem.location.position), problem.effect);
+            let (place, effect) = ((problem.location.offset, problem.location.position), problem.startup_effect);
             facts.push(format!("{} {} {nodes:?} {place:?} {effect:?}", problem.code, problem.severity));
         }
         let options = LogOptions::default();

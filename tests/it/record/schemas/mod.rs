@@ -11,7 +11,7 @@ use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::query::tree::{KafkaShellTree, Secrets, Tree, read_as_kafka_shell};
-use kraftlens::internal::record::schema::{DefaultValue, Field, Record, Schemas, Struct, SuppliedSchemas, Type};
+use kraftlens::internal::record::schema::{DefaultValue, Field, RecordSchema, Schemas, Struct, SuppliedSchemas, Type};
 use kraftlens::internal::record::{dynamic, json};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -21,7 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The built-in schema of a record as a file of Kafka's notation. `more` is put behind its fields.
-fn schema_file(record: &Record, more: &str) -> String {
+fn schema_file(record: &RecordSchema, more: &str) -> String {
     let mut out = String::from("// Written for a test.\n{\n");
     let (key, name, versions) = (record.type_id, record.name(), record.versions);
     writeln!(
@@ -86,7 +86,7 @@ fn field_json(field: &Field) -> String {
 }
 
 /// The built-in schemas as files, each with one more field.
-fn supplied(more: impl Fn(&Record) -> String) -> Arc<Schemas> {
+fn supplied(more: impl Fn(&RecordSchema) -> String) -> Arc<Schemas> {
     let dir = tempfile::tempdir().unwrap();
     for record in Schemas::builtin().all_builtin_metadata() {
         let path = dir.path().join(format!("{}.json", record.name()));
@@ -96,7 +96,7 @@ fn supplied(more: impl Fn(&Record) -> String) -> Arc<Schemas> {
 }
 
 /// One more tagged field, so that no version of any record is what is built in.
-fn one_more_tag(record: &Record) -> String {
+fn one_more_tag(record: &RecordSchema) -> String {
     let tags = record.layout.fields.iter().filter(|f| f.tag.is_some());
     let tag = tags.count();
     format!(

@@ -1,10 +1,10 @@
 //! The notation as Kafka's message generator takes it, and its bounds.
 
 use crate::support::has_facts;
-use kraftlens::internal::record::schema::{DefaultValue, Record, SchemaFile, Type, load};
+use kraftlens::internal::record::schema::{DefaultValue, RecordSchema, SchemaFile, Type, load};
 use std::sync::Arc;
 
-fn record(text: &str) -> Arc<Record> {
+fn record(text: &str) -> Arc<RecordSchema> {
     match load(text) {
         Ok(SchemaFile::Records(records)) => Arc::clone(&records[0]),
         other => panic!("{other:?}"),
