@@ -24,7 +24,7 @@ pub use situation::Situation;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::evidence::checks::{check_snapshot_content, log_and_snapshots_size};
+use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
 use crate::predict::partition_dirs::ReplicaInventory;

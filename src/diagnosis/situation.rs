@@ -5,7 +5,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
 use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
-use crate::history::log_activity::{NodeExit, StopKind};
+use crate::history::shutdown::{NodeExit, StopKind};
 use crate::log::{FileKind, Log, METADATA_DIR};
 use serde::Serialize;
 use std::path::Path;

@@ -4,7 +4,6 @@
 //! that are found, not on whether they arrive as one directory, as several paths or in an archive.
 
 mod bundle_manifest;
-pub mod checks;
 mod cluster_membership;
 mod collect;
 mod copies;
@@ -14,6 +13,7 @@ mod incomplete_state;
 pub mod log_dirs;
 mod node;
 mod node_names;
+pub mod snapshots_and_epochs;
 
 pub(crate) use bundle_manifest::{Manifest, open_unless_damaged_bundle, sha256_hex};
 pub use cluster_membership::ClusterRelation;

@@ -3,8 +3,8 @@
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};
-use crate::evidence::checks::{check_epochs, check_startup_files};
 use crate::evidence::log_dirs::LogDir;
+use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
 use crate::image::State;
 use crate::log::{Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
 use crate::source::FilePermissions;

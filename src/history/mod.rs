@@ -12,6 +12,7 @@ pub mod log_activity;
 mod log_events;
 mod object;
 mod object_event;
+pub mod shutdown;
 
 pub(crate) use cluster::{BrokerPhase, Interval};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};

@@ -1,7 +1,7 @@
 //! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as the log is
 //! contiguous.
 
-use super::directory::snapshot_probe::{ends_with_footer, read_last_contained_time};
+use super::file_selection::snapshot_probe::{ends_with_footer, read_last_contained_time};
 use super::{FileKind, Log};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;

@@ -7,14 +7,14 @@
 mod available_offsets;
 mod batch;
 mod checks;
-mod damage;
-mod directory;
+mod discovery;
 mod file;
 mod file_selection;
 mod follow;
+mod kafka_recovery;
 mod moment;
-mod record_at_location;
-mod reencoded;
+mod salvage;
+mod side_files;
 pub mod writer;
 
 #[cfg(test)]
@@ -28,28 +28,28 @@ pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, Time
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, control_type};
 pub(crate) use batch::torn_tail::Tail;
-pub use damage::kafka_log_loader::simulate_dir_recovery;
-pub(crate) use damage::kafka_truncation::Truncation;
-pub use damage::trust_mode::TrustMode;
-pub(crate) use directory::discovery::{
+pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
+pub use discovery::listing::IgnoredFile;
+pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE,
     DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX, discover, is_discovery_marker,
 };
-pub(crate) use directory::file_type::{FileContent, may_be_log_file};
-pub use directory::listing::IgnoredFile;
-pub(crate) use directory::server_properties::{BUNDLED_USER_CONFIG_FILE, STATIC_VOTERS_KEY};
-pub use directory::server_properties::{ServerProperties, parse_voter_ids};
-pub(crate) use directory::side_files::{
-    EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SIDE_FILE_NAMES, SideFileError, SideFiles, enclosing_metadata_dir,
-    is_valid_side_file,
-};
-pub use directory::side_files::{MetaProperties, PartitionMetadata};
 pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};
 pub use file::{FileKind, LogFile};
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
+pub use kafka_recovery::log_loader::simulate_dir_recovery;
+pub(crate) use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
+pub use salvage::trust_mode::TrustMode;
+pub(crate) use side_files::server_properties::{BUNDLED_USER_CONFIG_FILE, STATIC_VOTERS_KEY};
+pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
+pub(crate) use side_files::{
+    EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SIDE_FILE_NAMES, SideFileError, SideFiles, enclosing_metadata_dir,
+    is_valid_side_file,
+};
+pub use side_files::{MetaProperties, PartitionMetadata};
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
@@ -115,7 +115,7 @@ impl LogOptions {
         let options = ArchiveOptions {
             mmap: self.mmap,
             decompression_budget: self.decompression_budget,
-            retain_policy: directory::file_type::decide_member_retention,
+            retain_policy: discovery::file_type::decide_member_retention,
         };
         let resolve = |path| Storage::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
@@ -174,8 +174,8 @@ pub struct Log {
     startup_truncation: Option<Truncation>,
     /// Explains how damage affected the choice of snapshot.
     snapshot_damage_note: Option<String>,
-    reencoded: Arc<reencoded::ReencodedValues>,
-    last_record_lookup: Arc<Mutex<record_at_location::LastLookup>>,
+    reencoded: Arc<batch::reencoded::ReencodedValues>,
+    last_record_lookup: Arc<Mutex<batch::record_at_location::LastLookup>>,
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,

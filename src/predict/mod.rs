@@ -6,8 +6,6 @@ mod data_loss;
 pub mod outage;
 pub mod partition_dirs;
 mod quorum_election;
-mod read_loop;
-mod reapplied_records;
 mod startup;
 pub mod upgrade;
 

@@ -6,7 +6,7 @@ use super::StartupPrediction;
 use crate::base::ids::Offset;
 use crate::base::sort::sort_by_key;
 use crate::evidence::{Cluster, NodeIndex, Voters, first_difference, state_changing_records};
-use crate::history::log_activity::Shutdown;
+use crate::history::shutdown::Shutdown;
 use crate::image::DecodedRecord;
 use crate::log::Record;
 use std::cmp::Reverse;

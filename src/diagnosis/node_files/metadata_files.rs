@@ -5,7 +5,7 @@ use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Proble
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
 use crate::diagnosis::DiagnoseOptions;
-use crate::evidence::checks::{check_every_record, check_snapshot_content};
+use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log};

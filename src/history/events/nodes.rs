@@ -2,7 +2,7 @@
 
 use super::HistoryRecorder;
 use crate::base::ids::NodeId;
-use crate::history::log_activity::has_clean_shutdown_file;
+use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, LogPoint, ReleaseChange,
 };

@@ -3,16 +3,11 @@
 //! Reads only segments and needs no image: a snapshot shows the result of growth, not its rate.
 
 mod buckets;
-mod node_exit;
 mod registrations;
-mod shutdown;
 
 pub use buckets::{RecordType, TimeBucket};
-pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
 pub use registrations::NodeRole;
 pub(crate) use registrations::{Flapping, NodeProcess, NodeRegistrations};
-pub use shutdown::StopKind;
-pub(crate) use shutdown::{Shutdown, stopped_voters_if_no_quorum};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
@@ -114,7 +109,7 @@ pub struct SnapshotInfo {
 }
 
 impl LogActivity {
-    const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
+    pub(super) const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
     const UNUSUAL_GAP_FACTOR: i64 = 10;
 
     /// Collects the statistics up to the offset or time at which the log was opened.

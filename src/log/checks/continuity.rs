@@ -8,7 +8,7 @@ use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEff
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::ScannedFile;
 use crate::log::batch::torn_tail::Tail;
-use crate::log::damage::salvage::tail_defect;
+use crate::log::salvage::tail::tail_defect;
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;

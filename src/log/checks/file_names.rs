@@ -4,13 +4,13 @@ use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
-use crate::log::damage::kafka_log_loader::read_segment_end;
-use crate::log::directory::discovery::{BUNDLED_PARTITIONS_DIR, contains_metadata};
-use crate::log::directory::file_type::{FileContent, sniff_content};
+use crate::log::discovery::file_type::{FileContent, sniff_content};
+use crate::log::discovery::search::{BUNDLED_PARTITIONS_DIR, contains_metadata};
 use crate::log::file::{
     METADATA_DIR, file_name, has_partition_dir_name, parse_log_file_offset, parse_snapshot_id, segment_name,
     snapshot_name,
 };
+use crate::log::kafka_recovery::log_loader::read_segment_end;
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 

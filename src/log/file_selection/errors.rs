@@ -3,10 +3,10 @@
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::shell_quote;
 use crate::log::IgnoredFile;
-use crate::log::directory::discovery::contains_metadata;
-use crate::log::directory::file_type::{
+use crate::log::discovery::file_type::{
     BZIP2_DESCRIPTION, FileContent, XZ_DESCRIPTION, ZIP_DESCRIPTION, sniff_content,
 };
+use crate::log::discovery::search::contains_metadata;
 use crate::log::file::METADATA_DIR;
 use crate::source::{Archive, Storage, TOPIC_DATA_REASON, default_to_current_dir};
 use std::path::{Path, PathBuf};

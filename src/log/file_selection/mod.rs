@@ -4,14 +4,15 @@
 mod deleted_files;
 mod errors;
 pub(super) mod loader;
+pub(super) mod snapshot_probe;
 mod snapshot_selection;
 
 use super::checks::{file_names, missing_end};
-use super::damage::trust_mode;
-use super::directory::discovery::{DiscoveredPaths, discover};
-use super::directory::file_type::{FileContent, may_be_log_file, sniff_content};
-use super::directory::listing::DirListing;
-use super::directory::side_files::{MetaProperties, SideFiles};
+use super::discovery::file_type::{FileContent, may_be_log_file, sniff_content};
+use super::discovery::listing::DirListing;
+use super::discovery::search::{DiscoveredPaths, discover};
+use super::salvage::trust_mode;
+use super::side_files::{MetaProperties, SideFiles};
 use super::{Log, LogOptions, ScannedFile, TrustMode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Position;

@@ -11,10 +11,10 @@ use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::ScannedFile;
 use crate::log::batch::torn_tail::Tail;
 use crate::log::checks::snapshot::{check_snapshot, no_footer_defect, snapshot_ahead_defect};
-use crate::log::damage::trust_mode::mark_applicable_in_file;
-use crate::log::directory::file_type::FileContent;
-use crate::log::directory::snapshot_probe::probe_header_and_footer;
+use crate::log::discovery::file_type::FileContent;
 use crate::log::file::file_name;
+use crate::log::file_selection::snapshot_probe::probe_header_and_footer;
+use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, TrustMode};
 use std::path::{Path, PathBuf};
 

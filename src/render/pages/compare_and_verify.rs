@@ -52,7 +52,7 @@ impl Page {
         for (index, node) in cluster.nodes.iter().enumerate() {
             let files = node.log.files().len() + node.log.snapshot_paths().count()
                 - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));
-            let size = ByteSize(crate::evidence::checks::log_and_snapshots_size(&node.log));
+            let size = ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
             let batches = counted(Thousands(node.log.batch_count() as u64), "batch", "batches");
             let checked = format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
             let mut rows = vec![Row::new("checked", checked)];

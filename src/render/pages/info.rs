@@ -8,7 +8,7 @@ use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentenc
 use crate::diagnosis::{Cause, Scope, Situation, format_voters};
 use crate::evidence::log_dirs::is_or_was_controller;
 use crate::evidence::{ClusterRelation, IdCollision, Node, strip_common_prefix};
-use crate::history::log_activity::StopKind;
+use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
 use crate::query::tree::metadata_version_name;

@@ -8,7 +8,7 @@ use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Severity::{self, Error, Warning};
 use kraftlens::internal::base::problem::{ConsequenceKind, Fix};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Situation};
-use kraftlens::internal::history::log_activity::StopKind;
+use kraftlens::internal::history::shutdown::StopKind;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::plan::{Action, Assessment, Condition, FileEdit, Safety};
 use std::fs;

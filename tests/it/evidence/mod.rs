@@ -1,6 +1,6 @@
 //! What is found on the disks: nodes, their files, and how their logs relate.
 
-pub(crate) mod checks;
 pub(crate) mod copies;
 pub(crate) mod log_dirs;
 pub(crate) mod partition_summary;
+pub(crate) mod snapshots_and_epochs;

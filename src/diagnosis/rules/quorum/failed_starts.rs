@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::log_activity::has_broker_files;
+use crate::history::shutdown::has_broker_files;
 
 pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
     title: "A single node that is started again and again, and never comes up",

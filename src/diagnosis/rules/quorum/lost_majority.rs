@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::log_activity::NodeExit;
+use crate::history::shutdown::NodeExit;
 use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::State(check), {

@@ -6,7 +6,7 @@ use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
 use kraftlens::internal::diagnosis::Situation;
 use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions, audit};
-use kraftlens::internal::history::log_activity::StopKind;
+use kraftlens::internal::history::shutdown::StopKind;
 use kraftlens::internal::log::{BaseSnapshot, ServerProperties};
 use std::fs;
 use std::path::Path;

@@ -8,7 +8,7 @@ use kraftlens::internal::base::ids::{NodeId, Timestamp, Uuid};
 use kraftlens::internal::base::problem::Severity::{self, Error, Warning};
 use kraftlens::internal::diagnosis::Situation;
 use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions};
-use kraftlens::internal::history::log_activity::StopKind;
+use kraftlens::internal::history::shutdown::StopKind;
 use kraftlens::internal::plan::Assessment;
 use kraftlens::internal::record::{RecordBuilder, record};
 

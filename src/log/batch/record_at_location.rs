@@ -1,16 +1,16 @@
 //! Resolves a defect's location to a batch and a record.
 
-use super::Log;
-use super::batch::entry::Batch;
-use super::batch::records::{Record, Records};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
+use crate::log::Log;
+use crate::log::batch::entry::Batch;
+use crate::log::batch::records::{Record, Records};
 use crate::source::RecordRef;
 use std::sync::PoisonError;
 
 /// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct LastLookup {
+pub(crate) struct LastLookup {
     /// Index in the batch table.
     batch_index: usize,
     offset: Offset,

@@ -1,14 +1,14 @@
 //! Substitute record values, re-encoded in a layout that the typed readers support. They are opaque here, and the
 //! record keeps its position and origin.
 
-use super::Log;
+use crate::log::Log;
 use crate::source::{BufferId, RecordRef};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock};
 
 #[derive(Debug, Default)]
-pub(super) struct ReencodedValues {
+pub(crate) struct ReencodedValues {
     /// Lets logs without substitutes skip the lock.
     has_values: AtomicBool,
     by_record: RwLock<BTreeMap<RecordRef, BufferId>>,

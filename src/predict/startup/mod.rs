@@ -1,6 +1,8 @@
 //! Predicts what Kafka would do with a node's metadata at its next start, given all its defects together.
 
-use super::{read_loop, reapplied_records};
+mod read_loop;
+mod reapplied_records;
+
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Problem, Severity, StartupEffect};

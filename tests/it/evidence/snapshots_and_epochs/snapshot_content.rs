@@ -6,7 +6,7 @@ use crate::assessed::assess_path;
 use crate::support::{case, has_facts, samples};
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::base::problem::{Code, Problem, Severity};
-use kraftlens::internal::evidence::checks::check_snapshot_content;
+use kraftlens::internal::evidence::snapshots_and_epochs::check_snapshot_content;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::SnapshotWriter;
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};

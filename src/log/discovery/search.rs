@@ -2,10 +2,10 @@
 
 use super::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::listing::DirListing;
-use super::side_files::is_data_partition;
 use crate::base::error::{Error, Result};
 use crate::base::sort::sort_by;
 use crate::log::file::{FileKind, METADATA_DIR, file_name, has_metadata_dir_name, has_partition_dir_name};
+use crate::log::side_files::is_data_partition;
 use crate::source::{DirEntry, EntryKind, Storage};
 use std::collections::{HashSet, VecDeque};
 use std::io::ErrorKind;

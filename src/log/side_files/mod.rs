@@ -1,5 +1,9 @@
 //! The small files next to a metadata log. Errors in them are reported as defects and are never fatal.
 
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
+pub(crate) mod server_properties;
+
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};

@@ -1,7 +1,6 @@
 //! Classifies files by content first and name second.
 
-use super::discovery::{BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES};
-use super::side_files::is_data_partition;
+use super::search::{BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES};
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
 use crate::log::batch::entry::BatchEntry;
@@ -9,6 +8,7 @@ use crate::log::batch::header::HEADER_SIZE;
 use crate::log::batch::records::Record;
 use crate::log::batch::scan::{ScannedFile, control_type};
 use crate::log::file::{FileKind, file_name, has_metadata_dir_name};
+use crate::log::side_files::is_data_partition;
 use crate::record::Frame;
 use crate::source::{RetainDecision, Storage};
 use std::path::Path;

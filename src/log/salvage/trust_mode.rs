@@ -7,7 +7,7 @@ use crate::log::Log;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::ScannedFile;
 use crate::log::batch::torn_tail::Tail;
-use crate::log::damage::kafka_truncation::{Truncation, find_first_damage};
+use crate::log::kafka_recovery::truncation::{Truncation, find_first_damage};
 
 /// Which parts of a damaged log are applied. The same defects are reported in every mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,6 +1,10 @@
 //! How a log ends: whether its brokers were stopped, or had just been started.
 
-use super::{LogActivity, NodeExit, has_clean_shutdown_file};
+mod node_exit;
+
+pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
+
+use super::log_activity::LogActivity;
 use crate::base::ids::{Offset, Timestamp};
 use crate::image::{DecodedRecord, Image};
 use crate::kafka::levels;

@@ -1,5 +1,7 @@
 //! Reads only the first and last bytes of a snapshot that is not used. `verify` checks the rest.
 
+#![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
+
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Position, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};

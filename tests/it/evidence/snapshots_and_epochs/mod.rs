@@ -13,7 +13,7 @@ mod startup;
 use crate::support::{project, samples, trees};
 use kraftlens::internal::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use kraftlens::internal::evidence::Node;
-use kraftlens::internal::evidence::checks::check_every_record;
+use kraftlens::internal::evidence::snapshots_and_epochs::check_every_record;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::{StartupEvent, StartupPrediction};
 use std::collections::BTreeSet;
