@@ -286,5 +286,5 @@ fn guide_lists_every_key() {
         std::fs::write(path, format!("{before}{heading}{}\n", table.trim_end())).unwrap();
         return;
     }
-    assert_eq!(keys.trim_end(), table.trim_end(), "stale: KRAFTLENS_REWRITE=1 cargo test --lib the_guide writes it");
+    assert_eq!(keys.trim_end(), table.trim_end(), "stale: KRAFTLENS_REWRITE=1 cargo test --lib guide_ writes it");
 }

@@ -116,7 +116,7 @@ fn guide_pictures_are_current() {
             std::fs::write(&file, &picture).unwrap();
         }
         let written = std::fs::read_to_string(&file).unwrap_or_default();
-        assert!(written == picture, "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib the_guide writes it");
+        assert!(written == picture, "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib guide_ writes it");
         assert!(guide.contains(&format!("(pictures/{name}.svg)")), "{name}");
     }
     let files = std::fs::read_dir("docs/pictures").unwrap().map(|file| file.unwrap().path());

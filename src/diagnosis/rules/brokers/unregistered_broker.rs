@@ -59,6 +59,8 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         violations.add_isr_consequences(context.down_broker_impact);
     }
     let Some(first) = first else { return violations.add_general_advice() };
+    // A partition may wait for several of them.
+    let offline = offline.min(context.down_broker_impact.offline);
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
     let brokers = join_with_noun("broker", &ids);
     let disks = if ids.len() == 1 { "its disk: it registers" } else { "their disks: they register" };

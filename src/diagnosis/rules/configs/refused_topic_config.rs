@@ -54,6 +54,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))));
     }
     if let more @ 1.. = topics.len().saturating_sub(MAX_TOPICS_WITH_FIX) {
-        violations.add_fix(format!("the same for {more} more topics"));
+        violations.add_fix(format!("the same for {}", counted(more, "more topic", "more topics")));
     }
 }

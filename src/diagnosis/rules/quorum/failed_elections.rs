@@ -51,9 +51,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
     let own = context.node_and_directory_id.map(|(node, _)| node);
     let voters = context.image().quorum().voter_ids();
-    let others: Vec<String> = voters.iter().filter(|id| Some(**id) != own).map(ToString::to_string).collect();
-    let others =
-        if others.is_empty() { "the other voters".to_owned() } else { format!("controllers {}", join_and(&others)) };
+    let others: Vec<_> = voters.iter().filter(|id| Some(**id) != own).collect();
+    let others = if others.is_empty() { "the other voters".to_owned() } else { join_with_noun("controller", &others) };
     violations.add_fix(format!("start {others}; do not format, and do not delete quorum-state"));
     let action = "check their logs for connection errors: addresses, certificates or authentication";
     violations.add_fix_when("if they run", action);

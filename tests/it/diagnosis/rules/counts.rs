@@ -29,10 +29,9 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
     };
     let counts = AvailabilityCounts::new(audit.audited_state().image());
     let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
-    let caused: u64 = causes
-        .filter(|consequence| consequence.kind.label() == "offline")
-        .map(|consequence| consequence.partition_count)
-        .sum();
+    let offline = causes.filter(|consequence| consequence.kind.label() == "offline");
+    let caused: u64 = offline.clone().map(|consequence| consequence.partition_count).sum();
+    assert!(offline.clone().all(|one| one.partition_count <= counts.offline), "{}: {counts:?}", path.display());
     let own = found("offline-partition");
     assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
