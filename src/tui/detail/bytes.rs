@@ -54,7 +54,7 @@ struct DecodedField {
     has_children: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct HexView {
     /// How many there are and where, escaped.
     location_text: String,
@@ -105,17 +105,8 @@ impl HexView {
         let file = escape(&file_name(&batch.file.path)).into_owned();
         let inside =
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
-        let location = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
-        let mut view = Self {
-            location_text: location,
-            record_position: start,
-            masked_bytes: bytes,
-            fields,
-            field_cursor: ListCursor::default(),
-            selected_byte: 0,
-            top_byte_line: 0,
-            layout: HexLayout::default(),
-        };
+        let location_text = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
+        let mut view = Self { location_text, record_position: start, masked_bytes: bytes, fields, ..Self::default() };
         view.field_cursor.resize(view.fields.len(), 0);
         view.field_cursor.select_at_top(first);
         view.select_field(first);
