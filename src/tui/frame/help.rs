@@ -5,6 +5,7 @@ use crate::tui::app::keymap::{BINDINGS, Command, HelpGroup, Key, non_typing_bind
 use crate::tui::app::{Mode, Model};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::SCREENS;
+use itertools::Itertools as _;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::style::Style;
@@ -50,7 +51,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
             lines.push(Line::from_iter([Span::styled(keys, style), Span::raw(part.into_owned())]));
         }
     };
-    let names = |keys: &[Key]| keys.iter().map(Key::to_string).collect::<Vec<_>>().join("  ");
+    let names = |keys: &[Key]| keys.iter().join("  ");
     if let Mode::Help { shows_all_keys: true, .. } = model.mode {
         for group in HelpGroup::ALL {
             add(group.name(), "", theme::TITLE);
@@ -67,10 +68,8 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     commands.extend(GLOBAL_COMMANDS);
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
-    for (index, command) in commands.iter().enumerate() {
-        if let Some(binding) = non_typing_binding(*command).filter(|_| !commands[..index].contains(command)) {
-            add(&names(binding.keys), binding.help, theme::ACCENT);
-        }
+    for binding in commands.into_iter().unique().filter_map(non_typing_binding) {
+        add(&names(binding.keys), binding.help, theme::ACCENT);
     }
     add(":9:00..", "what changed since 9:00; :9:00 goes to that time", theme::ACCENT);
     lines

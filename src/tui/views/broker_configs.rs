@@ -24,6 +24,7 @@ use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
+use itertools::Itertools as _;
 
 /// The most brokers whose chains the details of a key show.
 const MAX_BROKERS_IN_DETAILS: usize = 6;
@@ -93,14 +94,11 @@ impl<'w> ConfigLayerRenderer<'w> {
     fn comparison_page(&self, key: &KeyComparison) -> Page {
         let mut page = Page::default();
         let overriding = key.dynamic_overrides.get(&ConfigSource::Broker).into_iter().flatten();
-        let mut brokers: Vec<i32> = Vec::new();
-        for broker in overriding.chain(key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first())) {
-            if !brokers.contains(broker) && brokers.len() < MAX_BROKERS_IN_DETAILS {
-                brokers.push(*broker);
-                page.blank_line();
-                page.line(format!("On broker {broker}"), Tone::Heading);
-                page.rows(self.layer_rows(*broker, &key.key));
-            }
+        let one_per_value = key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first());
+        for broker in overriding.chain(one_per_value).unique().take(MAX_BROKERS_IN_DETAILS) {
+            page.blank_line();
+            page.line(format!("On broker {broker}"), Tone::Heading);
+            page.rows(self.layer_rows(*broker, &key.key));
         }
         page
     }
