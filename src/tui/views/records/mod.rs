@@ -48,7 +48,6 @@ struct RecordsView {
     last_seen_batch_count: usize,
     /// The place to come back to when a filter is left.
     pre_filter_position: Option<RecordPosition>,
-    width: usize,
     /// The moment that the view was last opened at, and the offset of the selected record since.
     last_state_offset: Option<Offset>,
     selected_offset: Option<Offset>,
@@ -130,12 +129,12 @@ impl RecordsView {
     }
 
     /// The texts of the rows on the screen.
-    fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
+    fn build_visible_rows(&mut self, ctx: &Context, width: usize, height: usize) {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
         let lines = shown.map(|row| {
             let (status, mut texts) = status_and_cells(ctx, self.topic_names.get(), *row);
-            if self.width < MIN_WIDTH_FOR_DATE
+            if width < MIN_WIDTH_FOR_DATE
                 && let Some((_, clock)) = texts[1].split_once(' ')
             {
                 texts[1] = clock.to_owned();
@@ -227,7 +226,6 @@ impl View for RecordsView {
     }
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
-        self.width = width;
         if self.topic_names.get().is_none() && self.topic_names_task.is_none() {
             let names = self.topic_names.clone();
             self.topic_names_task = ctx.spawn(move |ctx, progress| {
@@ -259,7 +257,7 @@ impl View for RecordsView {
             self.list.step(isize::MAX);
         }
         self.list.resize(self.rows.len(), height);
-        self.build_visible_rows(ctx, self.list.page_height(height));
+        self.build_visible_rows(ctx, width, self.list.page_height(height));
         let origin = self.selected_row().and_then(|row| log(ctx).origin(row.record_ref?));
         self.selected_offset = origin.filter(|o| !o.in_snapshot).map(|o| o.offset);
     }

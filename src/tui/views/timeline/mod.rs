@@ -51,7 +51,6 @@ struct TimelineView {
     zoom: u32,
     center_ms: i64,
     width: usize,
-    height: usize,
     /// The lines of the lanes and the rule below them.
     lanes_height: usize,
     /// The offset whose event is to be selected once the events are there.
@@ -141,7 +140,7 @@ impl TimelineView {
         Some(())
     }
 
-    fn toggle_fold(&mut self) -> Option<()> {
+    fn toggle_fold(&mut self, height: usize) -> Option<()> {
         let (history, cursor) = (self.history.as_ref()?, self.list.cursor());
         // On a row that has nothing inside, fold the event that it belongs to.
         let index = self.listed_and_unfolded.get(cursor)?.0;
@@ -153,7 +152,7 @@ impl TimelineView {
         }
         let before = self.listed_and_unfolded.len();
         self.rebuild_listed_rows();
-        self.list.reveal_lines_below(self.listed_and_unfolded.len().saturating_sub(before), self.height);
+        self.list.reveal_lines_below(self.listed_and_unfolded.len().saturating_sub(before), height);
         Some(())
     }
 
@@ -267,7 +266,7 @@ impl View for TimelineView {
             (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAt(Destination::Offset(last))),
             (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::Screen(super::ScreenId::Changes)),
             (Command::Diff, _, Some((first, last))) => return Response::Go(Target::DiffBetween(first.plus(-1), last)),
-            (Command::ToggleFold, ..) => drop(self.toggle_fold()),
+            (Command::ToggleFold, ..) => drop(self.toggle_fold(height)),
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize + 1)),
             (Command::ZoomIn, Some((window, time)), _) => {
@@ -306,7 +305,7 @@ impl View for TimelineView {
             self.select_last_event_where(|row| row.start.offset <= offset);
             self.cursor_ms_and_line = None;
         }
-        (self.width, self.height) = (width, height);
+        self.width = width;
         self.cursor_ms_and_line = self.cursor_ms_and_line.filter(|(_, line)| *line == self.list.cursor());
         if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
         {
