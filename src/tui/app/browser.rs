@@ -14,7 +14,7 @@ use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
 use crate::tui::frame::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::task::{Task, take_if_finished};
-use crate::tui::views::records::{is_at_offset, record_at_or_after};
+use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview};
 use crate::tui::widgets::page_view::wrap_line;
@@ -317,10 +317,10 @@ impl Browser {
             },
             Target::Table { kind, title, condition } => self.push_view(TableView::open_where(kind, &title, condition)),
             Target::Record(_) => self.show_and_select(ScreenId::Records, &target),
-            Target::RecordAtOffset(offset) => match record_at_or_after(self.ctx.state.image().log(), offset) {
-                Some(record) if is_at_offset(&self.ctx, record, offset) => return self.go(Target::Record(record)),
+            Target::RecordAtOffset(offset) => match record_at(self.ctx.state.image().log(), offset) {
+                Some(record) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
-                _ => {
+                None => {
                     self.travel(Destination::MomentText(offset.to_string()));
                     self.show_main_screen(ScreenId::Records);
                 }

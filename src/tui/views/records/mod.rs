@@ -172,9 +172,11 @@ pub(crate) fn record_at_or_after(log: &Log, offset: Offset) -> Option<RecordRef>
     records.find_map(|record| Some(record.ok().filter(|r| r.offset >= offset)?.reference))
 }
 
-/// Whether a record is the one at an offset of the log, and not a later one or one of a snapshot.
-pub(crate) fn is_at_offset(ctx: &Context, record_ref: RecordRef, offset: Offset) -> bool {
-    log(ctx).origin(record_ref).is_some_and(|origin| origin.offset == offset && !origin.in_snapshot)
+/// The record at an offset of the log, and not a later one or one of a snapshot.
+pub(crate) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
+    let record_ref = record_at_or_after(log, offset)?;
+    let origin = log.origin(record_ref)?;
+    (origin.offset == offset && !origin.in_snapshot).then_some(record_ref)
 }
 
 impl View for RecordsView {

@@ -5,7 +5,7 @@ mod panels;
 
 pub(super) use panels::{open_latest_events, open_timeline_strip};
 
-use super::records::{is_at_offset, record_at_or_after};
+use super::records::record_at;
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape};
@@ -209,12 +209,10 @@ impl TimelineView {
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(event.object_selector.as_ref().map(|object| Row::new("object", object).with_link(object)));
         page.rows(rows);
-        let record =
-            record_at_or_after(ctx.state.image().log(), start.offset).filter(|at| is_at_offset(ctx, *at, start.offset));
         Some(CustomDetails {
             title: "Event".to_owned(),
             path_or_selector: event.object_selector.clone().unwrap_or_default(),
-            record,
+            record: record_at(ctx.state.image().log(), start.offset),
             page,
         })
     }
