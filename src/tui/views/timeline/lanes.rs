@@ -192,9 +192,6 @@ fn broker_lanes(
     room: usize,
     unknown: &[LaneCell],
 ) -> Vec<(String, Vec<LaneCell>)> {
-    if room == 0 {
-        return Vec::new();
-    }
     let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
         IntervalKind::Broker { id, state: BrokerPhase::Down } if events.lane_broker_ids.len() > room => Some(id),
         _ => None,
