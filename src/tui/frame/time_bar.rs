@@ -66,9 +66,8 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
     let log_position = &browser.time_travel.log_position;
     if let Some(following) = &browser.time_travel.following {
         let changes = counted(Thousands(following.change_count as u64), "change", "changes");
-        let message =
-            format!("following · {changes} since offset {}", Thousands(following.start_offset.0.unsigned_abs()));
-        writer.write(&format!("{message}  "), theme::GOOD);
+        let start = Thousands(following.start_offset.0.unsigned_abs());
+        writer.write(&format!("following · {changes} since offset {start}  "), theme::GOOD);
     }
     let Some(first) = &log_position.last_step_first_change else {
         if browser.time_travel.following.is_some() {
