@@ -31,7 +31,7 @@ use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
 use std::path::PathBuf;
 use std::sync::mpsc::{Sender, channel};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use task::{Executor, TaskProgress};
 
 pub(crate) struct Options {
@@ -106,7 +106,6 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         Ok(Event::Terminate(signal)) => return Ok(BrowseExit { signal, copied_texts: Vec::new() }),
         first => first.ok(),
     };
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).ok().and_then(|now| now.as_millis().try_into().ok());
     let mut screen = terminal::TerminalSession::open()?;
     terminal::spawn_input_reader(sender.clone());
     let settings = Settings {
@@ -114,7 +113,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         may_reveal_secrets: options.secrets == Secrets::Revealed,
         executor: Executor::Background(sender.clone()),
         read_option_args: options.read_option_args,
-        now: now.map(Timestamp),
+        now: Some(Timestamp(chrono::Utc::now().timestamp_millis())),
     };
     let mut model = Model::new(loading, settings, screen.size()?);
     let signal = 'browse: loop {
