@@ -17,24 +17,16 @@ named! {
 
 macro_rules! codes {
     ($($variant:ident = $name:literal $level:ident, $reason:literal;)*) => {
-        /// A kind of risk. Ordered by severity, and worst first within a severity.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[non_exhaustive]
-        pub enum RiskCode {
-            $(#[doc = $reason] $variant,)*
+        named! {
+            /// A kind of risk. Ordered by severity, and worst first within a severity. Its name is stable.
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+            #[non_exhaustive]
+            pub enum RiskCode {
+                $(#[doc = $reason] $variant = $name,)*
+            }
         }
 
         impl RiskCode {
-            /// All codes, in order.
-            pub const ALL: &[Self] = &[$(Self::$variant,)*];
-
-            /// The stable name used in JSON.
-            pub fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $name,)*
-                }
-            }
-
             /// Why such a change matters, without a full stop.
             pub fn reason(self) -> &'static str {
                 match self {
