@@ -1,6 +1,6 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
-use super::describe::Describer;
+use super::describe::{Describer, format_subject, object_name};
 use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
 use super::risk::RiskAssessor;
@@ -110,7 +110,14 @@ impl<'a> Comparison<'a> {
 
     /// The row of a single change, as in a summary without grouping.
     pub(crate) fn row(&self, change: AssessedDifference, reveal: bool) -> SummaryRow {
-        SummaryRow::from_change(change, self.describer(reveal))
+        SummaryRow {
+            action: change.difference.action,
+            risk: change.worst_risk(),
+            subject: format_subject(change.difference.kind(), &object_name(&change.difference)),
+            message: self.describer(reveal).describe(&change),
+            count: 1,
+            sample_changes: vec![change],
+        }
     }
 
     fn describer(&self, reveal: bool) -> Describer<'a> {

@@ -30,17 +30,6 @@ impl SummaryRow {
     pub(crate) fn risk_level(&self) -> Option<RiskLevel> {
         self.risk.map(RiskCode::level)
     }
-
-    pub(super) fn from_change(change: AssessedDifference, describer: Describer<'_>) -> Self {
-        Self {
-            action: change.difference.action,
-            risk: change.worst_risk(),
-            subject: format_subject(change.difference.kind(), &object_name(&change.difference)),
-            message: describer.describe(&change),
-            count: 1,
-            sample_changes: vec![change],
-        }
-    }
 }
 
 /// The most objects that a group names, and the most rows of a class.
