@@ -2,7 +2,7 @@
 
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, counted, humanize_config_value, join_and};
+use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION};
@@ -318,9 +318,8 @@ impl Describer<'_> {
 /// `broker 2`, `brokers 3 and 1` or `brokers 1 to 50`.
 pub(crate) fn format_ids(noun: &str, ids: &[i64]) -> String {
     match ids {
-        [id] => format!("{noun} {id}"),
         [first, _, _, .., last] if ids.iter().copied().eq(*first..=*last) => format!("{noun}s {first} to {last}"),
-        _ => format!("{noun}s {}", join_and(ids)),
+        _ => join_with_noun(noun, ids),
     }
 }
 

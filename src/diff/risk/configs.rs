@@ -68,12 +68,8 @@ fn assess_config_change(
     // The bare name of `listener.name.LISTENER.KEY`.
     let name = definition(kind, key).map_or(key, |definition| definition.name);
     if kind == ConfigResourceType::BROKER {
-        assess_data_config(
-            inheriting_topic_configs(name).next().map_or(name, |topic_config| topic_config.name),
-            old,
-            new,
-            found,
-        );
+        let topic_config = inheriting_topic_configs(name).next();
+        assess_data_config(topic_config.map_or(name, |config| config.name), old, new, found);
         assess_security(name, old, new, found);
     } else {
         assess_data_config(name, old, new, found);
