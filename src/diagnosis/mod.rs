@@ -18,7 +18,6 @@ mod situation;
 pub use backup::BackupStatus;
 pub use causes::cause::{Cause, Scope};
 pub(crate) use causes::filter::{CauseFilter, to_baseline};
-pub(crate) use cross_node::format_voters;
 pub use situation::Situation;
 
 use crate::base::ids::{Offset, Timestamp};

@@ -1,7 +1,7 @@
 //! What the files could not show, so that "no problem found" claims no more than was checked.
 
+use super::Cause;
 use super::rule_runner::Audit;
-use super::{Cause, format_voters};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
@@ -43,7 +43,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     }
     let absent = cluster.absent_voters();
     if !absent.is_empty() {
-        phrases.push(format!("the metadata of {}", format_voters(&absent)));
+        phrases.push(format!("the metadata of {}", join_with_noun("voter", &absent)));
     }
     let has_partitions = |id: i32| {
         let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));

@@ -3,7 +3,6 @@
 use super::{Action, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::Command;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, shell_quote};
-use crate::diagnosis::format_voters;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, ReplicaFate};
 use std::collections::BTreeSet;
@@ -53,7 +52,7 @@ impl Action {
                 "run `kraftlens audit` on the directories of all controllers together".to_owned()
             }
             Self::AuditWithVoters { voters } => {
-                format!("run `kraftlens audit` again, together with the metadata of {}", format_voters(voters))
+                format!("run `kraftlens audit` again, together with the metadata of {}", join_with_noun("voter", voters))
             }
             Self::AuditWithBrokers { brokers } => format!(
                 "run `kraftlens audit` again, together with the metadata of {}, which may have newer records",
@@ -126,8 +125,10 @@ impl Condition {
         match self {
             Self::HasLeader => "once there is a leader".to_owned(),
             Self::LeaderHasOffset { offset } => format!("if a running leader has offset {offset}"),
-            Self::VotersLost { voters } if voters.len() == 1 => format!("if {} is lost", format_voters(voters)),
-            Self::VotersLost { voters } => format!("if {} are lost", format_voters(voters)),
+            Self::VotersLost { voters } if voters.len() == 1 => {
+                format!("if {} is lost", join_with_noun("voter", voters))
+            }
+            Self::VotersLost { voters } => format!("if {} are lost", join_with_noun("voter", voters)),
             Self::LossAccepted => "if you accept the loss".to_owned(),
         }
     }

@@ -52,11 +52,6 @@ fn singular_or_plural<'a>(nodes: &[NodeIndex], one: &'a str, many: &'a str) -> &
     if nodes.len() == 1 { one } else { many }
 }
 
-/// `voter 3`, or `voters 4 and 5`.
-pub(crate) fn format_voters(ids: &[NodeId]) -> String {
-    join_with_noun("voter", ids)
-}
-
 fn check_partly_applied_plan(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
         let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
@@ -208,8 +203,8 @@ fn check_repeated_node_ids(QuorumElection { cluster, voters, .. }: &QuorumElecti
         if own_dir == other_dir {
             let absent = cluster.absent_voters();
             let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
-            let summary =
-                format!("both {} claim to be node {id}, and {} is not here", join_and(&labels), format_voters(&absent));
+            let missing = join_with_noun("voter", &absent);
+            let summary = format!("both {} claim to be node {id}, and {missing} is not here", join_and(&labels));
             let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
             let problem = Problem::without_location(Code::DuplicateNodeId, summary).severity(Severity::Warning);
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len())

@@ -5,7 +5,7 @@ use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
-use crate::diagnosis::{Cause, Scope, Situation, format_voters};
+use crate::diagnosis::{Cause, Scope, Situation};
 use crate::evidence::log_dirs::is_or_was_controller;
 use crate::evidence::{ClusterRelation, IdCollision, Node, strip_common_prefix};
 use crate::history::shutdown::StopKind;
@@ -193,7 +193,7 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
             let users: BTreeSet<String> = credentials.map(|((_, user), _)| format!("the SCRAM user {user}")).collect();
             records.extend(users);
             if state.image().quorum().voters().is_some() {
-                records.push(format!("the {}", format_voters(&cluster.voters().ids)));
+                records.push(format!("the {}", join_with_noun("voter", &cluster.voters().ids)));
                 return Some(format!("The first leader writes {}.", join_and(&records)));
             }
             Some(format!(
