@@ -27,7 +27,7 @@ fn sets_thread_count(change: &Change) -> bool {
 }
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
-    let mut reported = std::collections::HashSet::new();
+    let mut reported = HashSet::new();
     for (key, broker) in THREAD_COUNT_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|b| b.id)) {
         let settings = context.configs.broker_settings(broker, key);
         let Some(setting) = settings.first() else { continue };

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::CONTROLLER_REGISTRATION;
 
 pub(crate) const RULE: Rule = rule!("early-decommission", Severity::Warning, Check::State(check), {
     title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
@@ -13,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("early-decommission", Severity::Warning, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
-        if let Some(level) = decommission.metadata_version.filter(|level| *level < CONTROLLER_REGISTRATION) {
+        if let Some(level) = decommission.metadata_version.filter(|level| *level < levels::CONTROLLER_REGISTRATION) {
             let detail = format!("{}, at {}", context.describe_decommission(decommission), MetadataVersionText(level));
             violations.add(Id::Controller(id), decommission.first_record, detail);
         }

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::levels::CORDONED_DIRECTORIES;
 
 const CORDON_KEY: &str = "cordoned.log.dirs";
 
@@ -15,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let level = context.image().features().metadata_version();
-    let Some((level, _)) = level.filter(|(level, _)| *level < CORDONED_DIRECTORIES) else { return };
+    let Some((level, _)) = level.filter(|(level, _)| *level < levels::CORDONED_DIRECTORIES) else { return };
     for broker in context.registered_brokers() {
         if let Some((Some(value), record)) = context.redacted_broker_config(broker.id, CORDON_KEY)
             && !value.is_empty()

@@ -1,6 +1,5 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::admin_commands::UpgradeType;
-use crate::kafka::levels::ELR;
 
 pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CHECK, {
     title: "Eligible leader replicas while the feature is off",
@@ -25,14 +24,14 @@ const CHECK: Check = Check::Partitions {
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Checked with Kafka 4.4.0: the node hangs at level 20, and comes up once the level is 23.
-    if context.cluster_features().metadata_version.is_some_and(|level| level < ELR) {
+    if context.cluster_features().metadata_version.is_some_and(|level| level < levels::ELR) {
         violations.set_severity(Severity::Error);
         violations.set_kafka_behavior(
             "the active controller resigns whenever this partition changes, because it cannot write its ELR",
         );
         return violations.add_fix(format!(
             "with all nodes on Kafka 4.0 or later, start only the controllers and raise metadata.version to {}",
-            MetadataVersionText(ELR)
+            MetadataVersionText(levels::ELR)
         ));
     }
     let upgrade = AdminCommand::UpdateFeatures(UpgradeType::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
