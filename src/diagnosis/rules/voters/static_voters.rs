@@ -23,11 +23,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let quorum = context.image().quorum();
-    let (voters, record): (BTreeSet<i32>, _) = match (quorum.voters(), quorum.leader_history().last()) {
-        (Some(set), _) => (set.voters.iter().map(|v| v.id.0).collect(), set.record),
-        (None, Some(last)) => (last.voters.iter().map(|id| id.0).collect(), last.record),
-        (None, None) => return,
-    };
+    let last_election = quorum.leader_history().last().map(|last| last.record);
+    let Some(record) = quorum.voters().map(|set| set.record).or(last_election) else { return };
+    let voters: BTreeSet<i32> = quorum.voter_ids().iter().map(|id| id.0).collect();
     if let Some((1.., record)) = quorum.kraft_version() {
         let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
         violations.add(Id::Feature(KRAFT_VERSION.into()), record, detail);
