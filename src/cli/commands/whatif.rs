@@ -14,6 +14,7 @@ use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::pages::whatif::{add_shutdown_note, outage_page, outage_per_broker_page};
 use clap::Args;
+use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
 use std::path::PathBuf;
 
@@ -56,14 +57,8 @@ pub(crate) struct WhatifArgs {
 struct Components(Vec<Component>);
 
 fn parse_components(text: &str) -> Result<Components, String> {
-    let mut unique: Vec<Component> = Vec::new();
-    for part in text.split(',') {
-        let part: Component = part.parse()?;
-        if !unique.contains(&part) {
-            unique.push(part);
-        }
-    }
-    Ok(Components(unique))
+    let parts: Vec<Component> = text.split(',').map(str::parse).collect::<Result<_, _>>()?;
+    Ok(Components(parts.into_iter().unique().collect()))
 }
 
 /// The document of `-o json`.
@@ -157,8 +152,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
     } else {
         let all = Outage::simulate_each_broker(configs);
         let path = args.path.to_string_lossy();
-        let page =
-            outage_per_broker_page(&all, |id| global.command_line(&["whatif", &path, &id.to_string()]).to_string());
+        let page = outage_per_broker_page(&all, |id| global.command_line(&["whatif", &path, &id.to_string()]));
         let is_harmful = !all.is_empty() && !all.values().any(Outage::is_safe_to_stop);
         (all.into_values().collect(), page, is_harmful)
     };

@@ -9,7 +9,7 @@ use std::fmt;
 use std::str::FromStr;
 
 /// A part of a cluster that can fail.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Component {
     /// A node with all its roles.
     Node(i32),
