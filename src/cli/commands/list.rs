@@ -5,7 +5,7 @@ use crate::base::text::{Escaped, Thousands, escape_keeping_shell_quotes, join_wi
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::rule_runner::{Acls, AuditOptions, audit};
 use crate::image::State;
@@ -118,12 +118,15 @@ impl TypedValueParser for KindSelectorParser {
 }
 
 pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    if args.help {
-        return help(args, console);
-    }
+    // KIND is required, except with --help.
     let Some((kind, selector)) = &args.kind else {
-        return Err(usage_error("KIND is missing"));
+        let page = super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
+        console.out.write_all(page.as_bytes())?;
+        return Ok(Outcome::default());
     };
+    if args.help {
+        return help(*kind, console);
+    }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
     let files = read_all_server_properties(&args.server_properties)?;
@@ -345,13 +348,8 @@ fn print(
     writer("rows", &columns).print(rows.len(), &write, console.out).map(|()| rows.len())
 }
 
-/// `list --help`, and `list KIND --help`.
-fn help(args: &ListArgs, console: &mut Console<'_>) -> CommandResult {
-    let Some((kind, _)) = args.kind else {
-        let page = super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
-        console.out.write_all(page.as_bytes())?;
-        return Ok(Outcome::default());
-    };
+/// `list KIND --help`.
+fn help(kind: Kind, console: &mut Console<'_>) -> CommandResult {
     writeln!(console.out, "{}: {}\n", kind.plural(), kind.description())?;
     let fields: Vec<&Field> = kind.fields().collect();
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
