@@ -20,7 +20,7 @@ pub(super) fn follow(
     let mut defects = Defects::default();
     session.live_state.apply_new_records(NoObserver);
     printer.out.flush()?;
-    while !session.has_passed_offset(filter.to) {
+    while !session.has_passed_offset(filter.bounds.to) {
         let last = session.live_state.log().segments().last().map(|file| Arc::clone(&file.path));
         let defect_count = session.live_state.log().defects().stored().len();
         let Some(update) = session.next_update()? else { break };

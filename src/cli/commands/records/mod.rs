@@ -9,6 +9,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
+use crate::history::HistoryBounds;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
 use crate::model::{Selector, TopicNames};
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
@@ -102,7 +103,8 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
         Some(MomentSpec::End) => log.segments_end().map(Moment::Offset),
         when => resolve(when)?,
     };
-    let filter = RecordFilter { types, object: args.object.clone(), from, to: resolve(args.to)? };
+    let filter =
+        RecordFilter { types, object: args.object.clone(), bounds: HistoryBounds { from, to: resolve(args.to)? } };
     let files = files_to_print(&log);
     print_sources(&log, files, console)?;
     let transactions = match args.format {

@@ -4,7 +4,6 @@ use super::formatter::CONTROL_TYPE_NAMES;
 use crate::base::text::distance_if_similar;
 use crate::history::HistoryBounds;
 use crate::history::log_activity::RecordType;
-use crate::log::Moment;
 use crate::model::Selector;
 use crate::record::schema::Schemas;
 use crate::render::records::RecordContext;
@@ -14,19 +13,17 @@ use crate::render::records::RecordContext;
 pub(crate) struct RecordFilter {
     pub(crate) types: Vec<RecordType>,
     pub(crate) object: Option<Selector>,
-    pub(crate) from: Option<Moment>,
-    /// Inclusive.
-    pub(crate) to: Option<Moment>,
+    pub(crate) bounds: HistoryBounds,
 }
 
 impl RecordFilter {
     /// Whether every record is selected.
     pub(crate) fn matches_everything(&self) -> bool {
-        self.types.is_empty() && self.object.is_none() && self.from.is_none() && self.to.is_none()
+        self.types.is_empty() && self.object.is_none() && self.bounds.from.is_none() && self.bounds.to.is_none()
     }
 
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
-        HistoryBounds { from: self.from, to: self.to }.contains(context.log_offset(), Some(context.log_time()))
+        self.bounds.contains(context.log_offset(), Some(context.log_time()))
             && (self.types.is_empty() || self.types.contains(&RecordType::from_record(context.batch, context.record)))
             && self.object.as_ref().is_none_or(|query| context.matches(query))
     }
