@@ -3,7 +3,7 @@
 
 use crate::base::text::named;
 use crate::image::DecodedRecord;
-use crate::log::{Batch, Log};
+use crate::log::Batch;
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
@@ -40,12 +40,8 @@ impl Transactions {
         self.all.get(n)
     }
 
-    /// Finds transactions by the controller's rules: a nested begin and an unmatched end are ignored.
-    pub(crate) fn scan(log: &Log) -> Self {
-        Self::default().scan_appended(log.batches())
-    }
-
-    /// Finds the transactions in subsequent batches, carrying over one that is still open.
+    /// Finds the transactions in subsequent batches, carrying over one that is still open. By the controller's rules,
+    /// a nested begin and an unmatched end are ignored.
     pub(crate) fn scan_appended<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
         let carried_over = self.all.last().filter(|last| last.outcome == TransactionOutcome::Open);
         let mut spans = Vec::from_iter(carried_over.cloned());

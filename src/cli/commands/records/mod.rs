@@ -107,10 +107,10 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
         RecordFilter { types, object: args.object.clone(), bounds: HistoryBounds { from, to: resolve(args.to)? } };
     let files = files_to_print(&log);
     print_sources(&log, files, console)?;
-    let transactions = match args.format {
-        RecordsFormat::DumpLog => Transactions::default(),
-        RecordsFormat::Text | RecordsFormat::Jsonl | RecordsFormat::Csv => Transactions::scan(&log),
-    };
+    let mut transactions = Transactions::default();
+    if args.format != RecordsFormat::DumpLog {
+        transactions = transactions.scan_appended(log.batches());
+    }
     let (paint, terminal, reveal) = (console.paint, console.is_terminal, global.reveal);
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
