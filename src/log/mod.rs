@@ -22,7 +22,7 @@ mod tests;
 
 pub(crate) use available_offsets::OffsetRange;
 pub use batch::codec::decompress;
-pub(crate) use batch::entry::{Batch, BatchEntry, Origin};
+pub(crate) use batch::entry::{Batch, BatchEntry, Origin, slice_or_empty};
 pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};

@@ -7,7 +7,7 @@ use crate::base::error::Location;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Defect, Defects};
 use crate::base::sort::sort_by_key;
-use crate::log::{Batch, Log, LogFile, Record};
+use crate::log::{Batch, Log, LogFile, Record, slice_or_empty};
 use crate::model::TopicNames;
 use crate::record::TopicRecord;
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
@@ -49,10 +49,7 @@ pub(crate) struct WalkSummary {
 
 /// The bytes after the last batch of a file.
 fn bytes_after_last_batch<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
-    let bytes = log.buffers().bytes(file.buffer);
-    let to_index = |position: u64| usize::try_from(position).unwrap_or(usize::MAX);
-    let tail = to_index(file.tail_start.0)..to_index(file.size);
-    bytes.get(tail).unwrap_or_default()
+    slice_or_empty(log.buffers().bytes(file.buffer), file.tail_start.0, file.size)
 }
 
 /// A record's byte position and index in its batch, and the index of its transaction.
