@@ -4,9 +4,9 @@ use crate::base::error::Result;
 use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
-use crate::log::{LogOptions, Moment, TrustMode};
+use crate::log::{LogOptions, Moment, TrustMode, file_name};
 use crate::query::tree::Secrets;
-use crate::record::schema::{Schemas, SkippedFile, SuppliedSchemas};
+use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
 use clap::Args;
 use std::collections::BTreeMap;
@@ -141,11 +141,9 @@ impl GlobalArgs {
         };
         let supplied = SuppliedSchemas::load(path)?;
         self.schemas = Some(supplied.schemas);
-        let describe =
-            |file: &SkippedFile| format!("{} ({})", file.path.file_name().unwrap_or_default().display(), file.reason);
-        let skipped: Vec<_> = supplied.skipped.iter().map(describe).collect();
-        if !skipped.is_empty() {
-            self.queue_note(format!("--schema: skipped {}", join_and(&skipped)));
+        if !supplied.skipped.is_empty() {
+            let skipped = supplied.skipped.iter().map(|file| format!("{} ({})", file_name(&file.path), file.reason));
+            self.queue_note(format!("--schema: skipped {}", join_and(skipped)));
         }
         Ok(())
     }

@@ -12,7 +12,6 @@ mod parse;
 mod supplied;
 mod validate;
 
-pub(crate) use supplied::SkippedFile;
 pub use supplied::SuppliedSchemas;
 pub use validate::{SchemaFile, load};
 
