@@ -58,7 +58,7 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
         (None, Some(path)) => (Path::new(path), None),
         (None, None) => return Err(usage_error("PATH is missing")),
     };
-    let tokens = first.map(|token| token.as_os_str()).into_iter().chain(args.tokens.iter().map(OsString::as_os_str));
+    let tokens = first.into_iter().chain(&args.tokens);
     let tokens: Vec<String> = tokens.map(|token| token.to_string_lossy().into_owned()).collect();
     if tokens.is_empty() && path == Path::new(STDIN) {
         return Err(usage_error("stdin is used for the metadata, so there is no prompt: add a COMMAND"));

@@ -14,6 +14,7 @@ use rustyline::validate::Validator;
 use rustyline::{CompletionType, Config, Context, Editor, Helper};
 use std::cell::RefCell;
 use std::io::{self, BufRead as _, IsTerminal as _, Write};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -106,9 +107,7 @@ fn history_file() -> Option<PathBuf> {
 
 /// Returns whether the directory exists now.
 fn ensure_private_dir(dir: &Path) -> bool {
-    let mut builder = std::fs::DirBuilder::new();
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.recursive(true).create(dir).is_ok()
+    std::fs::DirBuilder::new().mode(0o700).recursive(true).create(dir).is_ok()
 }
 
 /// The current width of the terminal; None for a dumb one.
