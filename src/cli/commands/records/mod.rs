@@ -103,8 +103,8 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
         Some(MomentSpec::End) => log.segments_end().map(Moment::Offset),
         when => resolve(when)?,
     };
-    let filter =
-        RecordFilter { types, object: args.object.clone(), bounds: HistoryBounds { from, to: resolve(args.to)? } };
+    let bounds = HistoryBounds { from, to: resolve(args.to)? };
+    let filter = RecordFilter { types, object: args.object.clone(), bounds };
     let files = files_to_print(&log);
     print_sources(&log, files, console)?;
     let mut transactions = Transactions::default();
