@@ -6,34 +6,20 @@
 pub(super) fn decode(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len());
     let mut rest = bytes;
-    while let Some(valid) = rest.utf8_chunks().next().map(|chunk| chunk.valid()) {
-        out.push_str(valid);
-        rest = rest.get(valid.len()..).unwrap_or_default();
-        if !rest.is_empty() {
-            out.push(char::REPLACEMENT_CHARACTER);
-            rest = rest.get(malformed_length(rest)..).unwrap_or_default();
-        }
+    while let Some(chunk) = rest.utf8_chunks().next() {
+        out.push_str(chunk.valid());
+        rest = rest.get(chunk.valid().len()..).unwrap_or_default();
+        let malformed_length = match rest {
+            [] => break,
+            // An encoded surrogate, whole or truncated.
+            [0xed, 0xa0..=0xbf, 0x80..=0xbf, ..] => 3,
+            [0xed, 0xa0..=0xbf, ..] => 2,
+            _ => chunk.invalid().len(),
+        };
+        out.push(char::REPLACEMENT_CHARACTER);
+        rest = rest.get(malformed_length..).unwrap_or_default();
     }
     out
-}
-
-/// The length of the invalid sequence at the start, which becomes one replacement character.
-fn malformed_length(bytes: &[u8]) -> usize {
-    let is_continuation = |index: usize| bytes.get(index).is_some_and(|b| b & 0xc0 == 0x80);
-    let second = bytes.get(1).copied();
-    match (bytes.first().copied(), second) {
-        // An overlong or out-of-range sequence is already invalid at its second byte.
-        (Some(0xe0), Some(0x80..=0x9f)) => 1,
-        (Some(0xf0), Some(0x80..=0x8f)) | (Some(0xf4), Some(0x90..=0xbf)) => 1,
-        (Some(0xe0..=0xef), _) if !is_continuation(1) => 1,
-        // A complete three-byte sequence can only be invalid here if it is a surrogate.
-        (Some(0xe0..=0xef), _) if is_continuation(2) => 3,
-        (Some(0xe0..=0xef), _) => 2,
-        (Some(0xf0..=0xf4), _) if !is_continuation(1) => 1,
-        (Some(0xf0..=0xf4), _) if !is_continuation(2) => 2,
-        (Some(0xf0..=0xf4), _) => 3,
-        _ => 1,
-    }
 }
 
 #[cfg(test)]
