@@ -472,8 +472,7 @@ impl Log {
         let bytes = self.buffers.bytes(reference.buffer());
         batch::records::read_value_fast(bytes, position).or_else(|| {
             let parser = batch::records::RecordParser::without_header(reference.buffer());
-            let read = parser.read(bytes, position, 0);
-            read.ok().and_then(|(record, _)| record.value)
+            parser.read(bytes, position)?.value
         })
     }
 
@@ -486,7 +485,7 @@ impl Log {
         }
         let (bytes, start) = batch.entry.record_buffer_and_start(&self.buffers);
         let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
-        parser.read(bytes, position, 0).ok().map(|(record, _)| record)
+        parser.read(bytes, position)
     }
 
     /// Where a record comes from.

@@ -188,25 +188,17 @@ impl RecordParser {
         Self { buffer, base_offset: Offset(0), base_timestamp: Timestamp(-1), append_time: None }
     }
 
-    /// Reads the record at `position`, and returns it with its end position. `bytes` must end where the batch ends.
+    /// Reads the record at `position`; `None` if it is unreadable. `bytes` must end where the batch ends.
     #[inline]
-    pub(crate) fn read<'a>(
-        &self,
-        bytes: &'a [u8],
-        position: usize,
-        index: u32,
-    ) -> Result<(Record<'a>, usize), RecordError> {
-        match self.read_fast(bytes, position) {
-            Some(found) => Ok(found),
-            None => self.read_general(bytes, position, index),
-        }
+    pub(crate) fn read<'a>(&self, bytes: &'a [u8], position: usize) -> Option<Record<'a>> {
+        self.read_fast(bytes, position).or_else(|| self.read_general(bytes, position, 0).ok())
     }
 
     /// Fast path for a typical metadata record: a value, short varints, and no timestamp delta, key or headers.
     /// [`Self::read_general`] handles everything else, including errors.
     // Always inlined: callers use only a few fields of each of millions of records.
     #[inline(always)]
-    fn read_fast<'a>(&self, bytes: &'a [u8], position: usize) -> Option<(Record<'a>, usize)> {
+    fn read_fast<'a>(&self, bytes: &'a [u8], position: usize) -> Option<Record<'a>> {
         let start = bytes.get(position..)?;
         let (body_size, rest) = read_short_varint(start)?;
         let body = rest.get(..body_size as usize)?;
@@ -220,8 +212,7 @@ impl RecordParser {
         let (value, [0]) = rest.split_at_checked(size as usize)? else {
             return None;
         };
-        let end = position.checked_add(length)?;
-        let record = Record {
+        Some(Record {
             reference: RecordRef::new(self.buffer, Position(position as u64))?,
             offset: self.base_offset.plus(i64::from(offset_delta)),
             timestamp: self.append_time.unwrap_or(self.base_timestamp),
@@ -233,16 +224,10 @@ impl RecordParser {
             headers: &[],
             header_count: 0,
             length: length as u32,
-        };
-        Some((record, end))
+        })
     }
 
-    fn read_general<'a>(
-        &self,
-        bytes: &'a [u8],
-        position: usize,
-        index: u32,
-    ) -> Result<(Record<'a>, usize), RecordError> {
+    fn read_general<'a>(&self, bytes: &'a [u8], position: usize, index: u32) -> Result<Record<'a>, RecordError> {
         let start = Position(position as u64);
         let error = |kind, length| RecordError { position: start, index, length, kind };
         let mut cursor = Cursor::at(bytes, position);
@@ -258,7 +243,7 @@ impl RecordParser {
         self.read_body(&mut cursor, start, length)
             .map_err(|cause| error(RecordErrorKind::BadFields(cause), Some(length)))
             .and_then(|record| match cursor.remaining() {
-                0 => Ok((record, end)),
+                0 => Ok(record),
                 n => Err(error(RecordErrorKind::BytesAfterFields(n as u64), Some(length))),
             })
     }
@@ -343,7 +328,7 @@ impl<'a> Records<'a> {
         if self.is_done || i64::from(self.index) >= i64::from(self.declared_count) {
             return None;
         }
-        Some(self.parser.read_fast(self.bytes, self.position)?.0)
+        self.parser.read_fast(self.bytes, self.position)
     }
 
     /// Moves past the record that [`Self::peek_fast`] gave.
@@ -380,19 +365,15 @@ impl<'a> Records<'a> {
         }
         let read = self.parser.read_general(self.bytes, self.position, self.index);
         self.index = self.index.saturating_add(1);
-        match read {
-            Ok((record, end)) => {
-                self.position = end;
-                Some(Ok(record))
-            }
-            Err(error) => {
-                match error.length {
-                    Some(length) => self.position = self.position.saturating_add(length as usize),
-                    None => self.is_done = true,
-                }
-                Some(Err(error))
-            }
+        let length = match &read {
+            Ok(record) => Some(record.length),
+            Err(error) => error.length,
+        };
+        match length {
+            Some(length) => self.position = self.position.saturating_add(length as usize),
+            None => self.is_done = true,
         }
+        Some(read)
     }
 }
 
