@@ -9,28 +9,19 @@ use crate::source::RecordRef;
 use std::sync::PoisonError;
 
 /// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LastLookup {
     /// Index in the batch table.
-    batch_index: usize,
+    batch_index: Option<usize>,
     offset: Offset,
     position: usize,
     record_index: u32,
-    /// How many more records may be scanned. Bounds the work when decreasing offsets force repeated scans.
-    records_left_to_scan: u32,
+    /// How many records all lookups have scanned.
+    scanned_count: u32,
 }
 
-impl Default for LastLookup {
-    fn default() -> Self {
-        Self {
-            batch_index: usize::MAX,
-            offset: Offset(0),
-            position: 0,
-            record_index: 0,
-            records_left_to_scan: 20_000_000,
-        }
-    }
-}
+/// Bounds the work when decreasing offsets force repeated scans.
+const MAX_SCANNED_RECORDS: u32 = 20_000_000;
 
 impl Log {
     /// Returns the batch at a defect's location, and the record if the location points to one.
@@ -54,17 +45,18 @@ impl Log {
     fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
         let mut last = self.last_record_lookup.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
-        if last.batch_index == batch.index && last.offset <= offset {
+        if last.batch_index == Some(batch.index) && last.offset <= offset {
             records = records.resume_at(last.position, last.record_index);
         }
-        loop {
-            last.records_left_to_scan = last.records_left_to_scan.checked_sub(1)?;
+        while last.scanned_count < MAX_SCANNED_RECORDS {
+            last.scanned_count = last.scanned_count.saturating_add(1);
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {
-                *last = LastLookup { batch_index: batch.index, offset, position, record_index: index, ..*last };
+                *last = LastLookup { batch_index: Some(batch.index), offset, position, record_index: index, ..*last };
                 return Some(record);
             }
         }
+        None
     }
 }
