@@ -210,20 +210,13 @@ impl<'a> Decode<'a> for Option<Text<'a>> {
 }
 
 /// A list field, read from its bytes again each time it is walked.
+#[derive(Clone, Copy)]
 pub struct Array<'a, T> {
     bytes: &'a [u8],
     len: u32,
     version: i16,
     items: PhantomData<fn() -> T>,
 }
-
-impl<T> Clone for Array<'_, T> {
-    fn clone(&self) -> Self {
-        *self
-    }
-}
-
-impl<T> Copy for Array<'_, T> {}
 
 impl<T> Default for Array<'_, T> {
     fn default() -> Self {
@@ -279,7 +272,7 @@ impl<'a, T: Decode<'a>> Array<'a, T> {
     }
 
     #[cfg(test)]
-    pub(crate) fn to_vec(self) -> Vec<T> {
+    pub(crate) fn to_vec(&self) -> Vec<T> {
         self.iter().collect()
     }
 }
@@ -332,17 +325,12 @@ impl<'a, T: Decode<'a>> IntoIterator for Array<'a, T> {
 }
 
 /// The items of an [`Array`].
+#[derive(Clone)]
 pub struct ArrayIter<'a, T> {
     cursor: Cursor<'a>,
     remaining: u32,
     version: i16,
     items: PhantomData<fn() -> T>,
-}
-
-impl<T> Clone for ArrayIter<'_, T> {
-    fn clone(&self) -> Self {
-        Self { items: PhantomData, ..*self }
-    }
 }
 
 impl<'a, T: Decode<'a>> Iterator for ArrayIter<'a, T> {
