@@ -12,7 +12,6 @@ use crate::log::batch::header::{BatchHeader, Codec};
 use crate::log::file::{file_name, has_metadata_dir_name};
 use crate::source::Storage;
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -42,8 +41,6 @@ pub struct MetaProperties {
     pub cluster_id: Option<String>,
     /// `directory.id`, since 3.7.
     pub directory_id: Option<Uuid>,
-    /// All properties, uninterpreted.
-    pub properties: BTreeMap<String, String>,
 }
 
 /// `quorum-state`, version 0 or 1.
@@ -313,7 +310,7 @@ fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaPrope
     }
     let directory_id = properties.get("directory.id").map(|text| text.parse::<Uuid>());
     let directory_id = directory_id.transpose().map_err(|e| format!("directory.id: {e}"))?;
-    Ok(MetaProperties { path, version, node_id, cluster_id, directory_id, properties })
+    Ok(MetaProperties { path, version, node_id, cluster_id, directory_id })
 }
 
 /// Whitespace as defined by Java regexes.
