@@ -244,7 +244,7 @@ fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
     let (mut rest, mut has_metadata_version) = (bytes, false);
     while let Ok(header) = BatchHeader::parse(rest) {
         let Some((batch, after)) = rest.split_at_checked(header.length as usize) else { break };
-        if batch.is_empty() || header.record_count <= 0 {
+        if header.record_count <= 0 {
             return Err("a batch has no records".into());
         }
         // A compressed batch cannot be searched, and gets the benefit of the doubt.
