@@ -1,5 +1,6 @@
 //! A node's `server.properties`, for settings that are not in the log.
 
+use super::MAX_FILE_SIZE;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_properties;
 use crate::source::Storage;
@@ -12,9 +13,6 @@ pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
 pub(crate) const BUNDLED_USER_CONFIG_FILE: &str = "given-server.properties";
-
-/// Far larger than any real file.
-const MAX_FILE_SIZE: u64 = 16 << 20;
 
 /// A `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,12 +1,11 @@
 //! Parses user-entered times, in UTC and relative to the log's clock.
 
 use crate::base::ids::Timestamp;
-use crate::base::text::parse_time;
+use crate::base::text::{DAY_MS, parse_time};
 
 const SECOND_MS: i64 = 1000;
 const MINUTE_MS: i64 = 60 * SECOND_MS;
 const HOUR_MS: i64 = 60 * MINUTE_MS;
-const DAY_MS: i64 = 24 * HOUR_MS;
 
 /// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
