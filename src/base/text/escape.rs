@@ -43,10 +43,7 @@ impl fmt::Display for Escaped<'_> {
 /// [`Escaped`] text; borrowed when there is nothing to escape.
 pub(crate) fn escape(text: &str) -> Cow<'_, str> {
     if !is_plain_ascii(text) && text.contains(needs_escape) {
-        let mut out = String::with_capacity(text.len());
-        // Writing into a String cannot fail.
-        let _ = write!(out, "{}", Escaped(text));
-        Cow::Owned(out)
+        Cow::Owned(Escaped(text).to_string())
     } else {
         Cow::Borrowed(text)
     }
