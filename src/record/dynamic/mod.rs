@@ -34,8 +34,6 @@ pub struct DynamicRecord<'a> {
 /// A control record that has a schema.
 #[derive(Clone, Copy, Debug)]
 pub struct DynamicControlRecord<'a> {
-    /// The schema that decoded it.
-    pub schema: &'a RecordSchema,
     /// Its fields.
     pub data: Struct<'a>,
     /// Trailing bytes, which Kafka ignores.
@@ -97,7 +95,7 @@ pub fn decode_control<'a>(
     let data = Reader::new(schema, version, Strictness::Strict)
         .read_struct(&schema.layout, &mut cursor)
         .map_err(|error| ControlRecordError::MalformedValue { type_id, error })?;
-    Ok(Some(DynamicControlRecord { schema, data, leftover: cursor.rest() }))
+    Ok(Some(DynamicControlRecord { data, leftover: cursor.rest() }))
 }
 
 /// A value of a field or list item.
