@@ -23,7 +23,7 @@ fn share_any_id(before: &Image, after: &Image) -> bool {
         brokers.flat_map(|view| view.log_dirs.iter().chain([view.broker.incarnation])).collect::<HashSet<_>>()
     };
     before.topics().iter().any(|topic| after.topics().by_id(topic.id()).is_some())
-        || before.acls().iter().any(|(id, _)| after.acls().get(id).is_some())
+        || before.acls().keys().any(|id| after.acls().contains_key(id))
         || !directories(before).is_disjoint(&directories(after))
 }
 

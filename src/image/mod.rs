@@ -219,9 +219,9 @@ impl Image {
             self.configs.iter().find_map(|(_, keys)| keys.values().next().copied()),
             self.quotas.iter().find_map(|(_, keys)| keys.values().next()).map(|quota| quota.record),
             self.next_producer_id.map(|(_, handle)| handle),
-            self.acls.iter().next().map(|(_, handle)| handle),
-            self.scram.iter().next().map(|(_, handle)| handle),
-            self.delegation_tokens.iter().next().map(|(_, handle)| handle),
+            self.acls.values().next().copied(),
+            self.scram.values().next().copied(),
+            self.delegation_tokens.values().next().copied(),
         ];
         samples.into_iter().flatten()
     }

@@ -69,9 +69,9 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             // Kafka: ProducerIdsImage.EMPTY is -1, and a record can also contain -1.
             ObjectData::ProducerIds(next.filter(|next| *next != -1), record)
         }
-        Id::Acl(id) => ObjectData::SingleRecord(image.acls().get(id)?),
-        Id::Scram(mechanism, user) => ObjectData::SingleRecord(image.scram().get(&(*mechanism, user.clone()))?),
-        Id::Token(id) => ObjectData::SingleRecord(image.delegation_tokens().get(id)?),
+        Id::Acl(id) => ObjectData::SingleRecord(*image.acls().get(id)?),
+        Id::Scram(mechanism, user) => ObjectData::SingleRecord(*image.scram().get(&(*mechanism, user.clone()))?),
+        Id::Token(id) => ObjectData::SingleRecord(*image.delegation_tokens().get(id)?),
         Id::Transaction(_) | Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) => return None,
     })
 }
@@ -147,9 +147,9 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
             let all = image.quotas().iter();
             all.flat_map(|(entity, keys)| keys.keys().map(|key| Id::Quota(entity.clone(), key.clone()))).collect()
         }
-        Kind::Acl => image.acls().iter().map(|(id, _)| Id::Acl(*id)).collect(),
-        Kind::Scram => image.scram().iter().map(|((mechanism, user), _)| Id::Scram(*mechanism, user.clone())).collect(),
-        Kind::Token => image.delegation_tokens().iter().map(|(id, _)| Id::Token(id.clone())).collect(),
+        Kind::Acl => image.acls().keys().copied().map(Id::Acl).collect(),
+        Kind::Scram => image.scram().keys().map(|(mechanism, user)| Id::Scram(*mechanism, user.clone())).collect(),
+        Kind::Token => image.delegation_tokens().keys().cloned().map(Id::Token).collect(),
         Kind::EffectiveConfig | Kind::ConfigDifference | Kind::Transaction | Kind::File | Kind::Problem => Vec::new(),
     }
 }

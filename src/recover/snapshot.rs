@@ -172,9 +172,9 @@ impl SnapshotContent<'_> {
             }
         }
         handles.extend(image.quotas().iter().flat_map(|(_, quotas)| quotas.values()).map(|quota| quota.record));
-        handles.extend(image.acls().iter().map(|(_, handle)| handle));
-        handles.extend(image.scram().iter().map(|(_, handle)| handle));
-        handles.extend(image.delegation_tokens().iter().map(|(_, handle)| handle));
+        handles.extend(image.acls().values());
+        handles.extend(image.scram().values());
+        handles.extend(image.delegation_tokens().values());
         handles
     }
 }

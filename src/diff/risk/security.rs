@@ -27,7 +27,7 @@ impl RiskAssessor<'_> {
         match difference.action {
             Action::Added => found.add(R::ScramAdded),
             Action::Removed => {
-                let has_weaker = (1..mechanism).any(|code| self.after.scram().get(&(code, user.into())).is_some());
+                let has_weaker = (1..mechanism).any(|code| self.after.scram().contains_key(&(code, user.into())));
                 found.add(if has_weaker { R::ScramWeakened } else { R::ScramRemoved });
             }
             _ => {

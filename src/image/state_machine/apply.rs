@@ -21,6 +21,8 @@ impl Image {
     ) -> Result<(Change, Option<Conflict>), Conflict> {
         use MetadataRecord as R;
         let no_conflict = |change| Ok((change, None));
+        let inserted = |before| Change::AclScramOrToken { before, after: Some(handle) };
+        let removed = |before| Change::AclScramOrToken { before: Some(before), after: None };
         match record {
             R::RegisterBroker(r) => self.cluster.register_broker(handle, r),
             R::UnregisterBroker(r) => Ok(self.cluster.unregister_broker(handle, r.broker_id, r.broker_epoch)),
@@ -42,16 +44,18 @@ impl Image {
             }
             R::DelegationToken(r) => {
                 check_principals(handle, r)?;
-                no_conflict(self.delegation_tokens.set(handle, r.token_id.to_str().into()))
+                no_conflict(inserted(self.delegation_tokens.insert(r.token_id.to_str().into(), handle)))
             }
             R::RemoveDelegationToken(r) => {
-                no_conflict(self.delegation_tokens.remove(&*r.token_id.to_str()).unwrap_or(Change::None))
+                no_conflict(self.delegation_tokens.remove(&*r.token_id.to_str()).map_or(Change::None, removed))
             }
-            R::UserScramCredential(r) => no_conflict(self.scram.set(handle, (r.mechanism, r.name.to_str().into()))),
+            R::UserScramCredential(r) => {
+                no_conflict(inserted(self.scram.insert((r.mechanism, r.name.to_str().into()), handle)))
+            }
             R::RemoveUserScramCredential(r) => {
                 let key = (r.mechanism, r.name.to_str().into());
                 match self.scram.remove(&key) {
-                    Some(change) => no_conflict(change),
+                    Some(before) => no_conflict(removed(before)),
                     None => Ok((Change::None, Some(missing_credential_conflict(handle, &key.1)))),
                 }
             }
@@ -64,11 +68,11 @@ impl Image {
                 Ok((Change::ProducerIds { before, after }, conflict))
             }
             R::BrokerRegistrationChange(r) => no_conflict(self.cluster.change_broker(handle, r)?),
-            R::AccessControlEntry(r) => no_conflict(self.acls.set(handle, r.id)),
+            R::AccessControlEntry(r) => no_conflict(inserted(self.acls.insert(r.id, handle))),
             R::RemoveAccessControlEntry(r) => {
                 let absent =
                     || Conflict::new(Code::UnknownAcl, handle, format!("ACL {} is removed but does not exist", r.id));
-                no_conflict(self.acls.remove(&r.id).ok_or_else(absent)?)
+                no_conflict(removed(self.acls.remove(&r.id).ok_or_else(absent)?))
             }
             R::ZkMigrationState(r) => {
                 let before = self.zk_migration;

@@ -147,11 +147,11 @@ impl<'a> Tree<'a> {
                 keys.map(|key| N::Object(Id::Quota(entity.clone(), key.clone()))).collect()
             }
             N::Scram => {
-                let in_use = image.scram().iter().map(|(key, _)| key.0);
+                let in_use = image.scram().keys().map(|key| key.0);
                 in_use.chain([1, 2]).sorted().dedup().map(N::ScramMechanism).collect()
             }
             N::ScramMechanism(mechanism) => {
-                let users = image.scram().iter().map(|(key, _)| key).filter(|key| key.0 == *mechanism);
+                let users = image.scram().keys().filter(|key| key.0 == *mechanism);
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
             N::StaticConfigs => {

@@ -189,8 +189,8 @@ fn describe_outlook(assessment: &Assessment) -> Option<String> {
                 vec![format!("metadata.version {}", metadata_version_name(bootstrap_metadata_version(state)?))];
             let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
             let credentials =
-                [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().iter());
-            let users: BTreeSet<String> = credentials.map(|((_, user), _)| format!("the SCRAM user {user}")).collect();
+                [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().keys());
+            let users: BTreeSet<String> = credentials.map(|(_, user)| format!("the SCRAM user {user}")).collect();
             records.extend(users);
             if state.image().quorum().voters().is_some() {
                 records.push(format!("the {}", join_with_noun("voter", &cluster.voters().ids)));

@@ -128,7 +128,7 @@ type AclAndCoveringAcl<'a, 'l> = (&'l Acl<'a>, &'l Acl<'a>);
 impl<'a> Acls<'a> {
     pub(crate) fn from_image(image: &'a Image) -> Self {
         let records = image.records();
-        let all = image.acls().iter().filter_map(|(&id, record)| match records.read(record)? {
+        let all = image.acls().iter().filter_map(|(&id, &record)| match records.read(record)? {
             MetadataRecord::AccessControlEntry(acl) => Some(Acl {
                 id,
                 record,

@@ -48,5 +48,5 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
 /// Whether the state contains nothing that could have come from ZooKeeper.
 pub(super) fn has_no_migrated_data(context: &Context<'_>) -> bool {
     let image = context.image();
-    image.topics().is_empty() && image.configs().iter().next().is_none() && image.acls().iter().next().is_none()
+    image.topics().is_empty() && image.configs().iter().next().is_none() && image.acls().is_empty()
 }

@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let name = acl.resource_name.to_str();
         let exists = match acl.resource_type {
             AclResourceType::TOPIC => image.topics().by_name(&name).is_some(),
-            AclResourceType::DELEGATION_TOKEN => image.delegation_tokens().get(&*name).is_some(),
+            AclResourceType::DELEGATION_TOKEN => image.delegation_tokens().contains_key(&*name),
             _ => true,
         };
         if !exists {

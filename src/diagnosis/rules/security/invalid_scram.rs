@@ -19,7 +19,7 @@ const MIN_ITERATIONS: i32 = 4096;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for ((mechanism, user), record) in image.scram().iter() {
+    for ((mechanism, user), &record) in image.scram() {
         let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record) else { continue };
         let wrong_length = |needed: usize| {
             let length =

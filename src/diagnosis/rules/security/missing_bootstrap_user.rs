@@ -29,13 +29,13 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     if context.log().first_applied_offset().0 > 0 {
         violations.set_severity(Severity::Info);
     }
-    for (key @ (mechanism, user), _) in bootstrap.image().scram().iter() {
+    for key @ (mechanism, user) in bootstrap.image().scram().keys() {
         let is_user = |record: RecordRef| match image.records().read(record) {
             Some(MetadataRecord::UserScramCredential(credential)) => credential.name == **user,
             _ => false,
         };
         let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_auth_record(change));
-        if image.scram().get(key).is_none() && !deleted.any(is_user) {
+        if !image.scram().contains_key(key) && !deleted.any(is_user) {
             violations.set_summary_if_one(format!("formatting asked for the SCRAM user {user}, who does not exist"));
             violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
         }

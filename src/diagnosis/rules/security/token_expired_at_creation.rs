@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("token-expired-at-creation", Severity::Warni
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for (id, record) in image.delegation_tokens().iter() {
+    for (id, &record) in image.delegation_tokens() {
         let Some(MetadataRecord::DelegationToken(token)) = image.records().read(record) else {
             continue;
         };
