@@ -4,6 +4,7 @@
 use super::static_configs::StaticConfigIndex;
 use crate::base::ids::Uuid;
 use crate::base::problem::Code;
+use crate::base::text::named;
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
@@ -40,28 +41,17 @@ pub struct Broker {
     pub(super) static_configs: StaticConfigIndex,
 }
 
-/// A broker's registration state.
-// Kafka: BrokerRegistrationState.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum BrokerState {
-    /// Neither fenced nor in controlled shutdown: it may lead.
-    Active,
-    /// In controlled shutdown.
-    ShuttingDown,
-    Fenced,
-    #[default]
-    Unregistered,
-}
-
-impl BrokerState {
-    /// A description for messages, such as "fenced".
-    pub(crate) fn describe(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::ShuttingDown => "in controlled shutdown",
-            Self::Fenced => "fenced",
-            Self::Unregistered => "not registered",
-        }
+named! {
+    /// A broker's registration state.
+    // Kafka: BrokerRegistrationState.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub(crate) enum BrokerState {
+        /// Neither fenced nor in controlled shutdown: it may lead.
+        Active = "active",
+        ShuttingDown = "in controlled shutdown",
+        Fenced = "fenced",
+        #[default]
+        Unregistered = "not registered",
     }
 }
 

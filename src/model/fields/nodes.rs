@@ -39,7 +39,7 @@ pub(super) static BROKER: &[Field] = &[
     Field::text("status", "active, fenced, or in controlled shutdown")
         .one_of(|| vec!["active", "fenced", "in controlled shutdown"])
         .default_column()
-        .derive(|o, to| to.put(broker(o).map(|b| b.state().describe()))),
+        .derive(|o, to| to.put(broker(o).map(|b| b.state().name()))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
     Field::flag("inControlledShutdown", "controlled shutdown in progress")

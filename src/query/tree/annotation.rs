@@ -163,7 +163,7 @@ impl Tree<'_> {
             ObjectData::Controller(_) | ObjectData::Voter(..) => Annotation::default(),
             ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.state() {
                 BrokerState::Active => Annotation::default(),
-                state => StatusMark::Warning.with_text(state.describe()),
+                state => StatusMark::Warning.with_text(state),
             },
             ObjectData::Problem(problem, _) => Annotation {
                 status: StatusMark::from_severity(problem.severity),

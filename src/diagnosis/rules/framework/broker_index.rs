@@ -90,7 +90,7 @@ impl BrokerIndex {
     pub(crate) fn describe_ids(&self, ids: impl IntoIterator<Item = i32>) -> String {
         let mut labels = ids.into_iter().map(|id| match self.state(id) {
             BrokerState::Active => id.to_string(),
-            state => format!("{id} ({})", state.describe()),
+            state => format!("{id} ({state})"),
         });
         let text = labels.join(", ");
         if text.is_empty() { "nobody".to_owned() } else { text }
