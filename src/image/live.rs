@@ -1,8 +1,8 @@
 //! Keeps a state up to date as its log grows.
 
+use super::Image;
 use super::replay::observer::{NoObserver, Observer};
 use super::replay::state::{PausedPass, State};
-use super::{Image, Replay};
 use crate::base::error::Result;
 use crate::log::{self, Divergence, Log, LogFollower, LogOptions};
 use std::ops::Range;
@@ -51,12 +51,7 @@ impl LiveState {
     pub fn new(path: &Path, options: LogOptions) -> Result<Self> {
         let options = LogOptions { follow: true, ..options };
         let log = Arc::new(Log::open(path, &options)?);
-        Ok(Self {
-            follower: LogFollower::new(&log, &options)?,
-            paused: PausedPass::new(&log, |_| true),
-            log,
-            applied_batches: 0,
-        })
+        Ok(Self { follower: LogFollower::new(&log, &options)?, paused: PausedPass::new(&log), log, applied_batches: 0 })
     }
 
     /// The log at the last poll.
@@ -66,12 +61,7 @@ impl LiveState {
 
     /// The image built so far.
     pub(crate) fn image(&self) -> &Image {
-        self.replay().image()
-    }
-
-    /// The image built so far, and the pending records of any open transaction.
-    pub(crate) fn replay(&self) -> &Replay {
-        self.paused.replay()
+        self.paused.replay().image()
     }
 
     /// The state built so far.
@@ -96,7 +86,7 @@ impl LiveState {
             }
             log::LogUpdate::Reopened(log, divergence) => {
                 let log = Arc::new(log);
-                self.paused = PausedPass::new(&log, |_| true);
+                self.paused = PausedPass::new(&log);
                 self.applied_batches = 0;
                 (log, LiveUpdate::Reopened(divergence))
             }
@@ -109,7 +99,7 @@ impl LiveState {
     pub fn apply_new_records<O: Observer>(&mut self, observer: O) -> O {
         let log = Arc::clone(&self.log);
         // Move instead of cloning, so that unshared data can be updated in place.
-        let paused = std::mem::replace(&mut self.paused, PausedPass::new(&log, |_| true));
+        let paused = std::mem::replace(&mut self.paused, PausedPass::new(&log));
         let mut pass = paused.resume(&log, observer);
         pass.read_batches(self.applied_batches..log.batch_count());
         self.applied_batches = log.batch_count();

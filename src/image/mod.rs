@@ -45,7 +45,6 @@ pub use progress::Progress;
 pub(crate) use replay::state::ReplayPass;
 pub use replay::state::State;
 pub use replay::tally::TypeTally;
-pub(crate) use replay::transactions::Replay;
 pub(crate) use state_machine::transaction::{Transaction, TransactionEnd};
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 

@@ -40,7 +40,7 @@ pub(crate) struct ReplayResult {
 
 impl ReplayResult {
     /// The initial value, before the first record.
-    pub(crate) fn new(log: &Log, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+    pub(crate) fn new(log: &Log) -> Self {
         Self {
             record_defects: Defects::default(),
             snapshot_tally: Tally::default(),
@@ -50,7 +50,7 @@ impl ReplayResult {
             last_metadata_version: None,
             may_lack_metadata_version: damage_may_hide_metadata_version(log),
             reported_too_new_versions: HashSet::new(),
-            record_filter: filter,
+            record_filter: |_| true,
         }
     }
 

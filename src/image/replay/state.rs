@@ -45,7 +45,8 @@ impl State {
     }
 
     fn read_with(log: Arc<Log>, observer: impl Observer, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
-        let mut pass = PausedPass::new(&log, filter).resume(&log, observer);
+        let mut pass = ReplayPass::new(&log, observer);
+        pass.result.record_filter = filter;
         pass.read_all();
         pass.finish()
     }
@@ -119,12 +120,12 @@ pub(crate) struct PausedPass {
 
 impl PausedPass {
     /// Creates a pass positioned before the first record.
-    pub(crate) fn new(log: &Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+    pub(crate) fn new(log: &Arc<Log>) -> Self {
         let mut replay = Replay::new(Image::empty(log.clone()));
         if let Some(provenance) = snapshot_provenance(log) {
             replay.set_provenance_if_committed(provenance);
         }
-        Self { result: ReplayResult::new(log, filter), replay }
+        Self { result: ReplayResult::new(log), replay }
     }
 
     /// Resumes on the same log, or on a longer version of it.
@@ -141,7 +142,7 @@ impl PausedPass {
 impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Creates a pass positioned before the first record.
     pub(crate) fn new(log: &'a Arc<Log>, observer: O) -> Self {
-        PausedPass::new(log, |_| true).resume(log, observer)
+        PausedPass::new(log).resume(log, observer)
     }
 
     /// Reads all of the log.

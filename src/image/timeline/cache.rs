@@ -103,7 +103,7 @@ impl ReplayCache {
     fn replay_up_to_batch(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
         let (mut position, mut paused) = match self.by_next_batch.range(..=to).next_back() {
             Some((&next, paused)) => (next, paused.clone()),
-            None => (0, PausedPass::new(&self.log, |_| true)),
+            None => (0, PausedPass::new(&self.log)),
         };
         // Always cache the base image, to avoid reading the snapshot again.
         let (base, _) = self.log.split_index_and_straddlers(self.base_state_offset);
