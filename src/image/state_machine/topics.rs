@@ -284,14 +284,10 @@ impl Topics {
         Arc::make_mut(&mut self.by_id).insert(id, slot);
         self.set_last_appended_topic(Some((id, slot)));
         let holder = Arc::make_mut(&mut self.by_name).insert(name.clone(), slot);
-        let duplicate = holder
-            .filter(|&holder| holder != slot)
-            .and_then(|holder| self.topics.get(holder))
-            .inspect(|other| {
+        let duplicate =
+            holder.filter(|&holder| holder != slot).and_then(|holder| self.topics.get(holder)).map(|other| {
                 let ids = Arc::make_mut(&mut self.ids_by_duplicate_name).entry(name.clone());
                 ids.or_default().extend([other.id, id]);
-            })
-            .map(|other| {
                 let name = Quoted(&name);
                 Conflict::new(
                     Code::DuplicateTopicName,
