@@ -154,11 +154,8 @@ impl Timeline {
                 let in_log = self.log().last_offset_at(moment);
                 let in_log = in_log.or_else(|| self.reopen_with_deleted_files()?.last_offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
-                let snapshot = ranges.iter().rev();
-                let mut snapshot = snapshot
-                    .filter(|range| range.first_time.is_some_and(|first| first <= time))
-                    .map(|range| range.first);
-                in_log.max(snapshot.next()).ok_or_else(too_early)?
+                let snapshot = ranges.iter().rfind(|range| range.first_time.is_some_and(|first| first <= time));
+                in_log.max(snapshot.map(|range| range.first)).ok_or_else(too_early)?
             }
         };
         let contains = |range: &OffsetRange| range.first <= offset && offset <= range.last;
