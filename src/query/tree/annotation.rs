@@ -142,12 +142,7 @@ impl Tree<'_> {
         let image = self.state.image();
         let is_decommissioned_voter = |id: i32| {
             let is_voter = image.quorum().voters().is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id));
-            is_voter
-                && image
-                    .cluster()
-                    .controllers()
-                    .get(&id)
-                    .is_some_and(|controller| controller.decommission_record.is_some())
+            is_voter && image.decommissioned_controllers().any(|(controller, _)| controller.id == id)
         };
         if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id)) {
             return StatusMark::Error.with_text("decommissioned, yet a voter");

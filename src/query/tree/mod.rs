@@ -21,7 +21,6 @@ pub use kafka_shell::{KafkaShellTree, read_as_kafka_shell};
 pub(crate) use kafka_shell::{ShellEntry, ShellNode};
 pub use node::{Node, TopicsBy};
 
-use crate::base::ids::Uuid;
 use crate::base::text::{decimal_sort_key, java_cmp};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
 use crate::model::{DerivedState, Fields, Id, Kind, NamedValue, Object, ids, mechanism_dir_name, static_config_ids};
@@ -266,14 +265,10 @@ impl<'a> Tree<'a> {
 
     /// The node of an object. Topics are addressed by name if the name resolves to them.
     pub fn node_for_object(&self, id: Id) -> Node {
-        let by = |id: Uuid| {
-            let topics = self.state.image().topics();
-            let is_named = topics.by_id(id).is_some_and(|topic| topics.is_reachable_by_name(topic));
-            if is_named { TopicsBy::Name } else { TopicsBy::Id }
-        };
+        let by = if id.reachable_topic_name(self.state.image()).is_some() { TopicsBy::Name } else { TopicsBy::Id };
         match id {
-            Id::Topic(id) => Node::Topic(by(id), id),
-            Id::Partition(id, number) => Node::Partition(by(id), id, number),
+            Id::Topic(id) => Node::Topic(by, id),
+            Id::Partition(id, number) => Node::Partition(by, id, number),
             id => Node::Object(id),
         }
     }
