@@ -18,7 +18,6 @@ use crate::record::{self, ControlRecord, NoOpRecord};
 use buckets::{add_tallies, empty_buckets, tally_batch};
 use registrations::RegistrationCollector;
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// Statistics over time for the valid batches of all segments.
 ///
@@ -240,14 +239,12 @@ fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
 }
 
 fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
-    let used = log.snapshot().map(|file| &*file.path);
-    let others = log.ignored_files().iter().map(|file| &*file.path);
-    let snapshot = |path: &Path| {
+    let snapshots = log.snapshot_paths().filter_map(|path| {
         let kind = FileKind::from_finished_snapshot_path(path)?;
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
         let time = log.trusted_batch_at(end.plus(-1)).map(|batch| batch.header.max_timestamp);
         let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));
         is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
-    };
-    sorted_by_key(used.into_iter().chain(others).filter_map(snapshot), |snapshot| (snapshot.end, snapshot.epoch))
+    });
+    sorted_by_key(snapshots, |snapshot| (snapshot.end, snapshot.epoch))
 }
