@@ -187,8 +187,6 @@ fn static_voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
 
 /// Whether no node voted in both elections, so that they cannot belong to one quorum.
 fn have_disjoint_votes(one: &EpochLeader, other: &EpochLeader) -> bool {
-    let voted: HashSet<NodeId> = one.granting_voters.iter().copied().collect();
-    !voted.is_empty()
-        && !other.granting_voters.is_empty()
-        && !other.granting_voters.iter().any(|node| voted.contains(node))
+    let [one, other] = [one, other].map(|leader| leader.granting_voters.iter().collect::<HashSet<_>>());
+    !one.is_empty() && !other.is_empty() && one.is_disjoint(&other)
 }
