@@ -23,14 +23,14 @@ fn check_trusted_batches(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + S
 /// Checks the frames of the records that Kafka replays from the log.
 pub(super) fn check_replayed_framing(log: &Log) -> Defects {
     check_trusted_batches(log, |batch, defects| {
-        if is_replayed(batch, log) {
+        if is_replayed(batch) {
             check_batch_framing(batch, defects);
         }
     })
 }
 
-fn is_replayed(batch: &Batch<'_>, log: &Log) -> bool {
-    !batch.in_snapshot() && batch.header.next_offset() > log.first_applied_offset()
+fn is_replayed(batch: &Batch<'_>) -> bool {
+    !batch.in_snapshot() && batch.header.next_offset() > batch.log.first_applied_offset()
 }
 
 fn check_batch_framing(batch: &Batch<'_>, defects: &mut Defects) {
@@ -45,25 +45,25 @@ fn check_batch_framing(batch: &Batch<'_>, defects: &mut Defects) {
 /// Decodes every record, and checks the frames that [`check_replayed_framing`] leaves out.
 pub(super) fn check_records(log: &Log) -> Defects {
     check_trusted_batches(log, |batch, defects| {
-        if !is_replayed(batch, log) {
+        if !is_replayed(batch) {
             check_batch_framing(batch, defects);
         }
         for record in batch.records().filter_map(Result::ok) {
             if batch.header.is_control() {
                 check_control_record(batch, &record, defects);
             } else {
-                check_data_record(log, batch, &record, defects);
+                check_data_record(batch, &record, defects);
             }
         }
     })
 }
 
-fn check_data_record(log: &Log, batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
+fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
     let value = record.value.unwrap_or_default();
     // Defects in replayed records are already reported.
-    let is_reported = batch.in_snapshot() || record.offset >= log.first_applied_offset();
-    if !log.uses_only_builtin_schemas() {
-        let decoded = DecodedRecord::decode(log, record);
+    let is_reported = batch.in_snapshot() || record.offset >= batch.log.first_applied_offset();
+    if !batch.log.uses_only_builtin_schemas() {
+        let decoded = DecodedRecord::decode(batch.log, record);
         if !matches!(decoded, DecodedRecord::Builtin(_) | DecodedRecord::Undecodable(_)) {
             // Kafka's encoding of this record is unknown.
             let defect = decoded.defect(|| batch.record_location(record));
