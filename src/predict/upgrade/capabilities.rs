@@ -58,8 +58,8 @@ pub(crate) fn find_downgrade_losses(image: &Image, cluster: &ClusterFeatures, re
 
 // Kafka: FeaturesImage.isElrEnabled decides whether an image still writes the ELRs.
 fn count_partitions_with_elr(image: &Image) -> Option<LostObjects> {
-    let partitions = image.topics().iter().flat_map(|topic| topic.partitions()).map(|p| image.partition_view(p));
-    let count = partitions.filter(|view| !view.elr.is_empty() || !view.last_known_elr.is_empty()).count();
+    let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+    let count = partitions.filter(|partition| partition.has_elr_or_last_known()).count();
     (count > 0).then_some(LostObjects { description: "partitions with eligible leader replicas", count })
 }
 
