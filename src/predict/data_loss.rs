@@ -6,7 +6,6 @@ use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
 use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records};
 use crate::image::{DecodedRecord, State};
-use crate::log::Log;
 use crate::model::{Id, TopicNames};
 use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventory};
 use crate::record::MetadataRecord;
@@ -184,11 +183,10 @@ fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Itera
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`
 /// has too are left out.
 pub(crate) fn admin_changes_since(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
-    let log: &Log = &node.log;
     let names = TopicNames::from_image(node.state().image());
     let mut objects = BTreeSet::new();
-    for record in state_changing_records(log, from) {
-        let decoded = DecodedRecord::decode(log, &record);
+    for record in state_changing_records(&node.log, from) {
+        let decoded = DecodedRecord::decode(&node.log, &record);
         let Some(subject) = decoded.record_ignoring_trailing_bytes().map(|record| names.record_subject(record)) else {
             continue;
         };
