@@ -280,8 +280,7 @@ impl<'a> Outage<'a> {
 
 /// The worst first, then by topic and number.
 fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> Ordering {
-    let names = || a.topic.name().cmp(b.topic.name());
-    a.impact.cmp(&b.impact).then_with(names).then_with(|| a.partition.id().cmp(&b.partition.id()))
+    (a.impact, a.topic.name(), a.partition.id()).cmp(&(b.impact, b.topic.name(), b.partition.id()))
 }
 
 // Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
