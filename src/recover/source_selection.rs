@@ -7,7 +7,7 @@ use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::sort::sort_by_key;
 use crate::diff::{Action, Selection, diff};
-use crate::evidence::{Cluster, Evidence, ForkKind, IncompleteState, LogEnd, Node, first_difference, overlap};
+use crate::evidence::{Cluster, Evidence, ForkKind, LogEnd, Node, first_difference, overlap};
 use crate::image::{Change, Image, RecordResolver, State};
 use crate::log::BaseSnapshot;
 use crate::model::{Id, Kind};
@@ -148,7 +148,7 @@ impl<'a> MetadataCopy<'a> {
     fn check_no_unknown_records(&self) -> Result<(), Refusal> {
         let state = self.node.state();
         let has_unknown_fields = state.defects().counts().any(|(code, ..)| code == Code::UnknownTag);
-        if has_unknown_fields || IncompleteState::from_state(state).is_some() {
+        if has_unknown_fields || state.newer_kafka_records().count > 0 {
             let message = format!("{} has records that kraftlens does not understand", self.node.path().display());
             let hint = "a repair would drop what they mean; `kraftlens audit -v` shows them, and a newer kraftlens may know them";
             return Err(Reason::Unsupported.refuse(message, hint));
