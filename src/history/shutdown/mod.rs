@@ -414,10 +414,10 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
     }
     let records = batch.records().map_while(Result::ok);
     for record in records.take_while(|record| batch.log.is_within_cutoff(record.offset)) {
-        let Ok(frame) = Frame::parse(record.value.unwrap_or_default()) else { continue };
-        *has_seen_no_op |= frame.api_key == NoOpRecord::API_KEY;
-        let is_wanted = include_elections && frame.api_key == PartitionChangeRecord::API_KEY;
-        if !is_wanted && !BROKER_RECORD_KEYS.contains(&frame.api_key) {
+        let Some(api_key) = record.api_key() else { continue };
+        *has_seen_no_op |= api_key == NoOpRecord::API_KEY;
+        let is_wanted = include_elections && api_key == PartitionChangeRecord::API_KEY;
+        if !is_wanted && !BROKER_RECORD_KEYS.contains(&api_key) {
             continue;
         }
         let mut add = |event| events.push((record.offset, event));
