@@ -31,8 +31,8 @@ pub(super) fn run(
         return run_interactive(shell, interrupted, console).map(|()| false);
     }
     let (mut lines, mut failed) = (Vec::new(), false);
-    // Invalid UTF-8 cannot match anything.
-    for line in io::stdin().lock().lines().map_while(Result::ok) {
+    for line in io::stdin().lock().split(b'\n') {
+        let line = String::from_utf8_lossy(&line?).trim_end_matches('\r').to_owned();
         lines.push(line.clone());
         match run_line(shell, &line, &lines, console)? {
             LineStatus::Done => {}

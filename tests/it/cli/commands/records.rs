@@ -180,6 +180,7 @@ fn unknown_type_or_object_gets_suggestion() {
         (["--type", "PARTITON_RECORD"], "PARTITION_RECORD"),
         (["--object", "broker:x"], "broker:3"),
         (["--from", "last week"], "2026-01-01"),
+        (["--from=9", "--to=8"], "--to"),
     ] {
         let (out, err, status) = records(&dir, &[&["."], &args[..]].concat());
         assert_eq!((out.as_str(), status), ("", 2));

@@ -136,6 +136,15 @@ fn path_is_accepted_in_three_positions() {
     assert!(out.starts_with('{') && status == 0, "{out}");
 }
 
+#[test]
+fn piped_lines_go_on_after_invalid_utf8() {
+    let mut shell = kraftlens();
+    let mut child = shell.arg("shell").arg(snapshot()).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    child.stdin.take().unwrap().write_all(b"cd \xff\ncd /image\r\npwd\n").unwrap();
+    let output = child.wait_with_output().unwrap();
+    assert_eq!((&output.stdout[..], output.status.success()), (&b"/image\n"[..], false));
+}
+
 /// The same lines as the real prompt was given, as it answered them; its own prompts left out.
 #[test]
 fn piped_lines_match_kafka_prompt() {
