@@ -18,6 +18,7 @@ use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview};
 use crate::tui::widgets::page_view::wrap_line;
+use crate::tui::widgets::text_filter::Syntax;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use std::path::PathBuf;
@@ -529,8 +530,10 @@ impl Browser {
         // There is no option for a text filter.
         let filter = self.active_view().filter().filter(|filter| !filter.is_empty() && command == "records");
         if let Some(filter) = filter {
-            let option = if filter.negated { "-viE" } else { "-iE" };
-            line += &format!(" | grep {option} -e {}", shell_quote(filter.pattern()));
+            let negation = if filter.negated { "v" } else { "" };
+            let case = if filter.pattern().contains(char::is_uppercase) { "" } else { "i" };
+            let syntax = if matches!(filter.syntax, Syntax::Literal(_)) { "F" } else { "E" };
+            line += &format!(" | grep -{negation}{case}{syntax} -e {}", shell_quote(filter.pattern()));
         }
         line
     }

@@ -11,6 +11,8 @@ fn command_line_matches_view() {
         (DYNAMIC, &format!("{go}d"), format!("cat {DYNAMIC} {partition}")),
         (DYNAMIC, &format!("{go}H"), format!("history {DYNAMIC} {partition}")),
         (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
+        // Offsets 159 to 172 are one batch.
+        (DYNAMIC, ":172<Enter>D", format!("diff {DYNAMIC} --from 158 --to 172")),
         (STATIC, "44c", format!("list effective-configs {STATIC} --where 'broker = 1'")),
     ] {
         let mut model = open_tree(sample, (120, 40));
@@ -20,8 +22,9 @@ fn command_line_matches_view() {
         assert_eq!(message, format!("kraftlens {command}"), "after {text}");
     }
     // What has no flag for letters is filtered by the shell.
-    let mut model = open_tree(DYNAMIC, (120, 40));
-    keys(&mut model, "8/orders<Enter>$");
-    let message = model.status_message.unwrap();
-    assert!(message.ends_with(" | grep -iE -e orders"), "{message}");
+    for (filter, grep) in [("orders", "-iF -e orders"), ("!Orders|x", "-vE -e 'Orders|x'")] {
+        let mut model = open_tree(DYNAMIC, (120, 40));
+        keys(&mut model, &format!("8/{filter}<Enter>$"));
+        assert!(model.status_message.unwrap().ends_with(&format!(" | grep {grep}")), "{filter}");
+    }
 }

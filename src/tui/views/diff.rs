@@ -116,8 +116,10 @@ impl DiffSource {
                 return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
             }
             (Self::Offsets(from, to), _) => (*from, *to),
-            (Self::MarkOrLastBatch, mark) => {
-                (mark.as_ref().map_or(position.plus(-1), |mark| mark.log_position.offset), position)
+            (Self::MarkOrLastBatch, Some(mark)) => (mark.log_position.offset, position),
+            (Self::MarkOrLastBatch, None) => {
+                let batch = ctx.state.image().log().trusted_batch_at(position);
+                (batch.map_or(position, |batch| batch.header.base_offset).plus(-1), position)
             }
         };
         split_args(&format!("diff --from {} --to {}", from.min(to), from.max(to)))
