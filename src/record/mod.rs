@@ -103,7 +103,7 @@ pub(crate) fn read_partition_fast(value: &[u8]) -> Option<(i16, PartitionRecord<
     read_if_fully_known(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
 }
 
-/// Like `read_partition`, for a PartitionChangeRecord.
+/// Like `read_partition_fast`, for a PartitionChangeRecord.
 #[inline(always)]
 pub(crate) fn read_partition_change_fast(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
     read_if_fully_known(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
@@ -169,7 +169,7 @@ mod tests {
     use crate::base::bytes::CursorErrorKind;
     use crate::base::ids::Uuid;
 
-    /// `partition_list` hard-codes part of the layout, so compare it with the generated reader.
+    /// The fast readers hard-code part of the layout, so compare them with the generated reader.
     #[test]
     fn broker_list_matches_generated_decoder() {
         for version in 0..=PartitionRecord::HIGHEST_VERSION {

@@ -96,7 +96,7 @@ fn exists(path: &Path) -> bool {
     path.symlink_metadata().is_ok()
 }
 
-/// Gives a new file the owner and mode of `model`, or else of the log directory, limited to the bits of `mask`.
+/// Gives a new file the owner and mode of `template`, or else of the log directory, limited to the bits of `mask`.
 fn copy_owner_and_mode(file: &File, dir: &Path, template: &Path, mask: u32) -> io::Result<()> {
     let (own, known) = (file.metadata()?, template.metadata());
     let is_known = known.is_ok();

@@ -172,7 +172,7 @@ fn first_leader_from(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
     })
 }
 
-/// The voters of a static quorum before offset `at`. `None` for a dynamic quorum, whose voters may have changed since
+/// The voters of a static quorum before offset `offset`. `None` for a dynamic quorum, whose voters may have changed since
 /// the last election.
 fn static_voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
     let quorum = node.state().image().quorum();

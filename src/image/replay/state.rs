@@ -82,7 +82,7 @@ impl State {
         Self { defects, diagnosed_problems: problems.stored().into(), ..self.clone() }
     }
 
-    /// What [`Self::with_problems`] supplied, in the order of [`Self::defects`]. Otherwise empty.
+    /// What [`Self::with_defects_from`] supplied, in the order of [`Self::defects`]. Otherwise empty.
     pub(crate) fn diagnosed_problems(&self) -> &[Problem] {
         &self.diagnosed_problems
     }

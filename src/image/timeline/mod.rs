@@ -257,7 +257,7 @@ impl Timeline {
     }
 
     /// Polls once and applies new records. Returns the state at the end, all changes since the last call, and whether
-    /// the log diverged. Returns `None` if nothing is new, the timeline does not [follow](Self::follow) the log, or
+    /// the log diverged. Returns `None` if nothing is new, the timeline does not [follow](Self::is_following) the log, or
     /// `progress` cancels.
     ///
     /// # Errors

@@ -134,7 +134,7 @@ impl ConfigKey {
             && sampled.is_some_and(|sampled| self.last_release.parse().is_ok_and(|last: Release| last < *sampled))
     }
 
-    /// The default as a user would set it: [`Self::default`] without the brackets around lists.
+    /// The default as a user would set it: [`Self::printed_default`] without the brackets around lists.
     pub fn default_value(&self) -> Option<&'static str> {
         let default = self.printed_default?;
         let items = default.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
