@@ -13,8 +13,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The codes of the checks that compare or classify values which a bundle masks.
-const CHECKS_SKIPPED_IF_MASKED: [&str; 5] =
-    ["bad-utf8", "reported-secret", "shadowed-static-config", "static-config-drift", "snapshots-disagree"];
+const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
+    "bad-utf8",
+    "reported-secret",
+    "shadowed-static-config",
+    "static-config-drift",
+    "snapshots-disagree",
+    "split-brain",
+];
 
 pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
     let image = audit.audited_state().image();

@@ -4,6 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::Severity;
 use crate::evidence::{Node, collect};
+use crate::kafka::secrets::REDACTED;
 use crate::log::{
     BUNDLE_TOP_FILES, BUNDLED_USER_CONFIG_FILE, Log, LogFile, LogOptions, METADATA_DIR, SIDE_FILE_NAMES,
     SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
@@ -102,8 +103,10 @@ impl BundleContents {
     fn add_node(&mut self, node: &Node, given_configs: &[ServerProperties]) {
         let log = &node.log;
         self.node_ids.push(node.id());
-        self.first_masked_input =
-            self.first_masked_input.take().or_else(|| log.is_masked().then(|| node.path().to_owned()));
+        let mut settings = node.config.iter().flat_map(ServerProperties::entries);
+        if log.is_masked() || settings.any(|(_, value)| value.contains(REDACTED)) {
+            self.first_masked_input.get_or_insert_with(|| node.path().to_owned());
+        }
         node.log_dirs.iter().filter(|dir| dir.exists).for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
             self.unformatted_and_first_dirs.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));

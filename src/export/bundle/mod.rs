@@ -9,6 +9,7 @@ mod mask_log;
 mod mask_side_files;
 
 pub use contents::BundleContents;
+pub(crate) use mask_side_files::masked_configs;
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
@@ -105,12 +106,6 @@ pub fn write_bundle(
     }
     packer.archive.finish()?;
     Ok(packer.summary)
-}
-
-/// A `server.properties` as a masked bundle has it.
-pub(crate) fn masked_config(config: &ServerProperties) -> ServerProperties {
-    let text = mask_server_properties(config.entries());
-    config.with_content(&String::from_utf8_lossy(&text))
 }
 
 /// A file that has been read, so that it no longer matters if it vanishes.

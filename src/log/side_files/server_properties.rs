@@ -48,9 +48,9 @@ impl ServerProperties {
         Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
     }
 
-    /// The same file with another content. Content that cannot be parsed has no keys.
-    pub(crate) fn with_content(&self, text: &str) -> Self {
-        Self { path: Arc::clone(&self.path), properties: parse_properties(text).unwrap_or_default() }
+    /// The same file with other keys and values.
+    pub(crate) fn with_entries(&self, properties: BTreeMap<String, String>) -> Self {
+        Self { path: Arc::clone(&self.path), properties }
     }
 
     /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a masked entry is no path.

@@ -397,3 +397,18 @@ fn far_future_is_a_time_that_engines_can_read() {
     builder::write(dir.path(), &[token("t", "User:a").set("MaxTimestamp", i64::MAX)]);
     assert_eq!(rows(&export(dir.path(), &[]), "tokens")[0]["expiresAtLatest"], "9999-12-31T23:59:59.999Z");
 }
+
+#[test]
+fn masked_settings_still_differ() {
+    let drill = crate::recover::Drill::healthy();
+    for (last, differs) in [("canary-a", false), ("canary-b", true)] {
+        drill.edit("broker-4/server.properties", |text| text + "\nsasl.kerberos.service.name=canary-a\n");
+        for node in crate::support::subdirs(drill.root()).iter().filter(|node| !node.ends_with("broker-4")) {
+            let path = node.join("server.properties");
+            fs::write(&path, format!("{}\nsasl.kerberos.service.name={last}\n", fs::read_to_string(&path).unwrap()))
+                .unwrap();
+        }
+        let found = Value::from(rows(&export(drill.root(), &[]), "config_differences")).to_string();
+        assert_eq!((found.contains("sasl.kerberos.service.name"), found.contains("canary")), (differs, false));
+    }
+}

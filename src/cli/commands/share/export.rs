@@ -11,7 +11,7 @@ use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error
 use crate::cli::output::console::{Console, Paint};
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::Cause;
-use crate::export::bundle::masked_config;
+use crate::export::bundle::masked_configs;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
@@ -153,7 +153,7 @@ fn export_cluster(
     let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
     let state = node.state().with_defects_from(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
-    let configs = if global.reveal { configs } else { configs.iter().map(masked_config).collect() };
+    let configs = if global.reveal { configs } else { masked_configs(&configs) };
     for &kind in Kind::ALL {
         let derived = DerivedState::with_server_properties(&state, &configs).with_full_replay();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;

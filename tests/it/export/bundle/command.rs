@@ -317,3 +317,15 @@ fn summary_reads_only_the_end_of_a_large_log() {
     assert_eq!(PartitionSummary::read(temp.path(), &LogOptions::default()).unwrap().end_offset, Offset(500));
     assert!(bytes_read() - before < size / 100);
 }
+
+#[test]
+fn masked_config_without_a_log_makes_no_backup() {
+    let temp = tempfile::tempdir().unwrap();
+    let (data, node) = (node(temp.path()), temp.path().join("node"));
+    fs::remove_dir_all(data.join("__cluster_metadata-0")).unwrap();
+    fs::write(node.join("server.properties"), "log.dirs=/data\nssl.key.password=hunter2\n").unwrap();
+    for (reveal, status) in [(false, 2), (true, 0)] {
+        let (first, second) = (pack(&node, &temp.path().join("b.tgz"), reveal), temp.path().join("again.tgz"));
+        assert_eq!(kraftlens(["bundle", arg(&first), "--reveal", "--out", arg(&second)]).status, status);
+    }
+}
