@@ -6,7 +6,7 @@ use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
 use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
 use crate::history::shutdown::{NodeExit, StopKind};
-use crate::log::{FileKind, Log, METADATA_DIR};
+use crate::log::{FileKind, Log, METADATA_DIR, SINGLE_FILES_SUFFIX, file_name};
 use serde::Serialize;
 use std::path::Path;
 
@@ -88,7 +88,10 @@ impl Situation {
         // The end offset of a renamed snapshot is unknown.
         let is_unnamed = matches!(log.snapshot().map(|file| file.kind), Some(FileKind::SnapshotWithoutId { .. }));
         if provenance.offset < Offset(0) && !is_unnamed {
-            let has_log = |dir: &Path| dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR));
+            let has_log = |dir: &Path| {
+                let is_bundled = file_name(dir).ends_with(SINGLE_FILES_SUFFIX);
+                is_bundled || dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR))
+            };
             if log.dir().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
                 return Self::BootstrapFileOnly;
             }

@@ -165,6 +165,7 @@ impl Collector<'_> {
         sort_by_key(&mut dirs, |dir| dir.properties().is_none());
         for dir in dirs {
             match find_owner_index(&nodes, &dir) {
+                Some(owner) if nodes[owner].log_dirs.iter().any(|own| is_packed_twice(own, &dir)) => {}
                 Some(owner) => nodes[owner].log_dirs.push(dir),
                 None if nodes.len() < 2 * MAX_NODES => self.load_node(None, vec![dir], &mut nodes),
                 None => {}
@@ -405,6 +406,14 @@ fn is_not_kafka_data(error: &Error, files: &Storage, path: &Path) -> bool {
     let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
     let is_damaged = files.archive().is_some() && !files.archive_defects(path).is_empty();
     matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. }) && !is_named && !is_damaged
+}
+
+/// Whether two archives have the same disk. The bundle of one disk also has the disks beside it.
+fn is_packed_twice(one: &LogDir, other: &LogDir) -> bool {
+    let archives = one.storage.archive().zip(other.storage.archive());
+    archives.is_some_and(|(one, other)| one.path() != other.path())
+        && (one.path.file_name(), one.directory_id()) == (other.path.file_name(), other.directory_id())
+        && one.partitions.iter().map(|dir| &dir.name).eq(other.partitions.iter().map(|dir| &dir.name))
 }
 
 /// The node to which a log directory without a metadata log belongs: the nearest one with its node id.

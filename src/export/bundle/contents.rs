@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
-use crate::base::problem::Severity;
+use crate::base::problem::{Code, Severity};
 use crate::evidence::{Node, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
@@ -118,7 +118,10 @@ impl BundleContents {
             _ => {}
         }
         if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
-            self.add(PartKind::TopLevelFiles, default_to_current_dir(&parent));
+            // Only its partitions may show that it is a log directory, and lacks its identity.
+            let lacks_identity = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
+            let part = if lacks_identity { PartKind::LogDir } else { PartKind::TopLevelFiles };
+            self.add(part, default_to_current_dir(&parent));
         }
         let Some(config) = &node.config else {
             let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();

@@ -46,6 +46,8 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let is_log_file = |path: &PathBuf| path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
     let single_files = ["every-record", "transactions", "demo"].map(|name| walk(&crate::support::samples().join(name)));
     let single_files = single_files.into_iter().flatten().filter(is_log_file);
+    let without_identity = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0");
+    let single_files = single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
     let inputs: Vec<_> = all_cases().into_iter().chain(samples).chain(single_files).collect();
     let compared = inputs.par_iter().filter(|path| {
         let (temp, expected) = (tempfile::tempdir().unwrap(), assess(path));
@@ -169,4 +171,20 @@ fn file_that_is_given_with_its_directory_raises_no_alarm() {
     let bundle = temp.path().join("b.tgz");
     assert_eq!(kraftlens(["bundle", arg(&node), arg(&segment), "--out", arg(&bundle)]).status, 0);
     assert_eq!(facts(&assess(&bundle)), facts(&assess(&node)));
+}
+
+#[test]
+fn disk_that_is_in_two_bundles_counts_once() {
+    let (temp, node) = (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1"));
+    let bundles = ["d1", "d2"].map(|disk| pack(&node.join(disk), &temp.path().join(format!("{disk}.tgz")), false));
+    let found = assess_paths(&bundles);
+    assert_eq!((codes(&found), found.cluster.nodes[0].log_dirs.len()), (codes(&assess_path(&node)), 2));
+}
+
+#[test]
+fn bootstrap_file_does_not_pass_for_a_node_that_never_ran() {
+    let (temp, file) =
+        (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1/d1/bootstrap.checkpoint"));
+    let packed = assess_path(&pack(&file, &temp.path().join("b.tgz"), true));
+    assert_eq!(packed.diagnosis.situation, assess_path(&file).diagnosis.situation);
 }
