@@ -31,27 +31,14 @@ pub(super) fn command() -> Command {
     command
 }
 
-/// Runs a command. Starting the binary takes longer than most commands, so those that only read files run in this process.
+/// Runs a command. Starting the binary takes longer than most commands, so those that change no input run in this process.
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
-    const ONLY_READING: [&str; 13] = [
-        "info",
-        "audit",
-        "verify",
-        "compare",
-        "list",
-        "diff",
-        "history",
-        "ls",
-        "cat",
-        "tree",
-        "find",
-        "preflight",
-        "explain",
-    ];
+    const IN_PROCESS: &str = "info audit verify compare list diff history ls cat tree find preflight explain records \
+                                whatif growth recover report export";
     let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().into()).collect();
     let is_pipe =
         |arg: &OsString| arg == "-" || Path::new(arg).metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
-    let (status, out, err) = if ONLY_READING.iter().any(|name| args.first().is_some_and(|first| first == name))
+    let (status, out, err) = if IN_PROCESS.split(' ').any(|name| args.first().is_some_and(|first| first == name))
         && !args.iter().any(is_pipe)
     {
         let (status, out, err) = run_in_process(args);

@@ -9,6 +9,7 @@ use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::{Log, LogOptions, simulate_dir_recovery};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Step};
 use kraftlens::internal::predict::StartupEvent;
+use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
@@ -78,7 +79,7 @@ static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
     };
     let all = starts();
     let count = all.len();
-    let assessed: Vec<_> = all.into_iter().filter_map(assess).collect();
+    let assessed: Vec<_> = all.into_par_iter().filter_map(assess).collect();
     assert!(assessed.len() * 20 > count * 19, "only {} of {count} directories are one node", assessed.len());
     assessed
 });
