@@ -213,7 +213,7 @@ impl Archive {
             let (size, data) = match entry.data {
                 Ok(stored) => {
                     let size = if stored.is_deflated { entry.size } else { stored.range.len() as u64 };
-                    (size, MemberData::Deferred(Arc::new(DeferredMember::new(Arc::clone(contents), stored, size))))
+                    (size, MemberData::Deferred(Arc::new(DeferredMember::new(Arc::clone(contents), stored))))
                 }
                 Err(reason) => (entry.size, MemberData::Unreadable(reason.into())),
             };

@@ -14,16 +14,14 @@ type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 pub(super) struct DeferredMember {
     container: Arc<Bytes>,
     pub(super) data_location: zip::DataLocation,
-    /// Decompressed size in bytes.
-    size: u64,
     /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
     tail: Box<[u8]>,
     decompressed: OnceLock<MemberContent<Arc<Bytes>>>,
 }
 
 impl DeferredMember {
-    pub(super) fn new(container: Arc<Bytes>, raw: zip::DataLocation, size: u64) -> Self {
-        Self { container, data_location: raw, size, tail: [].into(), decompressed: OnceLock::new() }
+    pub(super) fn new(container: Arc<Bytes>, raw: zip::DataLocation) -> Self {
+        Self { container, data_location: raw, tail: [].into(), decompressed: OnceLock::new() }
     }
 
     /// Compresses bytes that are unlikely to be needed.
@@ -33,16 +31,16 @@ impl DeferredMember {
         let (deflated, raw) = zip::DataLocation::deflate(plain);
         let tail = plain.get(plain.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default();
         let container = Arc::new(Bytes::Owned(deflated.into()));
-        Self { tail: tail.into(), ..Self::new(container, raw, plain.len() as u64) }
+        Self { tail: tail.into(), ..Self::new(container, raw) }
     }
 
-    fn decompress_all(&self, budget: &MemoryBudget) -> MemberContent {
+    fn decompress_all(&self, size: u64, budget: &MemoryBudget) -> MemberContent {
         let decompressed = self.decompressed.get_or_init(|| {
-            if !budget.try_take(self.size) {
+            if !budget.try_take(size) {
                 return Err(OVER_LIMIT_REASON.into());
             }
-            let (bytes, damage) = self.data_location.decompress(&self.container, self.size, self.size);
-            budget.add(self.size.saturating_sub(bytes.len() as u64));
+            let (bytes, damage) = self.data_location.decompress(&self.container, size, size);
+            budget.add(size.saturating_sub(bytes.len() as u64));
             Ok((Arc::new(Bytes::Owned(bytes.into())), damage.map(Into::into)))
         });
         let (bytes, damage) = decompressed.as_ref().map_err(Arc::clone)?;
@@ -74,7 +72,7 @@ impl Archive {
                     let (bytes, _) = deferred.data_location.decompress(&deferred.container, member.size, limit);
                     Ok((Bytes::Owned(bytes.into()), None))
                 }
-                None => deferred.decompress_all(&self.budget),
+                None => deferred.decompress_all(member.size, &self.budget),
             },
             MemberData::Unreadable(reason) => Err(Arc::clone(reason)),
         };
