@@ -69,8 +69,7 @@ impl GrowingBuffer {
     pub(super) fn new(max_size: usize, min_size: usize) -> io::Result<Self> {
         let mut bytes = max_size.max(min_size).max(1);
         let memory = loop {
-            let mut options = memmap2::MmapOptions::new();
-            match options.len(bytes).no_reserve_swap().map_anon() {
+            match memmap2::MmapOptions::new().len(bytes).no_reserve_swap().map_anon() {
                 Ok(memory) => break memory,
                 Err(error) if bytes <= min_size => return Err(error),
                 Err(_) => bytes = (bytes / 2).max(min_size),

@@ -52,8 +52,7 @@ impl DeferredMember {
 impl Archive {
     /// Returns a member's bytes and any damage. With `limit`, only that many leading bytes are needed.
     pub(crate) fn read_member(&self, path: &Path, limit: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
-        let missing = || io::Error::from(io::ErrorKind::NotFound);
-        let member = self.member(path).ok_or_else(missing)?;
+        let member = self.member(path).ok_or(io::ErrorKind::NotFound)?;
         let content = match &member.data {
             MemberData::Plain { buffer, range, damage } => {
                 Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))

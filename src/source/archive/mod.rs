@@ -282,11 +282,10 @@ impl Archive {
     }
 
     pub(super) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
-        let relative = path.strip_prefix(&self.path).ok()?;
-        self.members
-            .get(relative)
-            .map(|member| member.permissions)
-            .or_else(|| self.explicit_dirs.get(relative).copied())?
+        match self.member(path) {
+            Some(member) => member.permissions,
+            None => *self.explicit_dirs.get(path.strip_prefix(&self.path).ok()?)?,
+        }
     }
 
     /// Whether a member is compressed in the archive.
