@@ -62,11 +62,8 @@ pub(crate) struct Utc(pub Timestamp);
 
 impl fmt::Display for Utc {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = Rfc3339(self.0).to_string();
-        match text.split_once('T') {
-            Some((day, time)) => write!(f, "{day} {} UTC", time.get(..8).unwrap_or(time)),
-            None => f.write_str(&text),
-        }
+        let is_date = Rfc3339(self.0).write_into(&mut [0; 24]).is_some();
+        write!(f, "{}{}", UtcNoSuffix(self.0), if is_date { " UTC" } else { "" })
     }
 }
 
