@@ -28,7 +28,7 @@ impl<'a> MinIsr<'a> {
 
     /// Like [`Self::new`], but `configs` may include a configuration file.
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
-        let image = configs.image();
+        let image = configs.image;
         let for_leader = |id| {
             let settings = configs.inherited_topic_settings(id, MIN_ISR_KEY).into_iter();
             let mut numbers = settings.filter_map(|s| Some((parse_int(&s.value?)?, s.source)));

@@ -78,7 +78,7 @@ impl Setting {
 /// Resolves an image's configs as its nodes do. In each returned list, the first setting is the effective one.
 #[derive(Clone, Copy, Debug)]
 pub struct EffectiveConfigs<'a> {
-    image: &'a Image,
+    pub(crate) image: &'a Image,
     fallback_properties: Option<&'a ServerProperties>,
 }
 
@@ -86,10 +86,6 @@ impl<'a> EffectiveConfigs<'a> {
     /// `file` substitutes for the configuration file of brokers that report none.
     pub fn new(image: &'a Image, fallback_properties: Option<&'a ServerProperties>) -> Self {
         Self { image, fallback_properties }
-    }
-
-    pub(crate) fn image(&self) -> &'a Image {
-        self.image
     }
 
     /// Whether a node's static configs are known, because it reported them or a file was supplied.

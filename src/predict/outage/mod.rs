@@ -120,9 +120,9 @@ impl<'a> Outage<'a> {
         if outage.failed.brokers.is_empty() && outage.failed.directories.is_empty() {
             return outage;
         }
-        for topic in configs.image().topics().iter() {
+        for topic in configs.image.topics().iter() {
             for partition in topic.partitions() {
-                outage.check_partition(topic, &configs.image().partition_view(partition));
+                outage.check_partition(topic, &configs.image.partition_view(partition));
             }
         }
         outage.affected_partitions.sort_by(compare_worst_first);
@@ -131,7 +131,7 @@ impl<'a> Outage<'a> {
 
     /// Simulates the loss of each broker separately, in a single pass over the partitions. Keyed by broker id.
     pub fn simulate_each_broker(configs: EffectiveConfigs<'a>) -> BTreeMap<i32, Self> {
-        let image = configs.image();
+        let image = configs.image;
         let ids = image.cluster().brokers().keys();
         let outage =
             |id: &i32| Some((*id, Self::new(configs, FailedComponents::resolve(image, &[Component::Node(*id)]).ok()?)));
@@ -154,7 +154,7 @@ impl<'a> Outage<'a> {
 
     /// The initial value, before any partition is checked.
     fn new(configs: EffectiveConfigs<'a>, failed: FailedComponents) -> Self {
-        let image = configs.image();
+        let image = configs.image;
         Self {
             image,
             min_isr: MinIsr::from_configs(configs),
