@@ -284,9 +284,9 @@ fn print(
         screen_width,
         paint,
         format: args.format,
-        json_kind_and_key: [table.kind().plural(), list],
+        json_kind_and_key: [table.kind.plural(), list],
         columns,
-        reveal: table.reveals_secrets(),
+        reveal: table.reveal_secrets,
     };
     if let Some(field) = request.count_by {
         let mut counts = count_by_field(table, &rows, field);

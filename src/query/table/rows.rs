@@ -13,8 +13,9 @@ pub(crate) type RowIndex = u32;
 /// All objects of a kind in a state.
 #[derive(Debug)]
 pub struct Table<'a> {
-    kind: Kind,
-    reveal_secrets: bool,
+    pub(crate) kind: Kind,
+    /// Whether secrets can be read.
+    pub(crate) reveal_secrets: bool,
     derived: DerivedState<'a>,
     /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
@@ -48,17 +49,8 @@ impl<'a> Table<'a> {
         table
     }
 
-    pub(crate) fn kind(&self) -> Kind {
-        self.kind
-    }
-
     pub(crate) fn state(&self) -> &'a State {
         self.derived.state()
-    }
-
-    /// Whether secrets can be read.
-    pub(crate) fn reveals_secrets(&self) -> bool {
-        self.reveal_secrets
     }
 
     pub(crate) fn derived(&self) -> &DerivedState<'a> {

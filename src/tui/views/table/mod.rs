@@ -164,7 +164,7 @@ impl TableView {
                         return styled_broker_ids(&ids, image);
                     }
                     let mut text = String::new();
-                    let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveals_secrets());
+                    let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveal_secrets);
                     field.write(object, Some(table.derived()), &mut writer);
                     // The directory is the same for most files, and the name is what tells them apart.
                     if field.name == "path"
