@@ -22,7 +22,7 @@ pub enum SelectionTerm {
 }
 
 pub(super) fn compared_kinds() -> impl Iterator<Item = Kind> {
-    Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs())
+    Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs())
 }
 
 /// Fails for a term that can match nothing in any cluster.

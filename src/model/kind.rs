@@ -1,24 +1,18 @@
 //! The kinds of objects. To add one, start here: the compiler then asks for its id, its lookup and its fields.
 
-use std::fmt;
+use crate::base::text::named;
 
 macro_rules! kinds {
     ($($kind:ident $name:literal $plural:literal $description:literal ;)*) => {
-        /// A kind of object. Each has a table in `list`, and a set of fields.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub enum Kind {
-            $(#[doc = $description] $kind,)*
+        named! {
+            /// A kind of object, in diff order. Each has a table in `list`, and a set of fields.
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+            pub enum Kind {
+                $(#[doc = $description] $kind = $name,)*
+            }
         }
 
         impl Kind {
-            /// All kinds, in diff order.
-            pub const ALL: &'static [Self] = &[$(Self::$kind,)*];
-
-            /// The name used in every command and format: `static-config`.
-            pub fn name(self) -> &'static str {
-                match self { $(Self::$kind => $name,)* }
-            }
-
             /// The plural name: `static-configs`.
             pub fn plural(self) -> &'static str {
                 match self { $(Self::$kind => $plural,)* }
@@ -59,7 +53,7 @@ kinds! {
 impl Kind {
     /// Looks up a kind by its singular or plural name.
     pub(crate) fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|kind| kind.name() == name || kind.plural() == name)
+        Self::ALL.into_iter().find(|kind| kind.name() == name || kind.plural() == name)
     }
 
     /// Whether objects of this kind appear in diffs and histories.
@@ -76,11 +70,5 @@ impl Kind {
     pub(crate) fn is_in_kafka_tree(self) -> bool {
         let is_ours = matches!(self, Self::Voter | Self::EpochLeader | Self::ZkMigration | Self::StaticConfig);
         self.appears_in_diffs() && !is_ours && self != Self::Provenance
-    }
-}
-
-impl fmt::Display for Kind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.name())
     }
 }

@@ -102,8 +102,7 @@ impl TypedValueParser for KindSelectorParser {
         let text = value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
         let selector = text.and_then(|text| text.parse::<Selector>().ok());
         let kind = Kind::ALL
-            .iter()
-            .copied()
+            .into_iter()
             .find(|kind| selector.as_ref().is_some_and(|selector| selector.targets_directly(*kind)));
         kind.zip(selector).ok_or_else(|| {
             let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));

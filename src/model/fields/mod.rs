@@ -403,7 +403,7 @@ mod tests {
 
     #[test]
     fn field_names_are_unique_after_normalization() {
-        for kind in Kind::ALL.iter().copied() {
+        for kind in Kind::ALL {
             let mut seen = HashSet::new();
             for field in kind.fields() {
                 let name = field.name;

@@ -226,7 +226,7 @@ mod tests {
     #[test]
     fn row_lookup_inverts_cursor() {
         let state = state("kafka-4.4.0-dynamic/controller-3001");
-        for kind in Kind::ALL.iter().copied() {
+        for kind in Kind::ALL {
             let table = Table::new(&state, kind, false);
             let mut cursor = table.cursor();
             for row in table.rows() {

@@ -97,6 +97,6 @@ fn leaf_paths_select_their_objects() {
             assert_eq!(is_found, Some(true), "{directory:?} {path}");
         }
     }
-    let all: HashSet<Kind> = Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs()).collect();
+    let all: HashSet<Kind> = Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
     assert_eq!(all.difference(&kinds).collect::<Vec<_>>(), [&Kind::Provenance]);
 }

@@ -204,7 +204,7 @@ fn parquet_and_jsonl_have_the_rows_of_list() {
     let out = export(&demo(), &[]);
     for kind in Kind::ALL {
         let mut listed = items(&run_json(&["list", kind.plural(), arg(&demo())])["rows"]).to_vec();
-        if *kind == Kind::Problem {
+        if kind == Kind::Problem {
             listed.iter_mut().for_each(|row| drop(row.as_object_mut().unwrap().remove("value")));
         }
         assert_eq!(rows(&out, kind.plural()), listed, "{kind}");

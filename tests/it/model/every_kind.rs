@@ -46,7 +46,7 @@ fn records() -> Vec<RecordBuilder> {
 fn every_kind_appears_in_tree_and_diff() {
     let (before, after) = (state(&[feature("metadata.version", 34)]), state(&records()));
     let tree = Tree::new(&after, Secrets::Revealed);
-    let compared: BTreeSet<Kind> = Kind::ALL.iter().copied().filter(|kind| kind.appears_in_diffs()).collect();
+    let compared: BTreeSet<Kind> = Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
     for &kind in &compared {
         let all = ids(&after, kind);
         assert!(!all.is_empty(), "no record makes a {kind}, or `model::ids` does not list it");

@@ -154,7 +154,7 @@ fn export_cluster(
     let state = node.state().with_defects_from(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let configs = if global.reveal { configs } else { masked_configs(&configs) };
-    for &kind in Kind::ALL {
+    for kind in Kind::ALL {
         let derived = DerivedState::with_server_properties(&state, &configs).with_full_replay();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;
     }
