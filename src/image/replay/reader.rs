@@ -13,9 +13,7 @@ use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::log::{Batch, Record, RecordErrorKind};
-use crate::record::{
-    self, ControlRecord, FeatureLevelRecord, Frame, MetadataRecord, PartitionChangeRecord, PartitionRecord,
-};
+use crate::record::{self, ControlRecord, FeatureLevelRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 use std::ops::Range;
 
@@ -144,12 +142,10 @@ impl<'a> ReplayContext<'a> {
     }
 
     fn read_metadata_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
-        let value = record.value.unwrap_or_default();
         let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         if !in_snapshot && record.offset < self.log.first_applied_offset() {
-            let kind = Frame::parse(value).ok().map(|frame| frame.api_key);
-            self.count_record(batch, false, kind, bytes);
+            self.count_record(batch, false, record.api_key(), bytes);
             return;
         }
         let handle = record.reference;
