@@ -113,10 +113,7 @@ impl Features {
                 let message = format!("metadata.version {version}, which 3.x reads but 4.0 and later do not");
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
-                        .expected_found(
-                            format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)),
-                            MetadataVersionText(level),
-                        )
+                        .expected_found(format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)), version)
                         .severity(Severity::Info)
                         .kafka_behavior(
                             "a controller of 4.0 or later stops at this record; raise the level with 3.9 first",
