@@ -19,7 +19,8 @@ const MAX_CACHED_PASSES: usize = 8;
 /// A log from one snapshot on.
 #[derive(Debug)]
 pub(super) struct ReplayCache {
-    log: Arc<Log>,
+    /// It may be replaced by a longer version of itself.
+    pub(super) log: Arc<Log>,
     /// The starting point: the snapshot's last offset, or the offset before the log's first record.
     base_state_offset: Offset,
     /// The first available offset; `None` if unknown.
@@ -48,15 +49,6 @@ impl ReplayCache {
             ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
         });
         Self { log, base_state_offset: base, first_offset: first, last_offset: last, by_next_batch: BTreeMap::new() }
-    }
-
-    pub(super) fn log(&self) -> &Arc<Log> {
-        &self.log
-    }
-
-    /// Switches to a longer version of the log.
-    pub(super) fn extend_log(&mut self, log: Arc<Log>) {
-        self.log = log;
     }
 
     /// Whether the state at `offset` is available from this cache.

@@ -114,7 +114,7 @@ impl Timeline {
 
     /// The log as it was when opened or last [polled](Self::poll).
     pub(crate) fn log(&self) -> &Arc<Log> {
-        self.caches[0].log()
+        &self.caches[0].log
     }
 
     /// The offset ranges for which a state is available.
@@ -265,11 +265,11 @@ impl Timeline {
     pub fn poll(&mut self, progress: &dyn Progress) -> Result<Option<(TimelinePoint, Option<Divergence>)>> {
         let Some(follower) = &mut self.follower else { return Ok(None) };
         let cache = &mut self.caches[0];
-        match follower.poll(cache.log())? {
+        match follower.poll(&cache.log)? {
             None => {}
             Some(log::LogUpdate::Appended(log)) => {
                 self.available_ranges = OnceLock::new();
-                cache.extend_log(Arc::new(log));
+                cache.log = Arc::new(log);
             }
             Some(log::LogUpdate::Reopened(log, divergence)) => {
                 self.available_ranges = OnceLock::new();
