@@ -59,14 +59,12 @@ fn header_of_complete_records(file: &ScannedFile) -> Option<BatchHeader> {
 }
 
 fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
-    let (offsets, complete_record_count) =
-        ((header.base_offset, header.last_offset()), header.record_count.unsigned_abs().into());
     SalvageableBatch {
         position,
         bytes: header.length.into(),
-        first_and_last_offset: offsets,
+        first_and_last_offset: (header.base_offset, header.last_offset()),
         epoch: header.epoch,
-        complete_record_count,
+        complete_record_count: header.record_count.unsigned_abs().into(),
         verified_crc: crc,
     }
 }
