@@ -75,7 +75,7 @@ impl GlobPattern {
     }
 }
 
-/// Advances the set of possible match positions through `parts`. Each part takes linear time, so no pattern is
+/// Advances the set of possible match positions through `tokens`. Each part takes linear time, so no pattern is
 /// exponential.
 fn advance_match_ends(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
     for token in tokens {

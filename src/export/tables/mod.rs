@@ -85,7 +85,7 @@ impl<'a> ExportTable<'a> {
         Self { columns, row_count, write_rows: Box::new(move |out| write_objects(&table, &fields, out)) }
     }
 
-    /// One row that says what was exported, what the verdict is, and what the other tables lack. `unread` describes the
+    /// One row that says what was exported, what the verdict is, and what the other tables lack. `unreadable_inputs` describes the
     /// paths that could not be read.
     pub(crate) fn from_assessment(assessment: &'a Assessment, unreadable_inputs: &'a [String]) -> Self {
         Self::from_rows(vec![(assessment, unreadable_inputs)], Self::CLUSTER_FIELDS)

@@ -49,7 +49,7 @@ impl std::str::FromStr for TimeSpec {
 }
 
 impl TimeSpec {
-    /// Resolves relative to `current`, in a log that ends at `last`. A time of day past the end means the day before.
+    /// Resolves relative to `current`, in a log that ends at `log_end`. A time of day past the end means the day before.
     pub(crate) fn resolve(self, current: Timestamp, log_end: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY_MS));
         Timestamp(match self {
