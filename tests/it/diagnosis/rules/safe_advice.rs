@@ -2,7 +2,7 @@
 
 use super::{alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, reported, reported_objects};
 use crate::cli::{arg, kraftlens};
-use crate::support::builder::{cluster, config};
+use crate::support::builder::{T, cluster, config, partition};
 use crate::support::{case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::problem::Severity::{Error, Info, Warning};
 use kraftlens::internal::diagnosis::Situation;
@@ -80,6 +80,16 @@ fn refused_default_thread_count_is_reported_once() {
         (0..).zip(cluster().into_iter().chain(keys.map(|key| config(4, "", key, Some("500"))))).collect();
     let found = audit_records(&records, &AuditOptions::default());
     assert_eq!(problem(&found, "refused-thread-count").affected.as_ref().unwrap().count, keys.len() as u64);
+}
+
+#[test]
+fn partition_on_two_unregistered_brokers_is_offline_once() {
+    let records: Vec<_> =
+        (0..).zip(cluster().into_iter().chain([partition(T, 2, &[8, 9]).set("Leader", -1)])).collect();
+    let found = audit_records(&records, &AuditOptions::default());
+    let consequences = problem(&found, "unregistered-broker").consequences.iter();
+    let offline = consequences.filter(|one| one.kind.label() == "offline").map(|one| one.partition_count);
+    assert_eq!(offline.collect::<Vec<_>>(), [1]);
 }
 
 #[test]
