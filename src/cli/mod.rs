@@ -42,7 +42,7 @@ use std::sync::atomic::Ordering;
     arg_required_else_help = true,
     disable_help_subcommand = true,
     subcommand_precedence_over_arg = true,
-    max_term_width = 80,
+    term_width = 80,
     override_usage = "kraftlens [OPTIONS] PATH...\n       kraftlens COMMAND [OPTIONS] ..."
 )]
 struct Cli {

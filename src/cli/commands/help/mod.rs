@@ -118,7 +118,7 @@ pub(crate) fn command_help(program: &Command, name: &str, is_long: bool) -> Opti
 }
 
 fn options_help() -> String {
-    let page = GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).max_term_width(80);
+    let page = GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).term_width(80);
     let page = page.help_template("{all-args}\n").render_long_help().to_string();
     page.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
