@@ -44,7 +44,8 @@ fn plans(answers: &[Assessment]) -> String {
 fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let samples = subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
     let is_log_file = |path: &PathBuf| path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
-    let single_files = ["every-record", "transactions", "demo"].map(|name| walk(&crate::support::samples().join(name)));
+    let single_files = ["every-record", "transactions", "demo/controller-3001"]
+        .map(|name| walk(&crate::support::samples().join(name)));
     let single_files = single_files.into_iter().flatten().filter(is_log_file);
     let without_identity = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0");
     let single_files = single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
