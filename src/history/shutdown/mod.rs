@@ -29,7 +29,7 @@ const MAX_SCANNED_BATCHES: usize = 100_000;
 /// A run of brokers leaving at the end of a log, with none coming back up afterwards.
 ///
 /// A shutdown writes nearly the same records as an outage: brokers are fenced and partitions lose their leaders.
-/// [`Shutdown::stopped_entire_cluster`] tells them apart. The run begins after the last event that implies a
+/// `stopped_entire_cluster` tells them apart. The run begins after the last event that implies a
 /// running cluster: a broker that crashed while others served, one that registered, or one that was unregistered after
 /// leaving.
 #[derive(Clone, Debug, PartialEq, Eq)]
