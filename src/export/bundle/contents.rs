@@ -6,8 +6,8 @@ use crate::base::problem::{Code, Severity};
 use crate::evidence::{Node, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
-    BUNDLE_TOP_FILES, BUNDLED_USER_CONFIG_FILE, Log, LogFile, LogOptions, METADATA_DIR, SIDE_FILE_NAMES,
-    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
+    BUNDLE_TOP_FILES, BUNDLED_USER_CONFIG_FILE, Log, LogFile, LogOptions, SIDE_FILE_NAMES, SINGLE_FILES_SUFFIX,
+    ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
 };
 use crate::source::default_to_current_dir;
 use std::collections::BTreeMap;
@@ -71,9 +71,9 @@ impl BundleContents {
         let parts = contents.source_path_by_part.clone();
         let is_packed = |path: &Path| parts.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
         // A second copy beside the metadata directory would be taken for a fault of the node.
-        contents.source_path_by_part.retain(|(part, _), path| {
-            !matches!(part, PartKind::LogFile | PartKind::SideFile)
-                || !is_packed(&path.join("..")) && !is_packed(&path.with_file_name(METADATA_DIR))
+        contents.source_path_by_part.retain(|(_, place), _| {
+            let dir = place.parent().unwrap_or(place);
+            !(file_name(dir).ends_with(SINGLE_FILES_SUFFIX) && is_packed(&dir.with_extension("")))
         });
         evidence.read_errors.retain(|error| {
             !matches!(error.kind(), ErrorKind::NotMetadata { .. })

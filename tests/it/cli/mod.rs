@@ -1,4 +1,4 @@
-//! The binary as it is run: cleared environment, what it says on both streams, its exit status.
+//! The commands as they are run: what they say on both streams, and their exit status.
 
 pub(crate) mod commands;
 mod exit_status;

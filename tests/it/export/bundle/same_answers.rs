@@ -175,6 +175,16 @@ fn file_that_is_given_with_its_directory_raises_no_alarm() {
 }
 
 #[test]
+fn file_that_is_given_beside_a_metadata_directory_is_kept() {
+    let (temp, segment) = (tempfile::tempdir().unwrap(), samples().join("every-record/00000000000000000000.log"));
+    let [data, file, bundle] = ["data", "data/monday.log", "b.tgz"].map(|name| temp.path().join(name));
+    copy_dir(&case("disks/partition-without-topic-id/data"), &data);
+    std::fs::copy(segment, &file).unwrap();
+    assert_eq!(kraftlens(["bundle", arg(&data), arg(&file), "--out", arg(&bundle)]).status, 0);
+    assert_eq!(assess(&bundle).iter().map(|answer| answer.cluster.nodes.len()).sum::<usize>(), 2);
+}
+
+#[test]
 fn disk_that_is_in_two_bundles_counts_once() {
     let (temp, node) = (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1"));
     let bundles = ["d1", "d2"].map(|disk| pack(&node.join(disk), &temp.path().join(format!("{disk}.tgz")), false));
