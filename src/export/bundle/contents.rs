@@ -112,14 +112,18 @@ impl BundleContents {
             self.unformatted_and_first_dirs.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
         let mut config_dir = node.bundled_config_dir().map(Path::to_owned);
-        match (log.dir(), log.files().first()) {
+        let lacks_identity = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
+        // A fault of the log directory around a single file only shows with that directory.
+        let mut damaged = log.defects().stored().iter().flat_map(|defect| &defect.location.file);
+        let needs_dir = lacks_identity || damaged.any(|file| file.ends_with("bootstrap.checkpoint"));
+        let dir = log.dir().or_else(|| enclosing_metadata_dir(log.storage(), log.path()).filter(|_| needs_dir));
+        match (dir, log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
             (None, Some(file)) if node.log_dirs.is_empty() => config_dir = Some(self.add_single_file(log, file)),
             _ => {}
         }
-        if let Some(parent) = log.dir().and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
+        if let Some(parent) = dir.and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
             // Only its partitions may show that it is a log directory, and lacks its identity.
-            let lacks_identity = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
             let part = if lacks_identity { PartKind::LogDir } else { PartKind::TopLevelFiles };
             self.add(part, default_to_current_dir(&parent));
         }

@@ -44,6 +44,10 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let is_valid = match kind.filter(|_| !text.starts_with("${")) {
         _ if text.is_empty() => true,
         _ if bundle_masks_config(ConfigResourceType::BROKER, key, value) => false,
+        // No check judges a value with a variable, so the mask has to show that there was one.
+        _ if text.contains("${") && !NAMING_KEY.is_match(key) && !text.split(',').map(str::trim).all(is_harmless) => {
+            return Some(format!("${{{REDACTED}}}"));
+        }
         Some(Type::Int | Type::Short | Type::Long | Type::Double) => parse_java_double(text).is_some(),
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
         _ if is_list => return Some(mask_list(value, &is_harmless)),

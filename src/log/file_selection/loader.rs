@@ -16,7 +16,7 @@ use crate::log::discovery::file_type::{FileContent, classify};
 use crate::log::file::file_name;
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
-use crate::log::side_files::{SideFiles, is_data_partition};
+use crate::log::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
 use crate::source::{BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_REASON};
 use std::io;
@@ -215,7 +215,8 @@ impl LogLoader {
                     Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
                 })?);
         }
-        log.defects.push_all(log.dir().and_then(|dir| check_missing_meta_properties(&log.storage, dir)));
+        let side_dir = log.dir().or_else(|| enclosing_metadata_dir(&log.storage, &log.path));
+        log.defects.push_all(side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)));
         log.side_files = SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
         log.add_files(snapshot.into_iter().chain(segments).collect());
         Ok(log)

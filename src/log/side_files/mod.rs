@@ -124,7 +124,6 @@ impl SideFiles {
         let load_meta = |dir: &Path, defects: &mut Defects| {
             load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
         };
-        let is_single_file = dir.is_none();
         let Some(dir) = dir.or_else(|| enclosing_metadata_dir(storage, path)) else {
             let log_dir = path.parent().filter(|_| path.ends_with("bootstrap.checkpoint"));
             return Self { meta_properties: log_dir.and_then(|dir| load_meta(dir, defects)), ..Self::default() };
@@ -134,7 +133,7 @@ impl SideFiles {
         if let Some(file) = &meta_properties {
             check_meta_properties(file, defects);
         }
-        if let Some(log_dir) = log_dir.filter(|_| !is_single_file) {
+        if let Some(log_dir) = log_dir {
             load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
         }
         Self {

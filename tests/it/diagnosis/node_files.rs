@@ -45,6 +45,7 @@ fn invalid_value_is_not_quoted_and_stays_invalid_in_a_bundle() {
     let drill = Drill::healthy();
     let broker = drill.path("broker-4");
     drill.edit(CONFIG, |text| text + "\nlog.cleaner.min.cleanable.ratio=0.5f\ncompression.type=${env:CODEC}\n");
+    drill.edit(CONFIG, |text| text + "ssl.client.auth=${file:/my dir/a:b}\n");
     assert!(codes_also_in_bundle(&broker).is_empty());
     drill.edit(CONFIG, |text| text + "num.io.threads=8 # hunter2\n");
     assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);

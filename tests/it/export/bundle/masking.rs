@@ -141,7 +141,9 @@ fn report_and_export_do_not_depend_on_the_secrets() {
         batch[8..12].copy_from_slice(&length.to_be_bytes());
     }
     type Damage = fn(&mut Vec<u8>);
-    let damages: [(&str, Damage); 5] = [
+    let damages: [(&str, Damage); 7] = [
+        ("crc-mismatch", |batch| shorten(batch, 24)),
+        ("crc-mismatch", |batch| batch[66] ^= 1),
         ("not-a-batch", |batch| shorten(batch, 24)),
         ("cut-batch", |batch| shorten(batch, 14)),
         ("unsupported-magic", |batch| batch[16] = 1),
@@ -165,6 +167,7 @@ fn report_and_export_do_not_depend_on_the_secrets() {
             report_and_export(&dir, &temp.path().join("out"))
         });
         assert!(outputs[0][1].contains(&format!("\"{code}\"")), "{code}");
+        assert!(code != "crc-mismatch" || outputs[0][0].contains(code));
         assert_eq!(outputs[0], outputs[1]);
     }
 }

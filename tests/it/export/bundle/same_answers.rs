@@ -185,6 +185,12 @@ fn file_that_is_given_beside_a_metadata_directory_is_kept() {
 }
 
 #[test]
+fn single_file_shows_that_its_log_directory_has_no_identity() {
+    let file = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0").join("00000000000000000000.log");
+    assert_eq!(codes(&assess_path(&file)), ["no-identity"]);
+}
+
+#[test]
 fn disk_that_is_in_two_bundles_counts_once() {
     let (temp, node) = (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1"));
     let bundles = ["d1", "d2"].map(|disk| pack(&node.join(disk), &temp.path().join(format!("{disk}.tgz")), false));
