@@ -127,10 +127,10 @@ fn shell_commands_free_their_memory() {
     let path = large::write_snapshot(dir.path(), 200, 20);
     let path = path.to_str().unwrap();
     for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--untrusted"]] {
-        let command = kraftlens::internal::cli::InProcessCommand::new([&["shell", path], args].concat()).unwrap();
-        assert!(!command.run().unwrap()[0].is_empty(), "{args:?}");
+        let run = || kraftlens::internal::cli::run_in_process([&["shell", path], args].concat(), true);
+        assert!(!run().1.is_empty(), "{args:?}");
         let before = HEAP.current_usage();
-        command.run().unwrap();
+        run();
         let retained = HEAP.current_usage().saturating_sub(before);
         assert!(retained < 50_000, "{args:?} keeps {retained} bytes");
     }

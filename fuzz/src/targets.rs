@@ -284,15 +284,19 @@ fn assert_harmless(text: &str) {
     assert!(!acts, "a raw control character in {text:?}");
 }
 
+/// The stdout and stderr of a valid command line.
+#[cfg(feature = "cli")]
+fn run_on_terminal<'a>(args: impl IntoIterator<Item = &'a str>) -> [String; 2] {
+    let (_, out, err) = kraftlens::internal::cli::run_in_process(args, true);
+    let [out, err] = [out, err].map(|bytes| String::from_utf8(bytes).expect("UTF-8"));
+    assert!(!err.contains("\nUsage: ") && !err.starts_with("kraftlens: invalid value"), "{err}");
+    [out, err]
+}
+
 /// The audit and the other commands, on any records: text is harmless, JSON is valid, and passwords are masked. The
 /// first byte chooses the command, the second is the shape of the files.
 #[cfg(feature = "cli")]
 pub fn audit(data: &[u8]) {
-    use kraftlens::internal::cli::InProcessCommand;
-    use std::cell::OnceCell;
-    thread_local! {
-        static PARSED: [OnceCell<InProcessCommand>; COMMANDS.len()] = const { [const { OnceCell::new() }; COMMANDS.len()] };
-    }
     let [choice, shape, rest @ ..] = data else {
         return;
     };
@@ -300,8 +304,7 @@ pub fn audit(data: &[u8]) {
     let line = COMMANDS[choice];
     with_files(&make_files(*shape, &values), |dir| {
         let args = line.split(' ').map(|word| if word == "@" { dir.to_str().expect("a plain path") } else { word });
-        let printed = PARSED.with(|all| all[choice].get_or_init(|| InProcessCommand::new(args).expect(line)).run());
-        let [out, err] = printed.expect(line).map(|bytes| String::from_utf8(bytes).expect(line));
+        let [out, err] = run_on_terminal(args);
         let assert_json = |text: &str| {
             assert!(text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(), "{line}: {text}");
         };
@@ -340,17 +343,13 @@ pub fn report_export(data: &[u8]) {
     with_files(&make_files(shape, &parts(rest)), |dir| {
         let out = dir.with_file_name("tables");
         let [dir, out] = [dir, &out].map(|path| path.to_str().expect("a plain path"));
-        let run = |args: &[&str]| {
-            let printed = kraftlens::internal::cli::InProcessCommand::new(args.iter().copied()).and_then(|it| it.run());
-            printed.expect("valid arguments").map(|bytes| String::from_utf8(bytes).expect("UTF-8"))
-        };
-        let [page, _] = run(&["report", dir, "--out", "-"]);
+        let [page, _] = run_on_terminal(["report", dir, "--out", "-"]);
         assert_harmless(&page);
         for rest in page.split('<').skip(1) {
             let tag = rest.trim_start_matches('/').split([' ', '>']).next().unwrap_or_default();
             assert!(TAGS.split(' ').any(|known| known == tag), "<{tag}> in {page}");
         }
-        let [summary, err] = run(&["export", dir, "--out", out, "--cluster-id", "c"]);
+        let [summary, err] = run_on_terminal(["export", dir, "--out", out, "--cluster-id", "c"]);
         let _ = std::fs::remove_dir_all(out);
         assert!(page.is_empty() || !summary.is_empty() || err.contains("--cluster-id"), "{err}");
     });

@@ -72,7 +72,7 @@ fn command() -> clap::Command {
 }
 
 pub use commands::help::pages as help_pages;
-pub use in_process::{InProcessCommand, run_in_process};
+pub use in_process::run_in_process;
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
@@ -85,15 +85,13 @@ pub fn main() -> ExitCode {
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);
-    ExitCode::from(run(std::env::args_os(), &mut console, true))
+    ExitCode::from(run(&mut command(), std::env::args_os().collect(), &mut console, true))
 }
 
-fn run(args: impl IntoIterator<Item = OsString>, console: &mut Console<'_>, exits_after_command: bool) -> u8 {
-    let args: Vec<OsString> = args.into_iter().collect();
+fn run(program: &mut clap::Command, args: Vec<OsString>, console: &mut Console<'_>, exits_after_command: bool) -> u8 {
     let tokens: Vec<String> = args.iter().skip(1).map(|arg| arg.to_string_lossy().into()).collect();
-    let program = command();
     let name = tokens.iter().find(|token| program.find_subcommand(token).is_some()).map_or("", String::as_str);
-    let matches = program.try_get_matches_from(args);
+    let matches = program.try_get_matches_from_mut(args);
     let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,

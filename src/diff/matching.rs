@@ -9,6 +9,9 @@ use rayon::prelude::*;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+/// Fewer are not worth waking another thread.
+pub(super) const MIN_ITEMS_PER_TASK: usize = 64;
+
 /// An object in one state or in both.
 pub(super) struct ObjectPair<'a> {
     pub(super) id: Id,
@@ -78,7 +81,7 @@ impl<'a> ImagePair<'a> {
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {
         let parts = |image: &'a Image| {
-            let ids = ids_in_image(image, kind).into_par_iter();
+            let ids = ids_in_image(image, kind).into_par_iter().with_min_len(MIN_ITEMS_PER_TASK);
             let mut parts: Vec<_> =
                 ids.filter_map(|id| find_data_in_image(image, &id).map(|part| (id, part))).collect();
             parts.sort_by(|(a, _), (b, _)| a.cmp(b));
@@ -126,7 +129,11 @@ impl<'a> ImagePair<'a> {
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
         let all: Vec<TopicPair<'a>> = old.chain(new).collect();
-        let mut all: Vec<TopicPair<'a>> = all.into_par_iter().filter(|pair| !self.is_unchanged_topic(*pair)).collect();
+        let mut all: Vec<TopicPair<'a>> = all
+            .into_par_iter()
+            .with_min_len(MIN_ITEMS_PER_TASK)
+            .filter(|pair| !self.is_unchanged_topic(*pair))
+            .collect();
         // A removed and an added topic with the same name are one recreated topic.
         let removed = all.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
         let mut removed: HashMap<&str, &Arc<Topic>> = removed.map(|topic| (&**topic.name(), topic)).collect();

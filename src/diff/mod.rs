@@ -145,15 +145,15 @@ fn for_each_difference<T: Send, E>(
     let mut compared: Vec<Option<T>> = Vec::new();
     loop {
         let round: Vec<ObjectPair<'_>> = pairs.by_ref().take(PAIRS_PER_ROUND).collect();
-        let (is_last, ready) = (round.is_empty(), std::mem::take(&mut compared));
+        let mut ready = std::mem::take(&mut compared).into_iter().flatten();
+        if round.is_empty() {
+            return ready.try_for_each(emit);
+        }
         // The next round is compared while this one is reported.
         rayon::in_place_scope(|scope| {
             scope.spawn(|_| compared = round.into_par_iter().map(|pair| compare_pair(pair, states, map)).collect());
-            ready.into_iter().flatten().try_for_each(&mut *emit)
+            ready.try_for_each(&mut *emit)
         })?;
-        if is_last {
-            return Ok(());
-        }
     }
 }
 

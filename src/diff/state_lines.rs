@@ -31,8 +31,11 @@ pub fn write_state_lines<E>(
     let kinds = sorted_by_key(compared_kinds().filter(|kind| selection.can_select(*kind)), |kind| kind.name());
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.
-        let mut objects: Vec<(Box<str>, Id)> =
-            ids_in_image(image, kind).into_par_iter().map(|id| (object_label(image, &id).into(), id)).collect();
+        let mut objects: Vec<(Box<str>, Id)> = ids_in_image(image, kind)
+            .into_par_iter()
+            .with_min_len(super::matching::MIN_ITEMS_PER_TASK)
+            .map(|id| (object_label(image, &id).into(), id))
+            .collect();
         objects.par_sort_unstable();
         let mut runs = objects.chunk_by(|(a, _), (b, _)| a == b).peekable();
         while runs.peek().is_some() {

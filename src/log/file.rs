@@ -2,7 +2,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
-use crate::source::BufferId;
+use crate::source::{BufferId, Bytes};
 use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
@@ -174,6 +174,7 @@ pub struct LogFile {
     pub size: u64,
     /// The buffer that holds its bytes.
     pub(crate) buffer: BufferId,
+    pub(crate) bytes: Arc<Bytes>,
     /// Its index range in the batch table.
     pub(crate) batch_indexes: std::ops::Range<usize>,
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.

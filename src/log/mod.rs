@@ -397,7 +397,7 @@ impl Log {
     pub(crate) fn batch(&self, index: usize) -> Option<Batch<'_>> {
         let entry = self.batch_entries.get(index)?;
         let file = self.files.get(entry.file_index as usize)?;
-        let header = entry.header(self.buffers.bytes(file.buffer))?;
+        let header = entry.header(&file.bytes)?;
         Some(Batch { log: self, file, entry, index, header })
     }
 
@@ -483,7 +483,7 @@ impl Log {
         if parser.buffer != reference.buffer() {
             return None;
         }
-        let (bytes, start) = batch.entry.record_buffer_and_start(&self.buffers);
+        let (bytes, start) = batch.entry.record_buffer_and_start(batch.record_buffer_bytes());
         let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
         parser.read(bytes, position)
     }

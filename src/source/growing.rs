@@ -45,7 +45,7 @@ impl GrowingFile {
         let from = source.bytes(buffer).len() as u64;
         let missing = usize::try_from(self.size_at_open.saturating_sub(from)).unwrap_or(usize::MAX);
         self.file.seek(SeekFrom::Start(from))?;
-        match source.buffers.get(buffer.0 as usize) {
+        match source.buffers.get(buffer.0 as usize).map(|bytes| &**bytes) {
             Some(Bytes::Growing(growing)) if growing.spare_capacity() >= missing => growing.append(missing, |spare| {
                 let read = fill(&mut self.file, spare)?;
                 Ok(complete_length(&spare[..read]))

@@ -97,7 +97,7 @@ impl std::fmt::Debug for Bytes {
 /// All bytes read so far.
 #[derive(Debug, Default)]
 pub struct SourceBuffers {
-    buffers: boxcar::Vec<Bytes>,
+    buffers: boxcar::Vec<Arc<Bytes>>,
 }
 
 impl SourceBuffers {
@@ -107,13 +107,18 @@ impl SourceBuffers {
     }
 
     fn push(&self, bytes: Bytes) -> BufferId {
-        BufferId(u32::try_from(self.buffers.push(bytes)).unwrap_or(u32::MAX))
+        BufferId(u32::try_from(self.buffers.push(Arc::new(bytes))).unwrap_or(u32::MAX))
     }
 
     /// The bytes of a buffer; empty for an unknown id.
     #[inline]
     pub fn bytes(&self, buffer: BufferId) -> &[u8] {
         self.buffers.get(buffer.0 as usize).map_or(&[], |bytes| bytes)
+    }
+
+    /// Like [`Self::bytes`], for a caller that keeps them instead of looking them up each time.
+    pub(crate) fn share(&self, buffer: BufferId) -> Arc<Bytes> {
+        self.buffers.get(buffer.0 as usize).map_or_else(|| Arc::new(Bytes::Owned([].into())), Arc::clone)
     }
 }
 

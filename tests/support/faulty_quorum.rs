@@ -174,7 +174,7 @@ pub(crate) fn metadata_dir(log_dir: &Path) -> PathBuf {
 }
 
 pub(crate) fn contains(bytes: &[u8], part: &[u8]) -> bool {
-    bytes.windows(part.len()).any(|window| window == part)
+    memchr::memmem::find(bytes, part).is_some()
 }
 
 /// The answer for the cluster of node directories in `root`.

@@ -19,8 +19,10 @@ pub(super) struct PartitionScan<'a> {
 pub(super) fn scan<'a>(context: &Context<'a>, options: &'a AuditOptions) -> PartitionScan<'a> {
     /// Each chunk lists its own first violations of every rule.
     const CHUNKS_PER_THREAD: usize = 8;
+    const MIN_CHUNK_PARTITIONS: usize = 64;
     let topics: Vec<&'a Arc<Topic>> = context.image().topics().sorted_by_name().collect();
-    let chunk_size = topics.len().div_ceil(rayon::current_num_threads() * CHUNKS_PER_THREAD).max(1);
+    let max_chunks = context.image().topics().partition_count() / MIN_CHUNK_PARTITIONS + 1;
+    let chunk_size = topics.len().div_ceil(max_chunks.min(rayon::current_num_threads() * CHUNKS_PER_THREAD)).max(1);
     let chunks: Vec<_> = topics.par_chunks(chunk_size).map(|topics| scan_topics(context, options, topics)).collect();
     chunks.into_iter().reduce(PartitionScan::merge).unwrap_or_default()
 }

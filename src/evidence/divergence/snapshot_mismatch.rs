@@ -41,13 +41,21 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
             }
         }
     }
-    let read = |(node, path): (NodeIndex, Arc<Path>)| {
-        let state = State::read(Arc::new(Log::open(&path, cluster.nodes[node].log.options()).ok()?));
-        (!state.defects().has_damage_errors()).then_some(((node, path), state))
+    let open = |(node, path): (NodeIndex, Arc<Path>)| {
+        let log = Log::open(&path, cluster.nodes[node].log.options()).ok()?;
+        Some(((node, path), log))
+    };
+    let read = |(file, log)| {
+        Some((file, State::read(Arc::new(log)))).filter(|(_, state)| !state.defects().has_damage_errors())
     };
     let mut mismatches = Vec::new();
     for files in by_id.into_values().filter(|files| files.len() > 1) {
-        let mut readable = files.into_iter().filter_map(read);
+        let logs: Vec<_> = files.into_iter().filter_map(open).collect();
+        // Nodes of one release mostly write the same records in the same order, and then no replay is needed.
+        if logs.windows(2).all(|pair| record_values(&pair[0].1).eq(record_values(&pair[1].1))) {
+            continue;
+        }
+        let mut readable = logs.into_iter().filter_map(read);
         let Some((first, expected)) = readable.next() else { continue };
         for (other, state) in readable {
             let mut mismatch = SnapshotMismatch {
@@ -66,4 +74,9 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
         }
     }
     mismatches
+}
+
+fn record_values(log: &Log) -> impl Iterator<Item = Option<&[u8]>> {
+    let batches = log.batches().filter(|batch| !batch.header.is_control());
+    batches.flat_map(|batch| batch.records()).map(|record| record.ok()?.value)
 }

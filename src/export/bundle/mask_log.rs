@@ -88,11 +88,11 @@ fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, bat
 }
 
 fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw: &[u8], schemas: &Schemas) -> Vec<u8> {
-    let (buffer, start) = entry.record_buffer_and_start(&file.source);
+    let (buffer, start) = entry.record_buffer_and_start(file.source.bytes(entry.record_buffer));
     let original = &buffer[start..];
     let mut out = [&raw[..HEADER_SIZE], original].concat();
     let mut masker = Masker { original, masked: &mut out[HEADER_SIZE..], schemas };
-    for record in entry.records(&file.source, header) {
+    for record in entry.records(buffer, header) {
         match record {
             Ok(record) => masker.mask_record(&record, header.is_control()),
             Err(error) => {

@@ -6,7 +6,7 @@ use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::log::Log;
 use crate::log::file::LogFile;
-use crate::source::{BufferId, SourceBuffers};
+use crate::source::BufferId;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -82,9 +82,8 @@ impl BatchEntry {
         BatchHeader::parse_any_magic(slice_or_empty(file, self.position.0, self.end_position().0)).ok()
     }
 
-    /// Returns the record buffer up to the end of the batch, and the position of the first record.
-    pub(crate) fn record_buffer_and_start<'a>(&self, source: &'a SourceBuffers) -> (&'a [u8], usize) {
-        let bytes = source.bytes(self.record_buffer);
+    /// Returns the `bytes` of the record buffer up to the end of the batch, and the position of the first record.
+    pub(crate) fn record_buffer_and_start<'a>(&self, bytes: &'a [u8]) -> (&'a [u8], usize) {
         if self.has_flag(Self::DECOMPRESSED) {
             return (bytes, 0);
         }
@@ -93,9 +92,9 @@ impl BatchEntry {
     }
 
     /// Iterates over the records of the batch that has this header.
-    pub(crate) fn records<'a>(&self, source: &'a SourceBuffers, header: &BatchHeader) -> Records<'a> {
+    pub(crate) fn records<'a>(&self, record_buffer: &'a [u8], header: &BatchHeader) -> Records<'a> {
         let parser = RecordParser::new(header, self.record_buffer);
-        let (bytes, start) = self.record_buffer_and_start(source);
+        let (bytes, start) = self.record_buffer_and_start(record_buffer);
         if self.has_flag(Self::DECOMPRESSION_FAILED) || header.magic < 2 {
             return Records::not_decompressed(parser, start);
         }
@@ -129,7 +128,7 @@ impl<'a> Batch<'a> {
 
     /// Its bytes as they are in the file.
     pub fn bytes(&self) -> &'a [u8] {
-        slice_or_empty(self.log.buffers.bytes(self.file.buffer), self.entry.position.0, self.entry.end_position().0)
+        slice_or_empty(&self.file.bytes, self.entry.position.0, self.entry.end_position().0)
     }
 
     /// Recomputes the CRC.
@@ -174,6 +173,10 @@ impl<'a> Batch<'a> {
         self.entry.record_buffer
     }
 
+    pub(crate) fn record_buffer_bytes(&self) -> &'a [u8] {
+        if self.is_decompressed() { self.log.buffers.bytes(self.entry.record_buffer) } else { &self.file.bytes }
+    }
+
     /// Whether it is compressed and could be decompressed.
     pub(crate) fn is_decompressed(&self) -> bool {
         self.entry.has_flag(BatchEntry::DECOMPRESSED)
@@ -183,7 +186,7 @@ impl<'a> Batch<'a> {
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
         let from = record.reference.position().0;
         slice_or_empty(
-            self.entry.record_buffer_and_start(&self.log.buffers).0,
+            self.entry.record_buffer_and_start(self.record_buffer_bytes()).0,
             from,
             from.saturating_add(record.length.into()),
         )
@@ -191,7 +194,7 @@ impl<'a> Batch<'a> {
 
     /// Iterates over the records. See [`Records`] for how errors are handled.
     pub fn records(&self) -> Records<'a> {
-        self.entry.records(&self.log.buffers, &self.header)
+        self.entry.records(self.record_buffer_bytes(), &self.header)
     }
 
     /// Its file, position and base offset.

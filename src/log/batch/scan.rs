@@ -186,7 +186,7 @@ impl ScannedFile {
     }
 
     pub(crate) fn records(&self, entry: &BatchEntry) -> Option<Records<'_>> {
-        Some(entry.records(&self.source, &entry.header(self.bytes())?))
+        Some(entry.records(self.source.bytes(entry.record_buffer), &entry.header(self.bytes())?))
     }
 
     /// The batches that the trust mode allows to apply.

@@ -259,8 +259,18 @@ impl Log {
                 (file.size, file.tail_start, file.batch_indexes.end) = (size, tail_start, batch_indexes.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
-                let file =
-                    LogFile { path, kind, size, buffer, batch_indexes, tail_start, last_contained_time, has_footer };
+                let bytes = self.buffers.share(buffer);
+                let file = LogFile {
+                    path,
+                    kind,
+                    size,
+                    buffer,
+                    bytes,
+                    batch_indexes,
+                    tail_start,
+                    last_contained_time,
+                    has_footer,
+                };
                 self.files.push(file);
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));

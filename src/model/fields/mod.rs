@@ -362,17 +362,18 @@ impl Kind {
 
     /// Looks up a field, ignoring case, hyphens and underscores: `min-isr` finds `minIsr`.
     pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
-        let wanted = normalize_name(name);
-        self.fields().find(|field| normalize_name(field.name) == wanted).ok_or_else(|| {
-            let distance = |f: &Field| Some((distance_if_similar(&wanted, &normalize_name(f.name))?, f.name));
+        let wanted: String = normalize_name(name).collect();
+        self.fields().find(|field| normalize_name(field.name).eq(wanted.chars())).ok_or_else(|| {
+            let distance =
+                |f: &Field| Some((distance_if_similar(&wanted, &String::from_iter(normalize_name(f.name)))?, f.name));
             let nearest = self.fields().filter_map(distance).min_by_key(|(edits, _)| *edits).map(|(_, name)| name);
             UnknownField { kind: self, name: name.to_owned(), nearest }
         })
     }
 }
 
-fn normalize_name(name: &str) -> String {
-    name.chars().filter(|c| !matches!(c, '-' | '_')).flat_map(char::to_lowercase).collect()
+fn normalize_name(name: &str) -> impl Iterator<Item = char> {
+    name.chars().filter(|c| !matches!(c, '-' | '_')).map(|c| c.to_ascii_lowercase())
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -407,7 +408,7 @@ mod tests {
             let mut seen = HashSet::new();
             for field in kind.fields() {
                 let name = field.name;
-                assert!(seen.insert(normalize_name(name)), "{kind} has two fields {name}");
+                assert!(seen.insert(String::from_iter(normalize_name(name))), "{kind} has two fields {name}");
                 assert_eq!(kind.field(name), Ok(field));
                 assert!(!field.description.is_empty(), "{name}");
                 assert!(name.chars().all(|c| c.is_ascii_alphanumeric()), "{name}");

@@ -37,7 +37,7 @@ const BUDGET_PER_INPUT_BYTE: u64 = 128;
 pub(crate) const BUNDLE_COMMENT: &[u8] = b"kraftlens bundle";
 /// The initial budget for probing the start of deflated members.
 const INITIAL_PROBE_BUDGET: u64 = 1 << 30;
-/// Bytes of a pipe needed to detect its format, including a tar header inside a gzip.
+/// Bytes needed to detect a format, including a tar header inside a gzip.
 const SNIFF_BYTES: usize = 4 << 10;
 /// Enough bytes to decompress a tar header from zstd, which decodes only whole blocks of up to 128 KiB.
 const ZSTD_SNIFF_BYTES: usize = 129 << 10;
@@ -146,8 +146,8 @@ fn is_tar(bytes: &[u8]) -> bool {
 /// Whether a file is an archive that can be opened, by its content.
 pub(super) fn is_archive(path: &Path) -> bool {
     let mut head = Vec::new();
-    let read = std::fs::File::open(path).and_then(|f| f.take(ZSTD_SNIFF_BYTES as u64).read_to_end(&mut head));
-    read.is_ok() && ArchiveFormat::detect(&head).is_some()
+    let read = std::fs::File::open(path).and_then(|f| f.take(SNIFF_BYTES as u64).read_to_end(&mut head));
+    read.is_ok() && (Compression::detect(&head).is_some() || ArchiveFormat::detect(&head).is_some())
 }
 
 impl Archive {

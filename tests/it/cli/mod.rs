@@ -41,7 +41,7 @@ pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Ru
     let (status, out, err) = if IN_PROCESS.split(' ').any(|name| args.first().is_some_and(|first| first == name))
         && !args.iter().any(is_pipe)
     {
-        let (status, out, err) = run_in_process(args);
+        let (status, out, err) = run_in_process(args, false);
         (status.into(), out, err)
     } else {
         let Output { status, stdout, stderr } = command().args(args).output().unwrap();

@@ -385,7 +385,7 @@ fn hostile_names_stay_data() {
 fn single_thread_pool_does_not_deadlock() {
     let (dir, out) = (write_hostile_cluster(), tempdir().unwrap());
     let args = ["export", arg(dir.path()), "--out", arg(out.path())];
-    let export = || kraftlens::internal::cli::InProcessCommand::new(args).and_then(|command| command.run()).is_ok();
+    let export = || kraftlens(args).status == 0;
     assert!(rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap().install(export));
     assert_eq!(rows(&out, "topics").len(), HOSTILE_NAMES.len());
 }

@@ -7,6 +7,7 @@ use crate::support::faulty_quorum::{
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::diagnosis::Scope;
 use kraftlens::internal::plan::{Assessment, Safety};
+use rayon::prelude::*;
 use std::fs;
 use std::path::Path;
 
@@ -107,7 +108,7 @@ fn check(scenario: Scenario) -> Result<(), String> {
 #[test]
 fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
     let check = |scenario: Scenario| Some(format!("{}: {}", scenario.name(), check(scenario).err()?));
-    let failures: Vec<String> = Scenario::all().into_iter().filter_map(check).collect();
+    let failures: Vec<String> = Scenario::all().into_par_iter().filter_map(check).collect();
     assert!(failures.is_empty(), "{} plans fail:\n{}", failures.len(), failures.join("\n"));
 }
 

@@ -4,6 +4,7 @@ use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::run_json;
 use crate::support::{all_cases, copy_dir, samples, subdirs};
+use rayon::prelude::*;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -83,7 +84,7 @@ fn every_case_gets_one_answer() {
     let mut all: Vec<PathBuf> = all_cases().iter().flat_map(|case| inputs(case)).collect();
     all.extend(inputs(&samples().join("demo")));
     assert!(all.iter().any(|input| input.ends_with("quorum/empty-disk-beside-a-lagging-one")));
-    let failures = all.iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
+    let failures = all.par_iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
     let failures: Vec<String> = failures.map(|(input, how)| format!("{}: {how:?}", input.display())).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

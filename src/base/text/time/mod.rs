@@ -155,8 +155,8 @@ pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
         let offset = parsed.offset().or((zone_name == "UTC").then_some(0))?;
         Some(parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis() - i64::from(offset) * 1000)
     };
-    let with_clock = |clock| parse(clock, "").or_else(|| parse(clock, "%#z"));
-    let millis = parse("", "").or_else(|| ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock));
+    let with_clock = |clock| parse(clock, "%#z").or_else(|| parse(clock, ""));
+    let millis = ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock).or_else(|| parse("", ""));
     // chrono would take 26-01-02 for the year 26.
     millis.filter(|_| text.find('-') == Some(4)).map(Timestamp)
 }

@@ -2,6 +2,8 @@
 
 use foldhash::HashMap;
 
+const LOW_ID_COUNT: usize = 1024;
+
 /// Low ids, the only ones in most clusters, are indexed directly.
 #[derive(Debug)]
 pub(crate) struct BrokerMap<T> {
@@ -11,15 +13,14 @@ pub(crate) struct BrokerMap<T> {
 
 impl<T> Default for BrokerMap<T> {
     fn default() -> Self {
-        const LOW_ID_COUNT: usize = 1024;
-        Self { low_ids: std::iter::repeat_with(|| None).take(LOW_ID_COUNT).collect(), other_ids: HashMap::default() }
+        Self { low_ids: Vec::new(), other_ids: HashMap::default() }
     }
 }
 
 impl<T> BrokerMap<T> {
     #[inline]
     pub(crate) fn get(&self, id: i32) -> Option<&T> {
-        match usize::try_from(id).ok().and_then(|index| self.low_ids.get(index)) {
+        match self.low_ids.get(id as usize) {
             Some(slot) => slot.as_ref(),
             None => self.other_ids.get(&id),
         }
@@ -31,7 +32,11 @@ impl<T> BrokerMap<T> {
     where
         T: Default,
     {
-        match usize::try_from(id).ok().and_then(|index| self.low_ids.get_mut(index)) {
+        let index = id as usize;
+        if index >= self.low_ids.len() && index < LOW_ID_COUNT {
+            self.low_ids.resize_with(index + 1, || None);
+        }
+        match self.low_ids.get_mut(index) {
             Some(slot) => slot.get_or_insert_default(),
             None => self.other_ids.entry(id).or_default(),
         }

@@ -28,7 +28,7 @@ const MIN_FAILED_EPOCHS_AT_FIRST_START: i32 = 15;
 const MIN_FAILED_EPOCHS_AFTER_SHUTDOWN: i32 = 300;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some(file) = context.quorum_state() else { return };
+    let Some(file) = context.quorum_state().filter(|file| file.leader_id.0 < 0) else { return };
     // The log may have lost its end.
     let epochs = context.log().side_files().leader_epochs.iter().flat_map(|file| &file.entries);
     let last = epochs.map(|(epoch, _)| epoch.0).fold(context.image().provenance().epoch.0.max(0), i32::max);
@@ -40,7 +40,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         _ => MIN_FAILED_EPOCHS,
     };
-    if file.leader_id.0 >= 0 || failed < threshold {
+    if failed < threshold {
         return;
     }
     violations.set_summary_if_one(match last {
