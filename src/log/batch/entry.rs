@@ -104,8 +104,7 @@ impl BatchEntry {
 
 /// The bytes `from..to`; empty if they are out of bounds.
 pub(crate) fn slice_or_empty(bytes: &[u8], from: u64, to: u64) -> &[u8] {
-    let range = usize::try_from(from).ok().zip(usize::try_from(to).ok());
-    range.and_then(|(from, to)| bytes.get(from..to)).unwrap_or_default()
+    if from.max(to) <= bytes.len() as u64 { bytes.get(from as usize..to as usize).unwrap_or_default() } else { &[] }
 }
 
 /// A record batch of a segment or snapshot.

@@ -87,8 +87,7 @@ impl Layout {
             if request.are_details_expanded { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
         let body = height - 2 - tabs - time - banner;
         let [header, tabs, banner, body, time, keys] =
-            Split::vertical([1, tabs, banner, body, time, 1].map(Constraint::Length))
-                .areas(Rect::new(0, 0, width, height));
+            [1, tabs, banner, body, time, 1].map(take_rows(Rect::new(0, 0, width, height)));
         let wanted = request.panel_lines.iter().enumerate().map(|(index, lines)| match lines {
             0 if index == request.active_panel => bordered_height(1),
             0 if !request.is_overview => 1,
@@ -111,6 +110,15 @@ impl Layout {
     }
 }
 
+/// Hands out an area from the top, so many lines at each call, for as long as there are any.
+fn take_rows(mut rest: Rect) -> impl FnMut(u16) -> Rect {
+    move |height| {
+        let taken = Rect { height: height.min(rest.height), ..rest };
+        rest = Rect { y: taken.bottom(), height: rest.height - taken.height, ..rest };
+        taken
+    }
+}
+
 /// The height of a panel with its borders; 0 without content.
 fn bordered_height(lines: usize) -> u16 {
     if lines == 0 { 0 } else { lines.min(1000) as u16 + 2 }
@@ -124,7 +132,7 @@ fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutReque
     let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
     let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded { 0 } else { spare.min(filler_panels) };
     let height = body.height - spare;
-    let [body, spare] = Split::vertical([height, spare].map(Constraint::Length)).areas(body);
+    let [body, spare] = [height, spare].map(take_rows(body));
     let panels = match request.detail_placement {
         _ if request.is_overview => height * u16::from(!request.are_details_expanded),
         DetailPlacement::Beside { width_percent: percent, .. } if is_beside => {
@@ -142,7 +150,7 @@ fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutReque
         _ if wanted + MIN_PANEL_HEIGHT <= height => wanted,
         _ => height,
     };
-    let [panels, detail] = Split::vertical([panels, height - panels].map(Constraint::Length)).areas(body);
+    let [panels, detail] = [panels, height - panels].map(take_rows(body));
     (panels, detail, spare)
 }
 
@@ -152,7 +160,7 @@ fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
     if let Some(row) = (0..wanted.len()).rev().filter(|row| heights[*row] > 0).max_by_key(|row| wanted[*row]) {
         heights[row] += spare;
     }
-    Split::vertical(heights.into_iter().map(Constraint::Length)).split(area).to_vec()
+    heights.into_iter().map(take_rows(area)).collect()
 }
 
 /// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.

@@ -31,6 +31,10 @@ pub fn parse_properties(text: &str) -> Result<BTreeMap<String, String>, String> 
 
 /// Unescapes up to the first unescaped terminator.
 fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Result<(String, &str), String> {
+    if !text.contains('\\') {
+        let (plain, rest) = text.split_at(text.find(is_terminator).unwrap_or(text.len()));
+        return Ok((plain.to_owned(), rest));
+    }
     let mut out = Vec::new();
     let mut chars = text.chars();
     loop {
