@@ -48,8 +48,11 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
     }
     let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
     let (mapped, controllers) = (BTreeSet::from_iter(mapped), BTreeSet::from_iter(controllers));
-    if let Some(name) = own.iter().chain(&advertised).chain(&controllers).find(|name| !mapped.contains(*name)) {
-        return Some(format!("{PROTOCOL_MAP} has no protocol for the listener {name}"));
+    let between_brokers = names(INTER_BROKER[0]).map(|names| names.concat());
+    if let Some(name) =
+        own.iter().chain(&advertised).chain(&controllers).chain(&between_brokers).find(|name| !mapped.contains(*name))
+    {
+        return Some(format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}"));
     }
     let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
     // Here Kafka compares the names as they are written with the upper-case names of the listeners.

@@ -96,6 +96,23 @@ pub(crate) fn static_value_error(definition: &ConfigKey, value: &str, release: R
         return None;
     }
     find_value_error(definition, value, &Validator::for_broker(definition.name, Some(release)))
+        .or_else(|| empty_entry_error(definition, value, release))
+}
+
+// Kafka: ConfigDef.ValidList, which checks every list from 4.2 on (KIP-1161), and ControllerQuorumBootstrapServersValidator.
+fn empty_entry_error(definition: &ConfigKey, value: &str, release: Release) -> Option<String> {
+    const REQUIRED: [&str; 6] =
+        ["listeners", "advertised.listeners", "controller.listener.names", "log.dir", "log.dirs", "process.roles"];
+    let name = definition.name;
+    let is_checked = release >= Release::new(4, 2) || name == "controller.quorum.bootstrap.servers";
+    let is_required =
+        REQUIRED.contains(&name) || name.ends_with(".assignors") || name.ends_with(".rebalance.protocols");
+    let reason = match value.trim() {
+        "" if is_required => "it must not be empty",
+        list if list.contains(',') && list.split(',').any(|entry| entry.trim().is_empty()) => "it has a comma too many",
+        _ => return None,
+    };
+    (is_checked && definition.kind == Type::List).then(|| reason.to_owned())
 }
 
 /// Whether the default of a broker config has this word, or some release allows it there, in any case.
@@ -258,6 +275,24 @@ mod tests {
             }
             let known = Validator::for_topic(name) != Validator::Anything || name.ends_with(".throttled.replicas");
             assert_eq!(config.has_validator, known, "{name}");
+        }
+    }
+
+    /// As the `ConfigDef` of 3.9.2, 4.1.1, 4.2.0 and 4.4.0 judged them.
+    #[test]
+    fn empty_list_entries_are_refused_from_4_2() {
+        for (key, value, expected) in [
+            ("log.dirs", "/a,", [false, true]),
+            ("listeners", "A://:1, ,B://:2", [false, true]),
+            ("advertised.listeners", "", [false, true]),
+            ("group.consumer.assignors", "", [false, true]),
+            ("controller.quorum.bootstrap.servers", "a:1,", [true, true]),
+            ("metric.reporters", "", [false, false]),
+            ("listener.security.protocol.map", "A:SSL,", [false, false]),
+        ] {
+            let definition = exact_definition(Scope::Broker, key).unwrap();
+            let is_refused = |minor| static_value_error(definition, value, Release::new(4, minor)).is_some();
+            assert_eq!([1, 2].map(is_refused), expected, "{key}={value}");
         }
     }
 }

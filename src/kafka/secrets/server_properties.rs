@@ -61,7 +61,7 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
 fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
     let plain_count = list.split(',').take_while(|entry| is_harmless(entry.trim())).count();
     let mask = |(index, entry): (usize, &str)| match entry.split_once('#') {
-        _ if index < plain_count => entry.to_owned(),
+        _ if index < plain_count || entry.is_empty() => entry.to_owned(),
         _ if index > plain_count => REDACTED.to_owned(),
         // The remark breaks the value, and the checks need to see that.
         Some((value, _)) if is_harmless(value.trim()) => format!("{value}#"),

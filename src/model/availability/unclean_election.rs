@@ -1,8 +1,8 @@
 //! Whether the controller holds an unclean election when no replica with all records is left.
 
 use crate::image::{Image, Topic};
-use crate::kafka::levels::METADATA_VERSION;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
+use crate::model::nodes::max_metadata_version;
 
 /// The config key, which is the same for topics and brokers.
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
@@ -27,9 +27,16 @@ impl<'a> UncleanElectionPolicy<'a> {
         let leader = image.quorum().leader_history().last().map_or(-1, |last| last.leader.0);
         let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
         let source = first.as_ref().map(|setting| setting.source);
+        let record = image
+            .cluster()
+            .controllers()
+            .get(&leader)
+            .and_then(|node| image.records().controller_record(node.registration));
         Self {
             image,
-            is_config_honored: max_metadata_version(image, leader).is_none_or(|level| level >= KAFKA_3_9_MAX_LEVEL),
+            is_config_honored: record
+                .and_then(|record| max_metadata_version(&record))
+                .is_none_or(|level| level >= KAFKA_3_9_MAX_LEVEL),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -53,11 +60,4 @@ impl<'a> UncleanElectionPolicy<'a> {
 
 fn is_true(text: &str) -> bool {
     text.trim().eq_ignore_ascii_case("true")
-}
-
-/// The newest metadata.version that a controller supports, when it is registered.
-fn max_metadata_version(image: &Image, controller: i32) -> Option<i16> {
-    let registration = image.cluster().controllers().get(&controller)?.registration;
-    let record = image.records().controller_record(registration)?;
-    record.features.iter().find(|feature| feature.name == *METADATA_VERSION).map(|range| range.max_supported_version)
 }

@@ -16,7 +16,7 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// For a step of the follower that prints nothing to wait for.
-const SETTLE_TIME: Duration = Duration::from_secs(3);
+const SILENT_STEP_TIME: Duration = Duration::from_secs(3);
 
 /// A node that writes records, one a batch.
 struct Writer {
@@ -148,7 +148,7 @@ fn appended_records_are_printed() {
     node.write(&topic("payments", 2));
     follower.wait_for("payments");
     node.write(&no_op());
-    std::thread::sleep(SETTLE_TIME);
+    std::thread::sleep(SILENT_STEP_TIME);
     let (rest, status) = follower.interrupt();
     // Records of an idle cluster are told together, at the end too.
     assert_eq!(status, Some(0));
@@ -160,7 +160,7 @@ fn follow_ends_at_to_offset() {
     let mut node = Writer::new(&[topic("orders", 1), no_op()]);
     let args = ["records", "--format", "jsonl", "--from", "end", "--to", "3"];
     let mut follower = Follower::start(&args, node.dir.path());
-    std::thread::sleep(SETTLE_TIME);
+    std::thread::sleep(SILENT_STEP_TIME);
     for value in ["1", "2", "3"] {
         node.write(&config("orders", value));
         std::thread::sleep(Duration::from_millis(300));

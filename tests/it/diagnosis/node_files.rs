@@ -47,7 +47,9 @@ fn invalid_value_is_not_quoted_and_stays_invalid_in_a_bundle() {
     drill.edit(CONFIG, |text| text + "\nlog.cleaner.min.cleanable.ratio=0.5f\ncompression.type=${env:CODEC}\n");
     drill.edit(CONFIG, |text| text + "ssl.client.auth=${file:/my dir/a:b}\n");
     assert!(codes_also_in_bundle(&broker).is_empty());
-    drill.edit(CONFIG, |text| text + "num.io.threads=8 # hunter2\n");
+    drill.edit(CONFIG, |text| text + "sasl.enabled.mechanisms=hunter2,\n");
+    assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
+    drill.edit(CONFIG, |text| text + "sasl.enabled.mechanisms=\nnum.io.threads=8 # hunter2\n");
     assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
     assert!(!audit(&broker).to_string().contains("hunter2"));
 }

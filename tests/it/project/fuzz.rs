@@ -57,23 +57,24 @@ impl Random {
 fn every_target_passes_on_seeds_and_mutations() {
     let seeds = corpus::Seeds::from_samples(&samples()).unwrap();
     let mut random = Random(0x9e37_79b9_7f4a_7c15);
-    for (name, target) in targets::ALL {
-        let seeds = seeds.for_target(name);
-        assert!(!seeds.is_empty(), "{name} has no seeds");
-        // Those that read files take a hundred times as long.
-        let mutation_count = match *name {
-            "report_export" => 10,
-            "audit" | "browser" | "bundle" => 30,
-            "archive" | "directory" | "image" | "recover" => 100,
-            "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
-            _ => 5000,
-        };
-        let mutated: Vec<_> = (0..mutation_count).map(|n| random.mutate(&seeds[n % seeds.len()])).collect();
-        // Copies of one log give the same seeds.
-        for input in BTreeSet::from_iter(seeds.iter().chain(&mutated)) {
-            target(input);
+    std::thread::scope(|scope| {
+        for (name, target) in targets::ALL {
+            let seeds = seeds.for_target(name);
+            assert!(!seeds.is_empty(), "{name} has no seeds");
+            // Those that read files take a hundred times as long.
+            let mutation_count = match *name {
+                "report_export" => 10,
+                "audit" | "browser" | "bundle" => 30,
+                "archive" | "directory" | "image" | "recover" => 100,
+                "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
+                _ => 5000,
+            };
+            let mutated: Vec<_> = (0..mutation_count).map(|n| random.mutate(&seeds[n % seeds.len()])).collect();
+            // Copies of one log give the same seeds.
+            let inputs = BTreeSet::from_iter(seeds.iter().cloned().chain(mutated));
+            scope.spawn(move || inputs.iter().for_each(|input| target(input)));
         }
-    }
+    });
 }
 
 #[test]
