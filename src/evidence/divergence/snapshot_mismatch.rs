@@ -77,6 +77,5 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
 }
 
 fn record_values(log: &Log) -> impl Iterator<Item = Option<&[u8]>> {
-    let batches = log.batches().filter(|batch| !batch.header.is_control());
-    batches.flat_map(|batch| batch.records()).map(|record| record.ok()?.value)
+    log.batches().flat_map(|batch| batch.records()).map(|record| record.ok()?.value)
 }

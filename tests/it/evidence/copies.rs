@@ -257,6 +257,29 @@ fn snapshot_after_fork_proves_commit() {
     }
 }
 
+#[test]
+fn order_of_records_in_a_snapshot_does_not_matter() {
+    use crate::support::builder::feature;
+    let node = |id, names: [&str; 2]| {
+        let node = NodeBuilder::new(id).leader(1, 1, &[1, 2], &[1, 2]).noops(1, 5);
+        let time = Timestamp(1_767_225_600_000);
+        let mut writer = SnapshotWriter::new(Epoch(1), time, time, &[]);
+        writer.push(&feature("metadata.version", 25).to_bytes().unwrap());
+        names.iter().for_each(|name| writer.push(&feature(name, 1).to_bytes().unwrap()));
+        let path = node.dir.path().join("__cluster_metadata-0").join(snapshot_name(Offset(4), Epoch(1)));
+        std::fs::write(path, writer.finish()).unwrap();
+        node
+    };
+    let (group, transaction) = ("group.version", "transaction.version");
+    for (third, mismatch_count) in [([transaction, group], 0), ([group, "share.version"], 1)] {
+        let nodes = [node(1, [group, transaction]), node(2, [group, transaction]), node(3, third)];
+        assert_eq!(
+            compare_snapshots(&assess_paths(&nodes.each_ref().map(NodeBuilder::write)).cluster).len(),
+            mismatch_count
+        );
+    }
+}
+
 // Kafka never compares them.
 #[test]
 fn snapshots_with_same_id_must_match() {
