@@ -277,22 +277,4 @@ mod tests {
             assert_eq!(config.has_validator, known, "{name}");
         }
     }
-
-    /// As the `ConfigDef` of 3.9.2, 4.1.1, 4.2.0 and 4.4.0 judged them.
-    #[test]
-    fn empty_list_entries_are_refused_from_4_2() {
-        for (key, value, expected) in [
-            ("log.dirs", "/a,", [false, true]),
-            ("listeners", "A://:1, ,B://:2", [false, true]),
-            ("advertised.listeners", "", [false, true]),
-            ("group.consumer.assignors", "", [false, true]),
-            ("controller.quorum.bootstrap.servers", "a:1,", [true, true]),
-            ("metric.reporters", "", [false, false]),
-            ("listener.security.protocol.map", "A:SSL,", [false, false]),
-        ] {
-            let definition = exact_definition(Scope::Broker, key).unwrap();
-            let is_refused = |minor| static_value_error(definition, value, Release::new(4, minor)).is_some();
-            assert_eq!([1, 2].map(is_refused), expected, "{key}={value}");
-        }
-    }
 }

@@ -492,6 +492,26 @@ fn files_are_checked_where_brokers_report_nothing() {
     assert!(text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)), "{text}");
 }
 
+/// As `KafkaConfig` of 4.1.1 and of 4.2.0 judged these lines.
+#[test]
+fn empty_list_entries_are_refused_from_4_2() {
+    let (dir, file) = (static_quorum(25, vec![old_node("Broker", 2, 25)]), tempfile::NamedTempFile::new().unwrap());
+    for (line, expected) in [
+        ("log.dirs=/a,", [false, true]),
+        ("listeners=PLAINTEXT://:9104,,SASL_PLAINTEXT://:9204", [false, true]),
+        ("advertised.listeners=", [false, true]),
+        ("group.consumer.assignors=", [false, true]),
+        ("controller.quorum.bootstrap.servers=a:1,", [true, true]),
+        ("metric.reporters=", [false, false]),
+        ("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,", [false, false]),
+    ] {
+        std::fs::write(&file, format!("node.id=2\n{line}")).unwrap();
+        let answers =
+            ["4.1", "4.2"].map(|release| answer(dir.path(), &[release, "--server-properties", arg(file.path())]));
+        assert_eq!(answers.map(|answer| config_problems(&answer, "refused") != json!([])), expected, "{line}");
+    }
+}
+
 #[test]
 fn retirement_follows_stock_and_patched_rules() {
     let marked = samples().join("marked-controllers");
