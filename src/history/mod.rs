@@ -30,6 +30,7 @@ pub(crate) use object_event::ObjectEventKind;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::log::Moment;
+use std::cmp::Ordering;
 
 /// Which part of a history is reported.
 #[derive(Clone, Copy, Debug, Default)]
@@ -42,15 +43,11 @@ pub struct HistoryBounds {
 
 impl HistoryBounds {
     pub(crate) fn contains(&self, offset: Offset, time: Option<Timestamp>) -> bool {
-        let after = |moment: Moment| match moment {
-            Moment::Offset(bound) => offset >= bound,
-            Moment::Time(bound) => time.is_none_or(|time| time >= bound),
+        let compare = |moment: Moment| match moment {
+            Moment::Offset(bound) => Some(offset.cmp(&bound)),
+            Moment::Time(bound) => Some(time?.cmp(&bound)),
         };
-        let before = |moment: Moment| match moment {
-            Moment::Offset(bound) => offset <= bound,
-            Moment::Time(bound) => time.is_none_or(|time| time <= bound),
-        };
-        self.from.is_none_or(after) && self.to.is_none_or(before)
+        self.from.and_then(compare).is_none_or(Ordering::is_ge) && self.to.and_then(compare).is_none_or(Ordering::is_le)
     }
 
     /// Whether anything between two points is within the bounds.

@@ -24,6 +24,7 @@ const MIN_DYNAMIC_QUORUM_LEVEL: i16 = 21;
 pub(super) type Endpoint = (String, String, u16);
 
 /// The nodes of the repaired cluster, and what happens to their disks.
+#[derive(Default)]
 pub(super) struct NodePlanner<'a> {
     pub disks: &'a [Disk<'a>],
     /// The indexes of each node's disks.
@@ -55,14 +56,10 @@ impl<'a> NodePlanner<'a> {
         let mut nodes = Self {
             disks,
             disk_indexes_by_node,
-            directory_ids: Vec::new(),
-            disk_plans: Vec::new(),
             metadata_version,
             snapshot_id: copies.choose_snapshot_id()?,
             cluster_id: choose_cluster_id(disks, copies)?,
-            brokers: Vec::new(),
-            controllers: Vec::new(),
-            voter_endpoints: BTreeMap::new(),
+            ..Self::default()
         };
         nodes.assign_roles(copies, options, notes)?;
         for (id, range) in nodes.disk_indexes_by_node.clone() {

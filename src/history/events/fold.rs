@@ -100,11 +100,6 @@ pub(crate) fn node_id(event: &ClusterEvent) -> Option<i32> {
     }
 }
 
-/// The members of a group, or the event itself.
-fn group_members_or_self(event: &ClusterEvent) -> &[ClusterEvent] {
-    if event.kind == Kind::Group { &event.children } else { std::slice::from_ref(event) }
-}
-
 /// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
 fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_close = |ms| {
@@ -145,7 +140,8 @@ fn fold_same_change_across_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent>
         let first_joinable_line =
             node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
         let is_same = |old: &ClusterEvent| {
-            group_members_or_self(old).last().is_some_and(|last| is_same_change_across_nodes(last, &event))
+            let last = if old.kind == Kind::Group { old.children.last() } else { Some(old) };
+            last.is_some_and(|last| is_same_change_across_nodes(last, &event))
         };
         let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_LOOKBACK_EVENTS);
         let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);

@@ -96,17 +96,12 @@ impl NodeRegistrations {
 }
 
 fn summarize_run(registrations: &[Registration]) -> Option<Flapping> {
-    let (first, last) = registrations.first().zip(registrations.last())?;
+    let (first, last) = (*registrations.first()?, *registrations.last()?);
     let mut seen = std::collections::BTreeSet::new();
     let process_switches =
         || registrations.chunk_by(|a, b| a.process_index == b.process_index).filter_map(<[_]>::first);
-    let reappearances = process_switches().filter(|switch| !seen.insert(switch.process_index)).count() as u64;
-    Some(Flapping {
-        restarts: process_switches().skip(1).count() as u64,
-        first: *first,
-        last: *last,
-        id_conflicts: reappearances,
-    })
+    let id_conflicts = process_switches().filter(|switch| !seen.insert(switch.process_index)).count() as u64;
+    Some(Flapping { restarts: process_switches().skip(1).count() as u64, first, last, id_conflicts })
 }
 
 /// Collects registrations.

@@ -20,13 +20,11 @@ pub(crate) fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
         text.truncate(from);
         text.push_str(&doubled);
     }
-    match (quoted, formula) {
-        (true, true) => text.insert_str(from, "\"'"),
-        (true, false) => text.insert(from, '"'),
-        (false, true) => text.insert(from, '\''),
-        (false, false) => {}
+    if formula {
+        text.insert(from, '\'');
     }
     if quoted {
+        text.insert(from, '"');
         text.push('"');
     }
 }

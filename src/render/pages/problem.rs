@@ -182,12 +182,8 @@ fn describe_log_offset(location: &Location) -> Option<String> {
 
 /// A place, with its file by its name in the directory.
 fn format_relative_location(location: &Location, dir: Option<&Path>) -> String {
-    let mut location = location.clone();
-    if let Some(file) = &location.file {
-        let below = dir.and_then(|dir| file.strip_prefix(dir).ok());
-        location.file = Some(below.unwrap_or(file).into());
-    }
-    location.to_string()
+    let file = location.file.as_deref().map(|file| dir.and_then(|dir| file.strip_prefix(dir).ok()).unwrap_or(file));
+    Location { file: file.map(Into::into), ..location.clone() }.to_string()
 }
 
 fn describe_offsets(first: Offset, last: Offset) -> String {

@@ -175,23 +175,21 @@ fn find_best_matches(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Op
     };
     let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
     for part in parts.filter(is_walked) {
-        if !try_collect_matches(tree, part, &pattern, &mut matcher, progress, &mut matches) {
-            return None;
-        }
+        collect_matches(tree, part, &pattern, &mut matcher, progress, &mut matches)?;
     }
     keep_best(&mut matches);
     Some(matches.into_iter().map(|(_, node)| node).collect())
 }
 
-/// Adds the matches at and below a node. Returns false if canceled.
-fn try_collect_matches(
+/// Adds the matches at and below a node. None if canceled.
+fn collect_matches(
     tree: &Tree<'_>,
     node: Node,
     pattern: &Pattern,
     matcher: &mut Matcher,
     progress: &TaskProgress,
     matches: &mut Vec<(Rank, Node)>,
-) -> bool {
+) -> Option<()> {
     let path = tree.path(&node);
     if let Some(score) = score(pattern, &path, matcher) {
         matches.push(((score, Reverse(path.len())), node.clone()));
@@ -199,14 +197,13 @@ fn try_collect_matches(
     if matches.len() > TOPICS_PER_CHUNK {
         keep_best(matches);
     }
-    if !node.is_directory() {
-        return true;
+    if node.is_directory() {
+        progress.continue_unless_canceled()?;
+        for child in tree.children(&node) {
+            collect_matches(tree, child.node, pattern, matcher, progress, matches)?;
+        }
     }
-    progress.advance(0)
-        && tree
-            .children(&node)
-            .into_iter()
-            .all(|child| try_collect_matches(tree, child.node, pattern, matcher, progress, matches))
+    Some(())
 }
 
 fn parse_pattern(text: &str) -> Pattern {

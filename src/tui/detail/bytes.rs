@@ -33,17 +33,6 @@ const COLUMN_GAP: usize = 2;
 /// Larger records are not decoded, to keep the browser responsive.
 const MAX_DECODED_BYTES: u32 = 1 << 18;
 
-/// How an area is shared.
-#[derive(Clone, Copy, Debug, Default)]
-struct HexLayout {
-    /// Bytes in a line.
-    bytes_per_line: usize,
-    /// Lines of bytes.
-    byte_lines: usize,
-    /// Lines of fields.
-    field_lines: usize,
-}
-
 #[derive(Clone, Debug)]
 struct DecodedField {
     /// Escaped, as is the value.
@@ -69,7 +58,12 @@ pub(super) struct HexView {
     selected_byte: usize,
     /// The first line of bytes on the screen.
     top_byte_line: usize,
-    layout: HexLayout,
+    /// Bytes in a line.
+    bytes_per_line: usize,
+    /// Lines of bytes.
+    byte_lines: usize,
+    /// Lines of fields.
+    field_lines: usize,
 }
 
 impl HexView {
@@ -143,7 +137,7 @@ impl HexView {
 
     /// A click on a field or on a byte.
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
-        let HexLayout { bytes_per_line, field_lines: fields, .. } = self.layout;
+        let Self { bytes_per_line, field_lines: fields, .. } = *self;
         if (1..=fields).contains(&line) && self.field_cursor.try_select_screen_line(line - 1) {
             self.select_field(self.field_cursor.cursor());
         }
@@ -170,15 +164,15 @@ impl HexView {
         let room = height.saturating_sub(2);
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
-        self.layout = HexLayout { bytes_per_line, byte_lines: rows, field_lines: room.saturating_sub(rows) };
-        self.field_cursor.resize(self.fields.len(), self.layout.field_lines);
+        (self.bytes_per_line, self.byte_lines, self.field_lines) = (bytes_per_line, rows, room.saturating_sub(rows));
+        self.field_cursor.resize(self.fields.len(), self.field_lines);
         let row = self.selected_byte / bytes_per_line;
         let lowest = row.saturating_sub(rows - 1);
         self.top_byte_line = self.top_byte_line.clamp(lowest, row).min(all.saturating_sub(rows));
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let HexLayout { bytes_per_line, byte_lines: rows, field_lines: fields } = self.layout;
+        let Self { bytes_per_line, byte_lines: rows, field_lines: fields, .. } = *self;
         canvas.line_writer(0).write(&self.location_text, theme::DIM);
         self.draw_fields(canvas);
         let span = self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
@@ -217,7 +211,7 @@ impl HexView {
     }
 
     fn draw_fields(&self, canvas: &mut Canvas<'_>) {
-        let shown = self.fields.iter().enumerate().skip(self.field_cursor.top()).take(self.layout.field_lines);
+        let shown = self.fields.iter().enumerate().skip(self.field_cursor.top()).take(self.field_lines);
         let widest = shown.clone().map(|(_, field)| display_width(&field.name)).max();
         let width = widest.unwrap_or(0).min(usize::from(canvas.area.width) / 2);
         for (line, (index, field)) in (1..).zip(shown) {

@@ -167,27 +167,23 @@ pub(crate) fn restore_terminal() -> bool {
 /// Sends terminal input, until nobody listens or the terminal is gone.
 pub(super) fn spawn_input_reader(events: Sender<Event>) {
     spawn_thread(events.clone(), move || {
-        forward_input(&events);
+        let mut last_click = None;
+        while let Ok(event) = event::read() {
+            let converted = match event {
+                event::Event::Key(key) if key.is_press() || key.is_repeat() => {
+                    split_alt_into_escape(key).into_iter().flatten().map(Event::Key).collect()
+                }
+                event::Event::Mouse(mouse) => Vec::from_iter(convert_mouse(mouse, &mut last_click).map(Event::Action)),
+                event::Event::Resize(columns, rows) => vec![Event::Action(Action::Resize(columns, rows))],
+                event::Event::Paste(text) => vec![Event::Paste(text)],
+                _ => Vec::new(),
+            };
+            if converted.into_iter().any(|event| events.send(event).is_err()) {
+                break;
+            }
+        }
         Event::Terminate(None)
     });
-}
-
-fn forward_input(events: &Sender<Event>) {
-    let mut last_click = None;
-    while let Ok(event) = event::read() {
-        let converted = match event {
-            event::Event::Key(key) if key.is_press() || key.is_repeat() => {
-                split_alt_into_escape(key).into_iter().flatten().map(Event::Key).collect()
-            }
-            event::Event::Mouse(mouse) => Vec::from_iter(convert_mouse(mouse, &mut last_click).map(Event::Action)),
-            event::Event::Resize(columns, rows) => vec![Event::Action(Action::Resize(columns, rows))],
-            event::Event::Paste(text) => vec![Event::Paste(text)],
-            _ => Vec::new(),
-        };
-        if converted.into_iter().any(|event| events.send(event).is_err()) {
-            return;
-        }
-    }
 }
 
 /// Escape and the next key look like Alt and that key when they arrive together, as they do over a slow connection.

@@ -72,13 +72,9 @@ impl DiffSource {
         let describe_position = |position: &LogPosition| {
             position.time.map_or(format!("offset {}", position.offset), |time| short_time(time, ctx.log_position.time))
         };
-        Ok(old.zip(new).map(|(old, new)| {
-            (
-                old.state,
-                new.state,
-                format!("from {} to {}", describe_position(&old.log_position), describe_position(&new.log_position)),
-            )
-        }))
+        let Some((old, new)) = old.zip(new) else { return Ok(None) };
+        let [from, to] = [&old.log_position, &new.log_position].map(describe_position);
+        Ok(Some((old.state, new.state, format!("from {from} to {to}"))))
     }
 
     fn load(&self, ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listing> {

@@ -11,7 +11,7 @@ use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
 use crate::render::formats::color::Paint;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
-use std::fmt;
+use std::fmt::{self, Write as _};
 
 pub(crate) struct TextFormatter {
     paint: Paint,
@@ -62,11 +62,8 @@ impl TextFormatter {
         let header = &batch.header;
         let name = file_name(&batch.file.path);
         let mut line = self.paint.colorize(Tone::Heading, format_args!("{}@{}", Escaped(&name), batch.position()));
-        let mut add = |part: fmt::Arguments<'_>| {
-            line.push_str("  ");
-            // Writing into a String cannot fail.
-            let _ = fmt::Write::write_fmt(&mut line, part);
-        };
+        // Writing into a String cannot fail.
+        let mut add = |part: fmt::Arguments<'_>| _ = write!(line, "  {part}");
         let inside = if batch.in_snapshot() { "in file " } else { "" };
         let (first, last) = (header.base_offset, header.last_offset());
         if first == last {

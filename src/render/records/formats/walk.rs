@@ -86,8 +86,17 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     pub(crate) fn print_files(mut self, log: &'l Log, files: &'l [LogFile]) -> io::Result<WalkSummary> {
         let mut by_file = log.defects().by_file();
         for file in files {
-            let defects = by_file.remove(&Some(&*file.path));
-            self.walk_file(log, file, defects.unwrap_or_default())?;
+            self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
+            let mut defects = by_file.remove(&Some(&*file.path)).unwrap_or_default();
+            sort_by_key(&mut defects, |defect| defect.location.position);
+            let mut defects = defects.into_iter().peekable();
+            for batch in log.file_batches(file) {
+                let is_before_batch = |defect: &&Defect| defect.location.position <= Some(batch.position());
+                self.print_defects_if_unfiltered(defects.peeking_take_while(is_before_batch))?;
+                self.walk_batch(&batch)?;
+            }
+            self.print_defects_if_unfiltered(defects)?;
+            self.printer.emit(|formatter, out| formatter.end_file(file, bytes_after_last_batch(log, file), out))?;
         }
         Ok(self.summary)
     }
@@ -120,19 +129,6 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         }
         self.print_defects_if_unfiltered(defects)?;
         Ok(self.summary)
-    }
-
-    fn walk_file(&mut self, log: &'l Log, file: &'l LogFile, mut defects: Vec<&Defect>) -> io::Result<()> {
-        self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
-        sort_by_key(&mut defects, |defect| defect.location.position);
-        let mut defects = defects.into_iter().peekable();
-        for batch in log.file_batches(file) {
-            let is_before_batch = |defect: &&Defect| defect.location.position <= Some(batch.position());
-            self.print_defects_if_unfiltered(defects.peeking_take_while(is_before_batch))?;
-            self.walk_batch(&batch)?;
-        }
-        self.print_defects_if_unfiltered(defects)?;
-        self.printer.emit(|formatter, out| formatter.end_file(file, bytes_after_last_batch(log, file), out))
     }
 
     fn print_defects_if_unfiltered<'d>(&mut self, defects: impl Iterator<Item = &'d Defect>) -> io::Result<()> {

@@ -84,14 +84,10 @@ impl FilterInput {
 
     /// The same as `--where` takes it; none for a text that is looked for in several columns.
     pub(super) fn as_condition(&self, kind: Kind) -> Option<String> {
-        let column = match kind {
-            Kind::Topic => "name",
-            Kind::Partition => "topic",
-            _ => "",
-        };
-        let matcher = match &self.parsed {
-            ParsedFilter::Condition(condition) => return Some(condition.clone()),
-            ParsedFilter::Text(text) if !column.is_empty() => Matcher::new(text),
+        let (column, matcher) = match (&self.parsed, kind) {
+            (ParsedFilter::Condition(condition), _) => return Some(condition.clone()),
+            (ParsedFilter::Text(text), Kind::Topic) => ("name", Matcher::new(text)),
+            (ParsedFilter::Text(text), Kind::Partition) => ("topic", Matcher::new(text)),
             _ => return None,
         };
         let text = matcher.pattern();

@@ -351,10 +351,7 @@ impl View for TableView {
             self.set_filter("");
         }
         self.is_typing_filter = false;
-        match error {
-            Some(error) if keep => Response::Message(error),
-            _ => Response::Handled,
-        }
+        error.filter(|_| keep).map_or(Response::Handled, Response::Message)
     }
 
     fn filter_hint(&self) -> String {

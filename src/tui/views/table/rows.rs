@@ -26,10 +26,6 @@ impl QueryResult {
             None => self.searched_range.contains(&row).then(|| (row - self.searched_range.start) as usize),
         }
     }
-
-    fn line_of_node(&self, node: &Node) -> Option<usize> {
-        self.line_of_row(self.owned_table.with_dependent(|_, table| table.find_row(&node.object_id()?))?)
-    }
 }
 
 impl TableView {
@@ -90,10 +86,11 @@ impl TableView {
     pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
         let selects_first = std::mem::take(&mut self.should_select_first_row);
         let before = self.pre_filter_row.or_else(|| self.row_at_line(self.list.cursor())).filter(|_| !selects_first);
-        let found = match &self.saved_selection {
-            Some(saved) => ctx.tree().find(&saved.path).first().and_then(|node| result.line_of_node(node)),
-            None => before.and_then(|row| result.line_of_row(row)),
-        };
+        let row = self.saved_selection.as_ref().map_or(before, |saved| {
+            let id = ctx.tree().find(&saved.path).first()?.object_id()?;
+            result.owned_table.with_dependent(|_, table| table.find_row(&id))
+        });
+        let found = row.and_then(|row| result.line_of_row(row));
         self.last_unfiltered_count = result.unfiltered_count;
         self.result = Some(result);
         self.list.resize(self.len(), 0);
