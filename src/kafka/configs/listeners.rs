@@ -2,6 +2,7 @@
 //!
 //! Kafka: `KafkaConfig.validateValues` and `SocketServerConfigs.listenerListToEndPoints`.
 
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
@@ -14,9 +15,10 @@ const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const INTER_BROKER: [&str; 2] = ["inter.broker.listener.name", "security.inter.broker.protocol"];
 const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
-/// Returns why a node does not start with the listeners of this file. An excerpt, or one with unknown values, passes.
-pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
-    let mut keys = [LISTENERS, ADVERTISED, CONTROLLER_NAMES, PROTOCOL_MAP].into_iter().chain(INTER_BROKER);
+/// Returns the key to change and why, if a node of `release` does not start with the listeners of this file. An
+/// excerpt, or a file with unknown values, passes.
+pub(crate) fn listener_error(file: &ServerProperties, release: Release) -> Option<(&'static str, String)> {
+    let mut keys = ["process.roles", LISTENERS, ADVERTISED, CONTROLLER_NAMES, PROTOCOL_MAP].iter().chain(&INTER_BROKER);
     if keys.any(|key| is_placeholder_value(file.get(key))) {
         return None;
     }
@@ -30,29 +32,28 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
     for (key, names) in [(LISTENERS, &own), (ADVERTISED, &advertised)] {
         let is_host = |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:[]".contains(c));
         if file.addresses(key).filter(|(name, host, _)| name.is_some() && is_host(host)).count() < names.len() {
-            return Some(format!("an entry of {key} is not NAME://HOST:PORT"));
+            return Some((key, format!("an entry of {key} is not NAME://HOST:PORT")));
         } else if let Some(name) = names.iter().duplicates().next() {
-            return Some(format!("{key} has {name} twice"));
+            return Some((key, format!("{key} has {name} twice")));
         }
     }
     // An IPv4 and an IPv6 address may share a port.
     let ports = file.addresses(LISTENERS).map(|(_, host, port)| (port, host.starts_with('[')));
     if let Some((port, _)) = ports.duplicates().find(|(port, _)| *port != 0) {
-        return Some(format!("two {LISTENERS} have the port {port}"));
+        return Some((LISTENERS, format!("two {LISTENERS} have the port {port}")));
     }
     let has_protocol = |entry: &&str| {
         entry.rsplit_once(':').is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()))
     };
     if !file.get_list(PROTOCOL_MAP).iter().flatten().all(has_protocol) {
-        return Some(format!("an entry of {PROTOCOL_MAP} does not end in one of {}", PROTOCOLS.join(", ")));
+        return Some((PROTOCOL_MAP, format!("an entry of {PROTOCOL_MAP} ends in none of {}", PROTOCOLS.join(", "))));
     }
     let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
     let (mapped, controllers) = (BTreeSet::from_iter(mapped), BTreeSet::from_iter(controllers));
     let between_brokers = names(INTER_BROKER[0]).map(|names| names.concat());
-    if let Some(name) =
-        own.iter().chain(&advertised).chain(&controllers).chain(&between_brokers).find(|name| !mapped.contains(*name))
-    {
-        return Some(format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}"));
+    let mut used = own.iter().chain(&advertised).chain(&controllers).chain(&between_brokers);
+    if let Some(name) = used.find(|name| !mapped.contains(*name)) {
+        return Some((PROTOCOL_MAP, format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}")));
     }
     let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
     // Here Kafka compares the names as they are written with the upper-case names of the listeners.
@@ -60,23 +61,27 @@ pub(crate) fn listener_error(file: &ServerProperties) -> Option<String> {
     let controller_count = own.iter().filter(|name| written.contains(name.as_str())).count();
     if controllers.is_empty() || is_controller != (controller_count > 0) || !is_broker && controller_count < own.len() {
         if is_controller && written.iter().any(|name| name.contains(char::is_lowercase)) {
-            return Some(format!("a controller needs {CONTROLLER_NAMES} in upper case"));
+            return Some((CONTROLLER_NAMES, format!("a controller needs {CONTROLLER_NAMES} in upper case")));
         }
-        return Some(format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"));
+        return Some((LISTENERS, format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles")));
     }
     let (public_key, public) =
         if file.get(ADVERTISED).is_none() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };
     let is_for_clients = |name: &str| !controllers.contains(&name.to_uppercase());
     let mut unroutable = file.addresses(public_key).filter(|(_, host, _)| *host == "0.0.0.0");
     if unroutable.any(|(name, ..)| public_key == ADVERTISED || name.is_some_and(is_for_clients)) {
-        return Some(format!("0.0.0.0 is advertised, so {ADVERTISED} needs an address that others can reach"));
+        return Some((ADVERTISED, format!("0.0.0.0 is advertised, so {ADVERTISED} needs a reachable address")));
     }
     match &INTER_BROKER.into_iter().filter_map(|key| Some(names(key)?.concat())).collect_vec()[..] {
-        [_, _, ..] => Some(format!("both {} are set", INTER_BROKER.join(" and "))),
+        [_, _, ..] => Some((INTER_BROKER[1], format!("both {} are set", INTER_BROKER.join(" and ")))),
+        _ if release >= Release::new(4, 0) && between_brokers.is_some_and(|name| written.contains(&*name)) => {
+            Some((INTER_BROKER[0], format!("{} is in {CONTROLLER_NAMES}", INTER_BROKER[0])))
+        }
         given => {
             let name = given.first().map_or(PROTOCOLS[0], String::as_str);
             let is_served = is_for_clients(name) && public.iter().any(|own| own == name);
-            (is_broker && !is_served).then(|| format!("{public_key} lacks {name}, the listener between brokers"))
+            let reason = format!("{public_key} lacks {name}, the listener between brokers");
+            (is_broker && !is_served).then_some((public_key, reason))
         }
     }
 }

@@ -41,8 +41,15 @@ pub(crate) struct ConfigProblem {
     pub key: String,
     /// Secrets are always redacted.
     pub value: String,
-    /// What the release accepts, as a clause; null for a removed key.
+    /// Why the release refuses it, as a clause; null for a removed key.
     pub reason: Option<String>,
+}
+
+impl ConfigProblem {
+    fn new(node: Option<BlockingNode>, file: Option<&str>, release: Release, key: &str, value: &str) -> Self {
+        let value = if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned();
+        Self { node, file: file.map(str::to_owned), release, key: key.to_owned(), value, reason: None }
+    }
 }
 
 impl StaticConfigCheck {
@@ -72,6 +79,10 @@ impl StaticConfigCheck {
             let path = file.path.display().to_string();
             for (key, value) in file.entries() {
                 check.check_config(node, Some(&path), release, key, value);
+            }
+            if let Some((key, reason)) = configs::listener_error(file, release) {
+                let problem = ConfigProblem::new(node, Some(&path), release, key, file.get(key).unwrap_or_default());
+                check.refused.push(ConfigProblem { reason: Some(reason), ..problem });
             }
             check.files.push(path);
         }
@@ -107,18 +118,11 @@ impl StaticConfigCheck {
         value: &str,
     ) {
         let Some(definition) = configs::exact_definition(Scope::Broker, key) else { return };
-        let problem = |reason| ConfigProblem {
-            node,
-            file: file.map(str::to_owned),
-            release,
-            key: key.to_owned(),
-            value: if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned(),
-            reason,
-        };
+        let problem = || ConfigProblem::new(node, file, release, key, value);
         if definition.is_removed_as_of(release) && !definition.is_default(value) {
-            self.removed.push(problem(None));
+            self.removed.push(problem());
         } else if let Some(reason) = configs::static_value_error(definition, value, release) {
-            self.refused.push(problem(Some(reason)));
+            self.refused.push(ConfigProblem { reason: Some(reason), ..problem() });
         }
     }
 }

@@ -512,6 +512,26 @@ fn empty_list_entries_are_refused_from_4_2() {
     }
 }
 
+/// As `KafkaConfig` of 3.9.2 and of 4.0.0 judged this file.
+#[test]
+fn listeners_are_checked_against_target_release() {
+    let (dir, file) = (static_quorum(21, Vec::new()), tempfile::NamedTempFile::new().unwrap());
+    let controller = "node.id=1\nprocess.roles=controller\nlisteners=CONTROLLER://:9093\n\
+                      controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@a:9093";
+    for (key, value, expected) in [
+        ("inter.broker.listener.name", "CONTROLLER", [false, true]),
+        ("inter.broker.listener.name", "PLAINTEXT", [false, false]),
+        ("listener.security.protocol.map", "SSL:SSL", [true, true]),
+    ] {
+        std::fs::write(&file, format!("{controller}\n{key}={value}")).unwrap();
+        for (release, is_refused) in ["3.9", "4.0"].into_iter().zip(expected) {
+            let answer = answer(dir.path(), &[release, "--server-properties", arg(file.path())]);
+            let expected = if is_refused { json!([[1, key, value]]) } else { json!([]) };
+            assert_eq!(config_problems(&answer, "refused"), expected, "{release}");
+        }
+    }
+}
+
 #[test]
 fn retirement_follows_stock_and_patched_rules() {
     let marked = samples().join("marked-controllers");

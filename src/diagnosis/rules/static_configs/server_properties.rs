@@ -35,8 +35,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let knows = |keys: &[&str]| !keys.iter().any(|key| is_placeholder_value(file.get(key)));
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
+    // The oldest release that the node may run. A new node has no metadata.version yet.
+    let level = context.image().features().metadata_version();
+    let oldest = level.and_then(|(level, _)| levels::first_production_release(level)).unwrap_or(Release::new(3, 3));
     let all = [
-        check_values(context, file).or_else(|| check_listeners(file).filter(|_| knows(&["process.roles"]))),
+        check_values(file, oldest).or_else(|| check_listeners(file, oldest)),
         check_broker_id(file),
         check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)),
         check_role_against_voters(context, file)
@@ -73,10 +76,7 @@ impl Misconfiguration {
 }
 
 /// A value that Kafka refuses. It is not quoted: a remark after it may be a secret.
-fn check_values(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    // A new node has no metadata.version yet.
-    let level = context.image().features().metadata_version();
-    let oldest = level.and_then(|(level, _)| levels::first_production_release(level)).unwrap_or(Release::new(3, 3));
+fn check_values(file: &ServerProperties, oldest: Release) -> Option<Misconfiguration> {
     let voters =
         file.get(STATIC_VOTERS_KEY).filter(|text| !text.trim().is_empty() && !is_placeholder_value(Some(text)));
     let invalid_voters =
@@ -94,8 +94,9 @@ fn check_values(context: &Context<'_>, file: &ServerProperties) -> Option<Miscon
     Some(Misconfiguration::refuses_to_start(&format!("the value of {key} is invalid"), fix))
 }
 
-fn check_listeners(file: &ServerProperties) -> Option<Misconfiguration> {
-    Some(Misconfiguration::refuses_to_start(&listener_error(file)?, "correct the listeners in server.properties"))
+fn check_listeners(file: &ServerProperties, oldest: Release) -> Option<Misconfiguration> {
+    let (_, fault) = listener_error(file, oldest)?;
+    Some(Misconfiguration::refuses_to_start(&fault, "correct the listeners in server.properties"))
 }
 
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles repairs that.
