@@ -8,7 +8,7 @@ mod select;
 mod value_order;
 
 pub use filter::Filter;
-pub(crate) use filter::FilterError;
+pub(crate) use filter::{FilterError, quote_value};
 pub(crate) use rows::RowIndex;
 pub use rows::Table;
 pub use select::select;

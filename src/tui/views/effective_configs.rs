@@ -18,6 +18,7 @@ use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::Id;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
@@ -42,7 +43,7 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
         Node::Topic(_, id) | Node::Partition(_, id, _) => {
             let topic = ctx.state.image().topics().by_id(id)?.name().clone();
             ListView::open(&format!("Configs of {topic}"), columns, &[], move |ctx, _, progress| {
-                let condition = format!("type = TOPIC and resource = {topic:?}");
+                let condition = format!("type = TOPIC and resource = {}", quote_value(&topic));
                 Some(listing(topic_rows(&topic, ctx, progress)?, "configs", &condition))
             })
         }

@@ -4,10 +4,11 @@ use super::list_view::{ListRow, ListView, Listing};
 use super::{ScreenId, Target, View, controllers, problems, render_bar, round_duration, timeline};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
-use crate::base::text::{ByteSize, Quoted, Thousands, counted};
+use crate::base::text::{ByteSize, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, BrokerState, Topic};
 use crate::model::{Id, Kind};
+use crate::query::table::quote_value;
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::{Page, Tone};
 use crate::tui::data::context::Context;
@@ -109,8 +110,8 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
         rows.push(row.with_node_details(node.clone()).with_target(Target::Node(node)));
     }
     for ((rack, status, state), members) in racks {
-        let (condition, rack) = rack
-            .map_or(("rack is null".to_owned(), "-".to_owned()), |rack| (format!("rack = {}", Quoted(&rack)), rack));
+        let condition = rack.as_ref().map_or("rack is null".into(), |rack| format!("rack = {}", quote_value(rack)));
+        let rack = rack.unwrap_or_else(|| "-".into());
         let led = members.iter().map(|broker| led_by(broker)).sum();
         let row = row(status, counted(members.len(), "broker", "brokers"), state, led, members.len(), &rack);
         rows.push(row.with_target(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));

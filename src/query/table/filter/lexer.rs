@@ -58,6 +58,17 @@ fn word_length(rest: &str) -> usize {
     rest.find(ends).unwrap_or(rest.len())
 }
 
+/// Quotes a text for a filter. Double quotes are safe inside a shell's single quotes.
+pub(crate) fn quote_value(text: &str) -> String {
+    if !text.contains(['"', '\\']) {
+        return format!("\"{text}\"");
+    }
+    if !text.contains('\'') {
+        return format!("'{text}'");
+    }
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
 /// Lexes a quoted value and returns it with its length, quotes included. In double quotes, `\"`, `\\`, `\n`, `\r` and
 /// `\t` are escapes; other backslashes are kept for regular expressions. Single quotes have no escapes.
 fn lex_quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {

@@ -22,7 +22,7 @@ mod parser;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use error::FilterError;
+pub(crate) use {error::FilterError, lexer::quote_value};
 
 use super::rows::Table;
 use super::value_order::value_order;

@@ -3,7 +3,7 @@
 use super::column_title;
 use crate::base::text::escape;
 use crate::model::{Field, Kind};
-use crate::query::table::Filter;
+use crate::query::table::{Filter, quote_value};
 use crate::tui::widgets::text_filter::{Matcher, Syntax};
 
 /// A filter that is being typed or stays.
@@ -94,9 +94,9 @@ impl FilterInput {
         let any_case = if text.contains(char::is_uppercase) { "" } else { "(?i)" };
         let named = match &matcher.syntax {
             Syntax::Empty => return None,
-            Syntax::Glob(_) => format!("{column} ~ {}", quoted(text)),
+            Syntax::Glob(_) => format!("{column} ~ {}", quote_value(text)),
             Syntax::Literal(regex) | Syntax::Regex(regex) => {
-                format!("{column} =~ {}", quoted(&format!("{any_case}{regex}")))
+                format!("{column} =~ {}", quote_value(&format!("{any_case}{regex}")))
             }
         };
         let condition =
@@ -159,17 +159,6 @@ fn replace_column_title(text: &str, kind: Kind) -> String {
     };
     let is_valid = Filter::parse(text, kind).is_ok();
     kind.fields().filter(|_| !is_valid).find_map(with_name).unwrap_or_else(|| text.to_owned())
-}
-
-/// Quotes a text for a filter. Double quotes are safe inside a shell's single quotes.
-fn quoted(text: &str) -> String {
-    if !text.contains(['"', '\\']) {
-        return format!("\"{text}\"");
-    }
-    if !text.contains('\'') {
-        return format!("'{text}'");
-    }
-    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 #[cfg(test)]
