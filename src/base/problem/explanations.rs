@@ -407,7 +407,8 @@ impl Code {
             Self::StrayDirectory => help(
                 "The broker found a directory that the metadata did not have, and renamed it.",
                 "Kafka never deletes it.",
-                "Delete it when nobody needs its data.",
+                "Keep it unless you know that its topic was deleted or its replica moved: it may be the only copy, which \
+                 `kraftlens recover` can bring back.",
             ),
             Self::MissingReplica => help(
                 "A disk failed or is not mounted, the directory or its last segments were deleted, or the power \

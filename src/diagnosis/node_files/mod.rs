@@ -133,7 +133,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
     // A renamed metadata directory is reported with its log.
     let is_other = |name: &&str| !is_skipped && (dir.metadata_dir.is_some() || !name.starts_with(METADATA_TOPIC));
     for name in dir.unexpected_dirs.iter().map(AsRef::as_ref).filter(is_other) {
-        let summary = format!("{name} is not a partition directory");
+        let summary = format!("directory {name} is not named like a partition");
         problems.push(refuses(Problem::new(Code::UnexpectedDirectory, Location::file(dir.path.join(name)), summary)));
     }
 }

@@ -22,6 +22,7 @@ pub(super) fn check_partition_dirs<'a>(
 ) -> impl Iterator<Item = Problem> {
     inventory.classified_dirs(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
         let mut problem = check_partition_dir(node, log_dir, dir, classification)
+            .or_else(|| (classification.class == DirClass::Stray).then(|| check_stray_dir(dir, metadata)))
             .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
         problem.startup_effect =
@@ -39,10 +40,6 @@ fn check_partition_dir(
 ) -> Option<Problem> {
     let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
     Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
-        (DirClass::Stray, ..) => {
-            Problem::without_location(Code::StrayDirectory, format!("a broker renamed {} to -stray", subject()))
-                .kafka_behavior("never deletes it: delete it yourself if nobody needs its data")
-        }
         (DirClass::NoTopicId, _, None) => {
             Problem::without_location(Code::NoTopicId, format!("{name} has no partition.metadata"))
                 .kafka_behavior(STRAY_BEHAVIOR)
@@ -97,6 +94,23 @@ fn check_partition_dir(
         }
         _ => return None,
     })
+}
+
+/// A stray is a leftover if the metadata has its partition, or the deletion of its topic. Otherwise it may be all that
+/// remains after a start on the wrong metadata.
+fn check_stray_dir(dir: &PartitionDir, metadata: Option<&StateWithDeletedTopics>) -> Problem {
+    let summary = format!("a broker renamed partition {} of topic {} to -stray", dir.partition, dir.topic());
+    let is_unknown = dir.valid_topic_id().zip(metadata).is_some_and(|(id, metadata)| {
+        let partition = metadata.state.image().topics().by_id(id).and_then(|topic| topic.partition(dir.partition));
+        partition.is_none() && !metadata.deleted_topics.contains_key(&id)
+    });
+    let problem = if is_unknown && dir.may_have_messages() {
+        let summary = summary + ", and the metadata has neither that partition nor its deletion";
+        Problem::without_location(Code::StrayDirectory, summary).severity(Severity::Warning)
+    } else {
+        Problem::without_location(Code::StrayDirectory, summary)
+    };
+    problem.kafka_behavior("does not serve it, and never deletes it")
 }
 
 /// Of a node's disks with the partition of `dir`, one whose segment ends cover those of the others. The assignment in
