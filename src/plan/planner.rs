@@ -14,7 +14,7 @@ use crate::image::State;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::log::Log;
 use crate::model::nodes::admin_endpoints;
-use crate::predict::{Loss, QuorumElection, ReplicaFate};
+use crate::predict::{Loss, QuorumElection, ReplicaFate, StartupPrediction, truncated_ranges};
 use std::sync::Arc;
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
@@ -291,10 +291,8 @@ impl Planner<'_> {
         let mut condition = None;
         if !affected.is_empty() {
             self.require_audit_of_absent_voters();
-            let known = self.cluster.nodes.iter().map(|node| last_known_offset(node));
-            condition = Some(
-                known.max().flatten().map_or(Condition::HasLeader, |offset| Condition::LeaderHasOffset { offset }),
-            );
+            let known = self.cluster.nodes.iter().zip(&self.diagnosis.startups).filter_map(last_known_offset).max();
+            condition = Some(known.map_or(Condition::HasLeader, |offset| Condition::LeaderHasOffset { offset }));
         }
         self.push_edits(to_refetch, condition.as_ref());
         self.push_drop_log_steps(to_refetch, condition.clone());
@@ -665,12 +663,10 @@ fn is_replica_loss(Cause { problem, .. }: &Cause) -> bool {
 }
 
 /// The last offset that a node has, or is known to have had.
-fn last_known_offset(node: &Node) -> Option<Offset> {
-    let lost = node
-        .defects()
-        .stored()
-        .iter()
-        .filter(|problem| problem.code == Code::MissingLogEnd || problem.startup_effect.is_some());
-    let lost = lost.filter_map(|problem| Some(problem.lost.as_ref()?.first_and_last_offset?.1));
-    lost.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
+fn last_known_offset((node, startup): (&Arc<Node>, &StartupPrediction)) -> Option<Offset> {
+    let defects = node.defects().stored().iter();
+    let defects = defects.filter(|defect| defect.code == Code::MissingLogEnd || defect.startup_effect.is_some());
+    let lost = defects.filter_map(|defect| defect.lost.as_ref()?.first_and_last_offset);
+    let ends = lost.chain(truncated_ranges(&startup.events)).map(|(_, last)| last);
+    ends.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

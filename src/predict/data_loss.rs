@@ -8,6 +8,7 @@ use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, first_difference, stat
 use crate::image::{DecodedRecord, State};
 use crate::model::{Id, TopicNames};
 use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventory};
+use crate::predict::startup::{StartupPrediction, truncated_ranges};
 use crate::record::MetadataRecord;
 use rayon::prelude::*;
 use serde::Serialize;
@@ -177,24 +178,30 @@ fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Itera
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
         defect.severity == Severity::Error && defect.code.is_data_damage() && is_in_log && !is_apparent
     });
-    defects.filter_map(|defect| defect.lost.as_ref()?.first_and_last_offset)
+    // A truncation also takes the valid batches after the damage, which were not applied if the log ends before them.
+    let (end, startup) = (node.log_end().1, StartupPrediction::predict(node));
+    let truncated = truncated_ranges(&startup.events).map(|(first, last)| (first.max(end), last));
+    let unapplied: Vec<_> = truncated.filter(|(first, last)| first <= last && !has_damaged_header).collect();
+    defects.filter_map(|defect| defect.lost.as_ref()?.first_and_last_offset).chain(unapplied)
 }
 
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`
 /// has too are left out.
 pub(crate) fn admin_changes_since(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
     let names = TopicNames::from_image(node.state().image());
+    let other_names = other.map(|state| TopicNames::from_image(state.image()));
     let mut objects = BTreeSet::new();
     for record in state_changing_records(&node.log, from) {
         let decoded = DecodedRecord::decode(&node.log, &record);
-        let Some(subject) = decoded.record_ignoring_trailing_bytes().map(|record| names.record_subject(record)) else {
-            continue;
-        };
+        let Some(record) = decoded.record_ignoring_trailing_bytes() else { continue };
+        let mut subject = names.record_subject(record);
         let has =
             |state: &State| matches!(subject.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
         if has(node.state()) && other.is_some_and(has) {
             continue;
         }
+        // The node may have deleted the topic.
+        subject.topic = subject.topic.or_else(|| other_names.as_ref()?.name(subject.id.as_ref()?.topic()?));
         if matches!(subject.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
             objects.insert(subject.selector_text());
         }

@@ -12,4 +12,5 @@ pub mod upgrade;
 pub(crate) use data_loss::admin_changes_since;
 pub use data_loss::{Loss, ReplicaFate, ReplicaLoss};
 pub use quorum_election::QuorumElection;
+pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};

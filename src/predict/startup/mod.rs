@@ -69,9 +69,7 @@ impl StartupPrediction {
             _ => node.log_end(),
         };
         // Without an index Kafka keeps the segments after a truncated one, but cannot read past the missing records.
-        let truncations = events.iter().filter(|event| event.effect == StartupEffect::Truncates);
-        let lost = truncations.filter_map(|event| event.lost.as_ref()?.first_and_last_offset);
-        let end = lost.map(|(first, _)| first).fold(end, Offset::min);
+        let end = truncated_ranges(&events).map(|(first, _)| first).fold(end, Offset::min);
         let epoch = node.log.trusted_batch_at(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
         Self { events, recovered_log_end: (epoch, end) }
     }
@@ -111,6 +109,12 @@ impl StartupPrediction {
             }
         })
     }
+}
+
+/// The first and last offset of each part of the log that a start cuts off.
+pub(crate) fn truncated_ranges(events: &[StartupEvent]) -> impl Iterator<Item = (Offset, Offset)> {
+    let truncations = events.iter().filter(|event| event.effect == StartupEffect::Truncates);
+    truncations.filter_map(|event| event.lost.as_ref()?.first_and_last_offset)
 }
 
 /// Returns what Kafka would do with a log that has these defects, in order. `drops_log` is from [`Log::simulate_recovery`].
