@@ -15,9 +15,9 @@ pub use planner::plan;
 pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
-use crate::base::problem::{Code, Command, Fix, Severity};
+use crate::base::problem::{Command, Fix};
 use crate::base::text::{serialize_path, serialize_paths, to_sentence};
-use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
+use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::predict::Loss;
@@ -256,15 +256,12 @@ impl Assessment {
 
     /// Whether steps by hand cannot bring the cluster back with all its data, but new metadata may.
     pub fn needs_metadata_rebuild(&self) -> bool {
-        let blocks_every_start = |cause: &Cause| {
-            Code::FATAL_CONFIG_CODES.contains(&cause.problem.code) && cause.problem.severity == Severity::Error
-        };
         if self.cluster.partly_applied_recovery().is_some() {
             return false;
         }
         self.plan.safety == Safety::DoNotStart
             || !self.plan.loss.is_empty()
-            || self.diagnosis.actionable_causes().any(blocks_every_start)
+            || self.diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some())
     }
 
     /// What to do first, in a sentence. `None` if there is nothing to do.

@@ -46,9 +46,7 @@ pub(super) fn check_repair(plan: &RecoveryPlan, expected: &RepairedCluster, note
     // Replicas that are behind have their own note, and catch up by themselves.
     let is_transient = |code| [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR].contains(&code);
     for cause in diagnosis.actionable_causes().filter(|cause| cause.scope == Scope::State) {
-        if let Some(problem) =
-            cause.problems().find(|own| Code::FATAL_CONFIG_CODES.contains(&own.code) && own.severity == Severity::Error)
-        {
+        if let Some(problem) = cause.fatal_config() {
             return Err(refuse(
                 &problem.summary,
                 "remove the config with --drop-config KEY; `kraftlens audit` names it",

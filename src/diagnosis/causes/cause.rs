@@ -53,6 +53,11 @@ impl Cause {
         self.scope == Scope::Files && self.problem.lost.is_some() && self.problem.severity == Severity::Error
     }
 
+    /// Its error about a dynamic config that keeps nodes from starting, if it has one.
+    pub(crate) fn fatal_config(&self) -> Option<&Problem> {
+        self.problems().find(|own| Code::FATAL_CONFIG_CODES.contains(&own.code) && own.severity == Severity::Error)
+    }
+
     /// The problem and its symptoms.
     pub fn problems(&self) -> impl Iterator<Item = &Problem> + Clone {
         std::iter::once(&self.problem).chain(&self.symptoms)

@@ -10,7 +10,7 @@ use std::path::Path;
 /// Which causes to show. The default shows all.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CauseFilter {
-    /// Show only these scopes; empty means all.
+    /// Show only these scopes, and configs that keep nodes from starting; empty means all.
     pub scopes: Vec<Scope>,
     /// Show only causes that have one of these codes, as their own or as that of a symptom; empty means all.
     pub only_codes: BTreeSet<String>,
@@ -24,7 +24,7 @@ impl CauseFilter {
     pub(crate) fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let consequences = cause.problem.consequences.iter().filter_map(Consequence::code);
         let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);
-        (self.scopes.is_empty() || self.scopes.contains(&cause.scope))
+        (self.scopes.is_empty() || self.scopes.contains(&cause.scope) || cause.fatal_config().is_some())
             && (self.only_codes.is_empty() || codes.any(|code| self.only_codes.contains(code.as_str())))
             && !self.is_suppressed(cause, cluster)
     }
