@@ -42,7 +42,9 @@ const CAUSAL_LINKS: &[CausalLink] = {
             covers_symptom_nodes,
         ),
         (&[DuplicateNodeId], &[Code::SERVER_PROPERTIES], covers_symptom_nodes),
-        (&[TooFewVoters], &[NoMetaProperties], |cause, _| cause.needs_action()),
+        (&[TooFewVoters], &[NoMetaProperties], |cause, symptom| {
+            is_error(cause) && covers_symptom_nodes(cause, symptom)
+        }),
         (&[ClusterIdMismatch], &[NeverElected], always),
         (&[ClusterIdMismatch], &[EmptyVoter], covers_symptom_nodes),
         (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),

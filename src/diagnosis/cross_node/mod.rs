@@ -131,7 +131,7 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         {
             let objects =
                 at_risk_objects_fact(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
-            let detail = objects.map(|(_, text)| (format!("only on {}", cluster.node_names(nodes)), text));
+            let detail = objects.map(|(_, text)| (format!("changed on {}", cluster.node_names(nodes)), text));
             problem.labeled_facts.extend(detail);
         }
         Some(quorum_cause(cluster, &other, problem))
@@ -315,7 +315,8 @@ fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
         format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.node_names(&lost))
     };
     let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
-    vec![quorum_cause(cluster, &current, Problem::without_location(Code::TooFewVoters, summary).severity(severity))]
+    let nodes = if lost.is_empty() { current } else { lost };
+    vec![quorum_cause(cluster, &nodes, Problem::without_location(Code::TooFewVoters, summary).severity(severity))]
 }
 
 fn check_empty_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
