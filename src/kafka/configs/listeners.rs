@@ -42,10 +42,10 @@ pub(crate) fn listener_error(file: &ServerProperties, release: Release) -> Optio
     if let Some((port, _)) = ports.duplicates().find(|(port, _)| *port != 0) {
         return Some((LISTENERS, format!("two {LISTENERS} have the port {port}")));
     }
-    let has_protocol = |entry: &&str| {
-        entry.rsplit_once(':').is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()))
-    };
-    if !file.get_list(PROTOCOL_MAP).iter().flatten().all(has_protocol) {
+    let has_protocol =
+        |entry: &str| entry.rsplit_once(':').is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()));
+    let protocols = file.get(PROTOCOL_MAP).unwrap_or_default().trim_end().trim_end_matches(',');
+    if !protocols.split_terminator(',').all(has_protocol) {
         return Some((PROTOCOL_MAP, format!("an entry of {PROTOCOL_MAP} ends in none of {}", PROTOCOLS.join(", "))));
     }
     let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());

@@ -1,15 +1,18 @@
 //! The cases about whole clusters. Each `expect.md` gives the right answer, and what Kafka did.
 
 use crate::assessed::assess_paths;
+use crate::cli::{arg, kraftlens, only_cluster};
+use crate::recover::Drill;
 use crate::support::faulty_quorum::{assess_dir, follow};
 use crate::support::{case, copy_dir};
-use kraftlens::internal::base::ids::{NodeId, Timestamp};
+use kraftlens::internal::base::ids::{NodeId, Offset, Timestamp};
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::writer::{SnapshotWriter, snapshot_name};
 use kraftlens::internal::log::{LogOptions, ServerProperties};
-use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety, assess};
+use kraftlens::internal::plan::{Action, Assessment, Condition, FileEdit, Safety, assess};
+use std::collections::BTreeSet;
 use std::fs;
 
 fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
@@ -209,4 +212,54 @@ fn only_what_one_side_lacks_is_lost() {
 fn wiped_controller_starts_before_brokers() {
     let assessment = assess_dir(&case("quorum/only-controller-lost-its-disk/wiped"));
     assert_eq!(crate::assessed::starts(&assessment), [vec![9], vec![0, 1]]);
+}
+
+/// In `c`, zeros follow offset 16, and then a valid batch with offsets 20 and 21. Kafka 4.4.0 cuts the log after 16.
+#[test]
+fn batch_after_the_damage_counts_as_lost() {
+    let steps = assess_dir(&case("segments/zero-tail/c")).plan.steps;
+    assert_eq!(steps.last().unwrap().only_if, Some(Condition::LeaderHasOffset { offset: Offset(21) }));
+
+    // The damaged batch has offset 148, and the log goes on to 268.
+    let drill = Drill::new("corrupt-batch-single");
+    for flags in [&[][..], &["--as-kafka"]] {
+        let answer = only_cluster(&[&["audit", arg(&drill.path("node-1"))], flags].concat());
+        assert_eq!(answer["plan"]["loss"]["offsets"], serde_json::json!([[148, 268]]), "{flags:?}");
+    }
+}
+
+/// Controller 2 has deleted `shared`, so only controller 1 has its name.
+#[test]
+fn split_brain_names_a_deleted_topic() {
+    let nodes = ["controller-1", "controller-2"].map(|node| case("copies/two-histories").join(node));
+    let facts = &assess_paths(&nodes).diagnosis.causes[0].problem.labeled_facts;
+    let sides: Vec<_> = facts.iter().filter(|(_, text)| text.contains("topic:shared")).collect();
+    assert!(matches!(sides[..], [(label, _)] if label.ends_with("node 2")), "{facts:?}");
+}
+
+/// The controllers and one disk each of brokers 4 and 5 are blank.
+#[test]
+fn lost_quorum_does_not_hide_blank_broker_disks() {
+    let assessment = assess_dir(Drill::new("several-disks").root());
+    let blank = assessment.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::NoMetaProperties);
+    let ids: Vec<_> = blank.flat_map(|cause| &cause.nodes).map(|node| assessment.cluster.nodes[*node].id()).collect();
+    assert_eq!(ids, [Some(NodeId(4)), Some(NodeId(5))]);
+}
+
+/// Kafka 4.4.0 was started on an old backup, and renamed the newer topics and `orders-3` to `-stray`.
+#[test]
+fn stray_that_the_metadata_never_had_is_a_warning() {
+    let assessment = assess_dir(Drill::new("backup-started-once").root());
+    assert_eq!(alarms(&assessment), [(Code::StrayDirectory, Severity::Warning)]);
+    let name = |path: &std::path::Path| path.file_name()?.to_str()?.split('.').next().map(str::to_owned);
+    let strays = assessment.diagnosis.causes[0].problems().filter_map(|stray| name(stray.location.file.as_ref()?));
+    // Node 3 also has a stray of `clicks-0`, which the metadata has on broker 1.
+    assert_eq!(Vec::from_iter(BTreeSet::from_iter(strays)), ["orders-3", "payments-0", "payments-1", "refunds-0"]);
+}
+
+/// No broker of Kafka 4.4.0 came up in this drill, although all files are sound.
+#[test]
+fn verify_fails_on_a_config_that_stops_every_start() {
+    let status = |drill: Drill, node| kraftlens(["verify", arg(&drill.path(node))]).status;
+    assert_eq!((status(Drill::new("config-lockout"), "node-2"), status(Drill::healthy(), "broker-4")), (1, 0));
 }
