@@ -148,7 +148,7 @@ compile_error!("kraftlens needs Linux, macOS or another Unix. On Windows, build 
 pub use base::error::{Error, ErrorKind, Location, Result};
 pub use base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 pub use base::problem::{
-    AffectedObject, AffectedObjects, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect, DefectDetail,
+    AffectedObject, AffectedObjects, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect, DefectSpecialCase,
     Defects, Fix, Problem, Severity, StartupEffect,
 };
 pub use diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation, diagnose};

@@ -102,7 +102,7 @@ pub fn recover(data: &[u8]) {
     };
     let is_set = |bit: u8| choices >> bit & 1 == 1;
     let options = RecoverOptions {
-        undelete: Vec::from_iter(is_set(0).then(|| "t".to_owned())),
+        topics_to_undelete: Vec::from_iter(is_set(0).then(|| "t".to_owned())),
         keep_topic_ids: Vec::from_iter(is_set(1).then_some(TOPICS[0].1)),
         fallback_release: is_set(2).then(|| "4.4".to_owned()),
         lost_nodes: Vec::from_iter(is_set(3).then_some(3)),

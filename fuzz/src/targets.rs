@@ -79,7 +79,7 @@ fn options(choice: u8) -> LogOptions {
             _ => TrustMode::default(),
         },
         max_batch_bytes: 1 << 20,
-        decompression_budget: 4 << 20,
+        base_decompression_budget: 4 << 20,
         ..LogOptions::default()
     }
 }
@@ -413,7 +413,7 @@ pub fn record(value: &[u8]) {
     let mut planned = String::new();
     let frame = record::Frame::parse(value).ok();
     match frame
-        .and_then(|frame| record::JsonTemplate::for_frame(&frame)?.try_write_with_tag_mask(frame.body, &mut planned))
+        .and_then(|frame| record::JsonTemplate::for_frame(&frame)?.try_write_returning_tags(frame.body, &mut planned))
     {
         None => assert_eq!(planned, ""),
         Some(tags) => {
@@ -540,7 +540,7 @@ pub fn properties(data: &[u8]) {
 
 /// A server log: what is recognized is in the line that it names.
 pub fn server_log(data: &[u8]) {
-    for message in kraftlens::internal::diagnosis::explain::find_known_messages(data).expect("memory can be read") {
+    for message in kraftlens::internal::diagnosis::explain::find_server_log_matches(data).expect("memory can be read") {
         let line = data.split(|byte| *byte == b'\n').nth(message.last_line as usize - 1).expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");

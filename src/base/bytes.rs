@@ -89,7 +89,7 @@ impl<'a> Cursor<'a> {
         Self { bytes, rest: bytes }
     }
 
-    /// A cursor at `position`, clamped to the end of the slice.
+    /// A cursor at `at`, clamped to the end of the slice.
     #[inline]
     pub(crate) fn at(bytes: &'a [u8], at: usize) -> Self {
         Self { bytes, rest: bytes.get(at..).unwrap_or_default() }
@@ -130,11 +130,11 @@ impl<'a> Cursor<'a> {
         Ok(taken)
     }
 
-    /// Checks that `wanted` bytes remain for the items whose count is at `position`. This bounds loops over them.
+    /// Checks that `wanted` bytes remain for the items whose count is at `count_position`. This bounds loops over them.
     #[inline(always)]
-    pub(crate) fn require_remaining(&self, wanted: u64, position: usize) -> CursorResult<()> {
+    pub(crate) fn require_remaining(&self, wanted: u64, count_position: usize) -> CursorResult<()> {
         if wanted > self.remaining() as u64 {
-            return Err(CursorError { position, ..self.unexpected_end(wanted) });
+            return Err(CursorError { position: count_position, ..self.unexpected_end(wanted) });
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ pub(crate) struct Outcome {
     /// The defects of the files that it read.
     pub(crate) defects: Defects,
     /// Whether part of the request failed; the error is already on stderr.
-    pub(crate) is_unanswered: bool,
+    pub(crate) has_failed: bool,
     /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
     pub(crate) is_negative_verdict: bool,
 }
@@ -34,11 +34,11 @@ impl Outcome {
     /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
     pub(crate) fn from_verdict(defects: &Defects, negative: bool) -> Self {
         let is_unanswered = defects.has_damage_errors() && !negative;
-        Self { is_negative_verdict: negative, is_unanswered, ..Self::new(defects) }
+        Self { is_negative_verdict: negative, has_failed: is_unanswered, ..Self::new(defects) }
     }
 
-    pub(crate) fn unanswered_if(is_unanswered: bool) -> Self {
-        Self { is_unanswered, ..Self::default() }
+    pub(crate) fn failed_if(is_unanswered: bool) -> Self {
+        Self { has_failed: is_unanswered, ..Self::default() }
     }
 }
 
@@ -193,7 +193,7 @@ fn report_outcome(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8
         return EXIT_ERROR;
     }
     match outcome {
-        Outcome { is_unanswered: true, .. } => EXIT_ERROR,
+        Outcome { has_failed: true, .. } => EXIT_ERROR,
         Outcome { is_negative_verdict: true, .. } => EXIT_NEGATIVE_VERDICT,
         _ => EXIT_OK,
     }

@@ -24,7 +24,7 @@ impl FollowSession {
             return Err(usage_error("--as-kafka simulates a restart and cannot be used with --follow"));
         }
         let options = LogOptions { base, ..global.log_options() };
-        let followed = LiveState::new(&global.resolve_copy(path)?, options)?;
+        let followed = LiveState::new(&global.path_of_best_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
         set_flag_on_signal(SIGINT, &interrupted)?;
         set_flag_on_signal(SIGTERM, &interrupted)?;
@@ -35,7 +35,7 @@ impl FollowSession {
     pub(crate) fn next_update(&mut self) -> Result<Option<LiveUpdate>, Failure> {
         while !self.interrupted.load(Ordering::Relaxed) {
             let update = self.live_state.poll()?;
-            if update.is_some() || !is_stdout_open_after(LiveState::POLL_INTERVAL) {
+            if update.is_some() || !sleep_unless_stdout_closes(LiveState::POLL_INTERVAL) {
                 return Ok(update);
             }
         }
@@ -50,7 +50,7 @@ impl FollowSession {
 
 /// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
 /// would reveal that, may be hours away.
-fn is_stdout_open_after(pause: Duration) -> bool {
+fn sleep_unless_stdout_closes(pause: Duration) -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let stdout = std::io::stdout();
     // poll reports errors and hang-ups without being asked.

@@ -1,6 +1,6 @@
 //! Generates the JSON schemas from the types. KRAFTLENS_REWRITE=1 updates docs/schema.
 
-use crate::render::formats::json::SCHEMA_VERSION;
+use crate::render::formats::json::JSON_OUTPUT_VERSION;
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Value, json};
@@ -41,7 +41,7 @@ pub(super) fn check_streamed_schema<Head: JsonSchema, Item: JsonSchema, Tail: Js
 
 fn check_document(name: &str, commands: &str, mut schema: Value) {
     schema["title"] = format!("kraftlens {commands} -o json").into();
-    schema["properties"]["version"] = json!({"const": SCHEMA_VERSION});
+    schema["properties"]["version"] = json!({"const": JSON_OUTPUT_VERSION});
     if let Some(required) = schema["required"].as_array_mut().filter(|all| !all.contains(&"version".into())) {
         required.insert(0, "version".into());
     }

@@ -240,7 +240,7 @@ fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
         (None, Some(_)) => commands::default_command::run(cli.browse, &cli.global, console),
         (None, None) => {
             console.err.write_all(commands::help::program_help().as_bytes())?;
-            Ok(Outcome::unanswered_if(true))
+            Ok(Outcome::failed_if(true))
         }
     }
 }

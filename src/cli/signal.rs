@@ -10,7 +10,7 @@ pub(super) fn set_flag_on_signal(signal: i32, flag: &Arc<AtomicBool>) -> std::io
     signal_hook::flag::register(signal, Arc::clone(flag)).map(drop)
 }
 
-const TRUNCATED_MESSAGE: &[u8] =
+const FILE_TRUNCATED_MESSAGE: &[u8] =
     b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
 
 const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
@@ -38,17 +38,17 @@ fn exit_on_truncated_input() {
             std::thread::sleep(std::time::Duration::from_secs(1));
         }
     }
-    park_other_threads();
+    park_threads_on_sigbus();
     crate::tui::stop_drawing();
     crate::tui::restore_terminal();
-    write_stderr(TRUNCATED_MESSAGE);
+    write_stderr(FILE_TRUNCATED_MESSAGE);
     signal_hook::low_level::exit(i32::from(super::exit_status::EXIT_ERROR));
 }
 
 /// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault
 /// would kill the process halfway through.
 #[expect(unsafe_code, reason = "signal-hook has no way to take its place again")]
-fn park_other_threads() {
+fn park_threads_on_sigbus() {
     extern "C" fn wait(_: libc::c_int) {
         loop {
             std::thread::sleep(std::time::Duration::from_secs(1));

@@ -41,14 +41,14 @@ pub struct DiagnoseOptions {
     pub audit_options: AuditOptions,
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
     /// the plan.
-    pub is_exhaustive: bool,
+    pub always_reads_every_record: bool,
 }
 
 impl DiagnoseOptions {
     fn reads_every_record(&self, node: &Node) -> bool {
         /// About 250,000 partitions.
         const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
-        self.is_exhaustive || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
+        self.always_reads_every_record || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
     }
 }
 
@@ -167,7 +167,7 @@ fn node_causes(
     for problems in [file_problems, dir_problems] {
         for (code, severity, _) in problems.counts() {
             if let Some(cause) = causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code)) {
-                cause.omitted += problems.unstored_count((code, severity));
+                cause.omitted_count += problems.unstored_count((code, severity));
             }
         }
     }

@@ -71,7 +71,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Also reports the differences that unreadable records may have caused.
-    pub(crate) fn include_damage_artifacts(self) -> Self {
+    pub(crate) fn include_hidden_by_damage(self) -> Self {
         Self { losses: None, ..self }
     }
 

@@ -28,7 +28,7 @@ fn share_any_id(before: &Image, after: &Image) -> bool {
 }
 
 /// Whether objects of a kind mean anything in another cluster.
-pub(super) fn is_cross_cluster_kind(kind: Kind) -> bool {
+pub(super) fn is_comparable_across_clusters(kind: Kind) -> bool {
     !matches!(kind, Kind::ProducerIds | Kind::Token | Kind::EpochLeader | Kind::Provenance)
 }
 
@@ -51,7 +51,7 @@ pub(super) fn is_cross_cluster_field(kind: Kind, name: &str) -> bool {
 pub(super) fn strip_cluster_specific(mut difference: Difference) -> Option<Difference> {
     let kind = difference.kind();
     let is_node_config = matches!(&difference.id, Id::StaticConfig(_, key) if is_node_specific(key));
-    if !is_cross_cluster_kind(kind) || is_node_config || difference.action == Action::IdChanged {
+    if !is_comparable_across_clusters(kind) || is_node_config || difference.action == Action::IdChanged {
         return None;
     }
     let count = |value: &Option<Value>| if let Some(Value::List(all)) = value { all.len() } else { 0 };

@@ -172,7 +172,7 @@ impl Describer<'_> {
                 (old, new) if new.is_empty() => format!("no longer on {}", format_brokers(&old)),
                 (old, new) => format!("moved from {} to {}", format_brokers(&old), format_brokers(&new)),
             };
-            events.push((&[R::ReplicasReduced, R::ReplicasReplaced, R::IsrShrunk], message));
+            events.push((&[R::ReplicasReduced, R::AllReplicasReplaced, R::IsrShrunk], message));
         } else {
             let (old, new) = removed_and_added(difference, "isr");
             if !is_offline && !old.is_empty() {

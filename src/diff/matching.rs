@@ -124,7 +124,11 @@ impl<'a> ImagePair<'a> {
     }
 
     /// The topics that may differ, and their partitions, ordered by name.
-    fn topic_and_partition_pairs(self, topics: bool, partitions: bool) -> impl Iterator<Item = ObjectPair<'a>> {
+    fn topic_and_partition_pairs(
+        self,
+        includes_topics: bool,
+        includes_partitions: bool,
+    ) -> impl Iterator<Item = ObjectPair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
@@ -146,9 +150,9 @@ impl<'a> ImagePair<'a> {
         }
         all.retain(|(old, new)| new.is_some() || old.is_none_or(|old| !recreated.contains(&old.id())));
         all.sort_by_key(|(old, new)| new.or(*old).map(|topic| (topic.name(), topic.id())));
-        let reassigned = if topics { self.reused_name_pairs(&all) } else { Vec::new() };
+        let reassigned = if includes_topics { self.reused_name_pairs(&all) } else { Vec::new() };
         let partitions_of = move |topic: Option<&'a Arc<Topic>>| {
-            let topic = topic.filter(|_| partitions).into_iter();
+            let topic = topic.filter(|_| includes_partitions).into_iter();
             topic.flat_map(|topic| {
                 let id = topic.id();
                 let partitions = topic.partitions().iter();
@@ -165,7 +169,7 @@ impl<'a> ImagePair<'a> {
             let partitions = partitions
                 .map(|sides| sides.left_and_right())
                 .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
-            ObjectPair::from_topics(pair).filter(|_| topics).into_iter().chain(partitions)
+            ObjectPair::from_topics(pair).filter(|_| includes_topics).into_iter().chain(partitions)
         });
         reassigned.into_iter().chain(regular)
     }

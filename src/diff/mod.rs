@@ -206,7 +206,7 @@ fn compare_pair<T>(
     }
     let object = new.as_ref().or(old.as_ref())?;
     let difference = Difference {
-        topic_name: id.reachable_topic_name(if new.is_some() { after } else { before }).map(str::to_owned),
+        topic_name: id.topic_name_unless_taken(if new.is_some() { after } else { before }).map(str::to_owned),
         action,
         before_record: old.as_ref().and_then(Object::origin_record),
         after_record: new.as_ref().and_then(Object::origin_record),

@@ -1,6 +1,6 @@
 //! Selections of objects and fields: the meaning of `--only` and `--ignore`.
 
-use super::cross_cluster::{is_cross_cluster_field, is_cross_cluster_kind};
+use super::cross_cluster::{is_comparable_across_clusters, is_cross_cluster_field};
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::Image;
@@ -47,7 +47,7 @@ impl FromStr for SelectionTerm {
             return Ok(field);
         }
         let kinds = compared_kinds().flat_map(|kind| [kind.name(), kind.plural()]);
-        let fields = compared_kinds().flat_map(Kind::compared_fields).map(|field| field.name);
+        let fields = compared_kinds().flat_map(Kind::diffed_fields).map(|field| field.name);
         let known = kinds.chain(fields).chain(["settings", "image"]);
         let nearest = known.filter_map(|known| Some((distance_if_similar(text, known)?, known))).min();
         let hint = nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
@@ -77,7 +77,7 @@ impl SelectionTerm {
             Self::KafkaImage => kind.is_in_kafka_tree(),
             Self::Objects(selector) => selector.can_match(kind),
             Self::Field(name) => kind
-                .compared_fields()
+                .diffed_fields()
                 .any(|field| name == field.name || (field.has_subfields() && is_within_field(name, field.name))),
         }
     }
@@ -152,8 +152,9 @@ impl Selection {
             (Objects(selector), Objects(Selector::Kind(kind))) => selector.targets_directly(*kind),
             _ => term == ignored,
         };
-        let is_comparable =
-            |kind| is_cross_cluster_kind(kind) && !matches!(term, Field(name) if !is_cross_cluster_field(kind, name));
+        let is_comparable = |kind| {
+            is_comparable_across_clusters(kind) && !matches!(term, Field(name) if !is_cross_cluster_field(kind, name))
+        };
         match term {
             _ if self.ignore.iter().any(is_ignored) => Some("--ignore leaves it out"),
             _ if self.is_cross_cluster && !kinds().any(is_comparable) => {

@@ -57,7 +57,7 @@ fn object_label(image: &Image, id: &Id) -> String {
             let text = |field| acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned();
             format!("acl:{}:{}", text("resourceType").to_lowercase(), text("resourceName"))
         }
-        _ => id.selector_text(id.reachable_topic_name(image)),
+        _ => id.selector_text(id.topic_name_unless_taken(image)),
     };
     escape(&label).replace(' ', "\\x20")
 }
@@ -87,7 +87,7 @@ fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reve
     let mut facts: Vec<String> = if id.kind() == Kind::Acl {
         vec![fields().iter().filter(|field| !field.name.starts_with("resource")).filter_map(fact).collect()]
     } else {
-        let is_name_in_label = id.kind() == Kind::Topic && id.reachable_topic_name(image).is_some();
+        let is_name_in_label = id.kind() == Kind::Topic && id.topic_name_unless_taken(image).is_some();
         selected.iter().filter(|field| !is_name_in_label || field.name != "name").filter_map(fact).collect()
     };
     if facts.is_empty() {

@@ -51,7 +51,7 @@ impl GroupClass {
     }
 
     /// Whether every object gets a row of its own. Partitions can be millions, so they never do.
-    fn lists_every_object(self) -> bool {
+    fn has_row_per_object(self) -> bool {
         self.is_high_risk() && self.kind != Kind::Partition
     }
 }
@@ -174,7 +174,7 @@ impl<'a> SummaryBuilder<'a> {
 
     fn add_to_group(&mut self, class: GroupClass, message: String, change: &AssessedDifference) {
         let mut key = (class, Some(message));
-        if !self.group_indexes.contains_key(&key) && !class.lists_every_object() {
+        if !self.group_indexes.contains_key(&key) && !class.has_row_per_object() {
             let groups = self.group_count_by_class.entry(class).or_default();
             *groups += 1;
             if *groups > MAX_GROUPS_PER_CLASS {
@@ -187,7 +187,7 @@ impl<'a> SummaryBuilder<'a> {
         });
         let group = &mut self.groups[index];
         group.count += 1;
-        let has_room = group.members.len() < MAX_LISTED || class.lists_every_object();
+        let has_room = group.members.len() < MAX_LISTED || class.has_row_per_object();
         let is_same_topic =
             |last: &&mut GroupMember| last.first_change.difference.id.topic() == change.difference.id.topic();
         if let Some(last) = group.members.last_mut().filter(|last| class.kind == Kind::Partition && is_same_topic(last))
@@ -212,7 +212,7 @@ impl<'a> SummaryBuilder<'a> {
         let mut classes: HashMap<GroupClass, (usize, Option<usize>)> = HashMap::new();
         for group in self.groups {
             let (rows, rest) = classes.entry(group.class).or_default();
-            if group.class.lists_every_object() || (*rows < MAX_LISTED && group.message.is_some()) {
+            if group.class.has_row_per_object() || (*rows < MAX_LISTED && group.message.is_some()) {
                 *rows += if group.has_row_per_member() { group.members.len() } else { 1 };
                 listed.push(group);
             } else if let Some(rest) = rest.map(|index| &mut listed[index]) {
@@ -239,7 +239,7 @@ impl Group {
 
     fn has_row_per_member(&self) -> bool {
         let is_grouped =
-            self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.lists_every_object());
+            self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.has_row_per_object());
         self.message.is_some() && self.count == self.members.len() as u64 && (self.count == 1 || !is_grouped)
     }
 

@@ -9,7 +9,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
 use crate::log::{
-    BUNDLED_USER_CONFIG_FILE, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover,
+    BUNDLED_SERVER_PROPERTIES, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover,
 };
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
@@ -28,11 +28,11 @@ pub struct Evidence {
     /// Those with a cluster.id first.
     pub clusters: Vec<Cluster>,
     /// Clusters that share a cluster.id.
-    pub collisions: Vec<IdCollision>,
+    pub cluster_id_collisions: Vec<IdCollision>,
     /// Paths that may hold a node, but could not be read. They could contradict any conclusion about the others.
     pub read_errors: Vec<Error>,
     /// Given paths that hold nothing of Kafka's, each with the reason.
-    pub ignored_input_errors: Vec<Error>,
+    pub non_kafka_path_errors: Vec<Error>,
 }
 
 impl Evidence {
@@ -63,16 +63,16 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     nodes.iter_mut().for_each(|node| collector.add_configured_disks(node));
     // An unformatted disk looks like a node of its own until a formatted node claims it.
     let place = |dir: &LogDir| dir.storage.canonical(&dir.path);
-    let claimed: HashSet<_> = nodes.iter().flat_map(Node::unformatted_disks).map(place).collect();
+    let claimed: HashSet<_> = nodes.iter().flat_map(Node::unformatted_extra_disks).map(place).collect();
     let is_claimed = |dirs: &[LogDir]| !dirs.is_empty() && dirs.iter().all(|dir| claimed.contains(&place(dir)));
     nodes.retain(|node| node.log.dir().is_some() || !is_claimed(&node.log_dirs));
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
     evidence.clusters =
         group_by_cluster(nodes.into_iter().map(Arc::new).collect()).into_iter().map(Cluster::new).collect();
-    evidence.collisions = find_id_collisions(&evidence.clusters);
+    evidence.cluster_id_collisions = find_id_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {
-        evidence.read_errors.append(&mut evidence.ignored_input_errors);
+        evidence.read_errors.append(&mut evidence.non_kafka_path_errors);
     }
     evidence
 }
@@ -121,7 +121,7 @@ impl Collector<'_> {
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
             Ok(log) => self.discovery.single_files.push(log.files().first().map_or(path, |file| &file.path).to_owned()),
-            Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.ignored_input_errors.push(error),
+            Err(error) if is_not_kafka_data(&error, &files, path) => self.evidence.non_kafka_path_errors.push(error),
             Err(error) => self.evidence.read_errors.push(error),
         }
     }
@@ -164,7 +164,7 @@ impl Collector<'_> {
         dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
         sort_by_key(&mut dirs, |dir| dir.properties().is_none());
         for dir in dirs {
-            match find_owner_index(&nodes, &dir) {
+            match find_owning_node_index(&nodes, &dir) {
                 Some(owner) if nodes[owner].log_dirs.iter().any(|own| is_packed_twice(own, &dir)) => {}
                 Some(owner) => nodes[owner].log_dirs.push(dir),
                 None if nodes.len() < 2 * MAX_NODES => self.load_node(None, vec![dir], &mut nodes),
@@ -224,7 +224,7 @@ impl Collector<'_> {
                 Err(error) if self.evidence.read_errors.iter().any(|known| known.location() == error.location()) => {}
                 Err(error) => self.evidence.read_errors.push(error),
             }
-            self.evidence.ignored_input_errors.retain(|error| error.location().file.as_deref() != Some(path));
+            self.evidence.non_kafka_path_errors.retain(|error| error.location().file.as_deref() != Some(path));
         }
     }
 
@@ -240,7 +240,7 @@ impl Collector<'_> {
                 let (markers, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_disk_marker);
                 others.iter().all(|entry| !markers.is_empty() && !files.is_dir(entry))
             };
-            if self.evidence.ignored_input_errors.iter().any(|error| error.location().file.as_deref() == Some(path))
+            if self.evidence.non_kafka_path_errors.iter().any(|error| error.location().file.as_deref() == Some(path))
                 && files.list(path).is_ok_and(is_empty)
                 && registered_dirs(node.state().image(), id.0).len() > node.log_dirs.len()
             {
@@ -318,7 +318,7 @@ impl Collector<'_> {
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must name this node.
     fn find_config(&self, node: &Node) -> Option<ServerProperties> {
         if let Ok(given) =
-            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(BUNDLED_USER_CONFIG_FILE))
+            ServerProperties::load(node.log.storage(), &node.bundled_config_dir()?.join(BUNDLED_SERVER_PROPERTIES))
         {
             return Some(given);
         }
@@ -370,7 +370,7 @@ impl Collector<'_> {
             if is_in_place && path.is_absolute() && is_unformatted && node.meta_properties().is_some()
                 || self.is_blank_disk(&path)
             {
-                self.add_unformatted_disk(node, &redact_missing_part(&files, &path));
+                self.add_unformatted_disk(node, &redact_nonexistent_suffix(&files, &path));
             }
         }
     }
@@ -395,7 +395,7 @@ impl Collector<'_> {
 }
 
 /// The part of a configured path that does not exist may be a remark, and the path goes into bundles and reports.
-fn redact_missing_part(files: &Storage, path: &Path) -> PathBuf {
+fn redact_nonexistent_suffix(files: &Storage, path: &Path) -> PathBuf {
     let existing = path.ancestors().find(|dir| files.is_dir(dir)).unwrap_or(Path::new(""));
     let missing = path.strip_prefix(existing).unwrap_or(path).to_string_lossy();
     if missing.is_empty() { path.to_owned() } else { existing.join(redact_free_text(&missing)) }
@@ -417,7 +417,7 @@ fn is_packed_twice(one: &LogDir, other: &LogDir) -> bool {
 }
 
 /// The node to which a log directory without a metadata log belongs: the nearest one with its node id.
-fn find_owner_index(nodes: &[Node], dir: &LogDir) -> Option<usize> {
+fn find_owning_node_index(nodes: &[Node], dir: &LogDir) -> Option<usize> {
     let cluster_id = dir.properties().and_then(|file| file.cluster_id.as_deref());
     let is_sibling = |node: &Node| node.path().parent() == dir.path.parent();
     let is_same_machine = |node: &Node| is_sibling(node) && nodes.iter().filter(|other| is_sibling(other)).count() == 1;

@@ -54,8 +54,9 @@ impl IncompleteState {
         };
         let is_named = |&reference: &RecordRef| {
             let record = log.record(reference);
-            record
-                .is_some_and(|record| matches!(DecodedRecord::decode(log, &record), DecodedRecord::SuppliedNewType(_)))
+            record.is_some_and(|record| {
+                matches!(DecodedRecord::decode(log, &record), DecodedRecord::CustomSchemaNewType(_))
+            })
         };
         let mut help = match log.schemas().supplied() {
             _ if unapplied.first_records.iter().any(is_named) => {

@@ -81,7 +81,7 @@ impl Node {
     }
 
     /// Its further log directories that have no identity, if its first has one.
-    pub(crate) fn unformatted_disks(&self) -> impl Iterator<Item = &LogDir> {
+    pub(crate) fn unformatted_extra_disks(&self) -> impl Iterator<Item = &LogDir> {
         self.log_dirs.iter().filter(|dir| dir.properties().is_none() && self.log_dirs[0].properties().is_some())
     }
 

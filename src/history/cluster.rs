@@ -65,19 +65,19 @@ pub enum IntervalKind {
         state: BrokerPhase,
     },
     /// Partitions that went offline for one cause, until the last of them has a leader. These may overlap.
-    Offline {
+    PartitionsOffline {
         /// How many went offline.
-        partitions: u64,
+        partition_count: u64,
         /// The first few: `orders-3`.
-        names: Vec<String>,
+        first_partition_names: Vec<String>,
     },
     /// Partitions had replicas out of sync.
     OutOfSync {
         /// The most partitions at any one time.
-        peak: u64,
+        peak_partition_count: u64,
     },
     /// Records are missing, or there was no leader for long. Other intervals that span this time assume no change.
-    Unknown,
+    ClusterStateUnknown,
 }
 
 named! {
@@ -87,7 +87,7 @@ named! {
         Up = "broker-up" => "up",
         ShuttingDown = "broker-shutting-down" => "shutting down",
         /// Fenced after a controlled shutdown.
-        Stopped = "broker-stopped" => "shut down",
+        StoppedCleanly = "broker-stopped" => "shut down",
         /// Fenced without a controlled shutdown.
         Down = "broker-down" => "down",
         /// Registered, and not unfenced yet.
@@ -106,27 +106,27 @@ impl Interval {
             IntervalKind::QuorumLeader { .. } => "leader",
             IntervalKind::NoQuorumLeader => "no-leader",
             IntervalKind::Broker { state, .. } => state.name(),
-            IntervalKind::Offline { .. } => "offline",
+            IntervalKind::PartitionsOffline { .. } => "offline",
             IntervalKind::OutOfSync { .. } => "out-of-sync",
-            IntervalKind::Unknown => "unknown",
+            IntervalKind::ClusterStateUnknown => "unknown",
         }
     }
 
     /// An error for offline partitions, a warning for other failures, `None` for routine.
     pub(crate) fn severity(&self) -> Option<Severity> {
         match self.kind {
-            IntervalKind::Offline { .. } => Some(Severity::Error),
+            IntervalKind::PartitionsOffline { .. } => Some(Severity::Error),
             IntervalKind::Broker { state: BrokerPhase::Down, .. }
             | IntervalKind::NoQuorumLeader
             | IntervalKind::OutOfSync { .. }
-            | IntervalKind::Unknown => Some(Severity::Warning),
+            | IntervalKind::ClusterStateUnknown => Some(Severity::Warning),
             IntervalKind::QuorumLeader { .. } | IntervalKind::Broker { .. } => None,
         }
     }
 
     /// Whether it is about partitions that are offline or out of sync.
     pub(crate) fn is_partition_problem(&self) -> bool {
-        matches!(self.kind, IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. })
+        matches!(self.kind, IntervalKind::PartitionsOffline { .. } | IntervalKind::OutOfSync { .. })
     }
 }
 

@@ -67,7 +67,7 @@ impl Interval {
     fn is_outage(&self) -> bool {
         match self.kind {
             IntervalKind::Broker { state, .. } => state != BrokerPhase::Up,
-            IntervalKind::Offline { .. } => true,
+            IntervalKind::PartitionsOffline { .. } => true,
             _ => false,
         }
     }

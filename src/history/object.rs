@@ -49,10 +49,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
     }
 
-    /// Resumes after the log has grown. `before` is the previous image, `files` the range of new entries in
-    /// [`Log::ignored_files`], and `seen_event_count` the number of events so far.
-    pub(crate) fn resume_from(mut self, before: &'a Image, files: Range<usize>, event_count: u64) -> Self {
-        let files = self.log.ignored_files().get(files).unwrap_or_default();
+    /// Resumes after the log has grown. `before` is the previous image, `new_ignored_files` the range of new entries in
+    /// [`Log::ignored_files`], and `event_count` the number of events so far.
+    pub(crate) fn resume_from(mut self, before: &'a Image, new_ignored_files: Range<usize>, event_count: u64) -> Self {
+        let files = self.log.ignored_files().get(new_ignored_files).unwrap_or_default();
         self.log_events = log_events(self.log, files, before.provenance().offset).into_iter().peekable();
         self.topic_names = TopicNames::from_image(before);
         self.leaders = before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();

@@ -35,14 +35,14 @@ named! {
         /// Offsets are missing: what changed there is unknown.
         MissingOffsets = "missing" => "",
         /// The followed log was truncated, invalidating events from this offset on.
-        Truncated = "cut" => "",
+        LogTruncated = "cut" => "",
     }
 }
 
 impl ObjectEventKind {
     /// Whether the event concerns an object rather than the log.
     pub(crate) fn is_object_event(self) -> bool {
-        !matches!(self, Self::SnapshotTaken | Self::MissingOffsets | Self::Truncated)
+        !matches!(self, Self::SnapshotTaken | Self::MissingOffsets | Self::LogTruncated)
     }
 }
 

@@ -19,16 +19,16 @@ pub(crate) enum DecodedRecord<'a> {
     /// Decoded with the built-in schemas.
     Builtin(ParsedRecord<'a>),
     /// Decoded with a user-supplied schema. The typed record has the fields common to both schemas, matched by name.
-    SuppliedSchema(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
+    CustomSchema(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
     /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if the user asked to
     /// assume compatibility.
     AssumedCompatible(ParsedRecord<'a>, Box<DynamicRecord<'a>>, Frame<'a>),
     /// A type that only a user-supplied schema knows. It has no effect on the image.
-    SuppliedNewType(Box<DynamicRecord<'a>>),
+    CustomSchemaNewType(Box<DynamicRecord<'a>>),
     /// Decoded with a user-supplied schema, but the values do not fit the built-in fields.
-    SuppliedIncompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
+    CustomSchemaIncompatible(Box<DynamicRecord<'a>>, Box<EncodeError>),
     /// Decoded with a user-supplied schema, with trailing bytes.
-    SuppliedTrailingBytes(Box<DynamicRecord<'a>>),
+    CustomSchemaTrailingBytes(Box<DynamicRecord<'a>>),
     /// Could not be decoded.
     Undecodable(ParseError<'a>),
 }
@@ -49,10 +49,10 @@ impl<'a> DecodedRecord<'a> {
         let (decoded, assumed) = if schemas.metadata_for_version(key, version).is_some() {
             match dynamic::decode(schemas, value) {
                 Ok(decoded) if decoded.leftover.is_empty() => (Box::new(decoded), None),
-                Ok(decoded) => return Self::SuppliedTrailingBytes(Box::new(decoded)),
+                Ok(decoded) => return Self::CustomSchemaTrailingBytes(Box::new(decoded)),
                 Err(error) => return Self::Undecodable(error),
             }
-        } else if log.options().assume_compatible
+        } else if log.options().accepts_newer_record_versions
             && let Some(decoded) = decode_with_newest_layout(schemas, frame, value)
         {
             (Box::new(decoded), Some(frame))
@@ -64,12 +64,12 @@ impl<'a> DecodedRecord<'a> {
             Some(reencoded) => reencoded,
             None => match reencode_as_builtin(schemas, &decoded) {
                 Ok(Some(bytes)) => log.get_or_set_reencoded(handle, bytes),
-                Ok(None) => return Self::SuppliedNewType(decoded),
-                Err(error) => return Self::SuppliedIncompatible(decoded, Box::new(error)),
+                Ok(None) => return Self::CustomSchemaNewType(decoded),
+                Err(error) => return Self::CustomSchemaIncompatible(decoded, Box::new(error)),
             },
         };
         match (record::read(reencoded), assumed) {
-            (Ok(parsed), None) => Self::SuppliedSchema(parsed, decoded),
+            (Ok(parsed), None) => Self::CustomSchema(parsed, decoded),
             (Ok(parsed), Some(frame)) => Self::AssumedCompatible(parsed, decoded, frame),
             // Not expected: we encoded these bytes ourselves.
             (Err(error), _) => Self::Undecodable(error),
@@ -86,9 +86,7 @@ impl<'a> DecodedRecord<'a> {
     /// The typed record to apply to an image, if any.
     pub(crate) fn parsed(&self) -> Option<&ParsedRecord<'a>> {
         match self {
-            Self::Builtin(parsed) | Self::SuppliedSchema(parsed, _) | Self::AssumedCompatible(parsed, ..) => {
-                Some(parsed)
-            }
+            Self::Builtin(parsed) | Self::CustomSchema(parsed, _) | Self::AssumedCompatible(parsed, ..) => Some(parsed),
             _ => None,
         }
     }
@@ -96,11 +94,11 @@ impl<'a> DecodedRecord<'a> {
     /// The record as decoded with a user-supplied or assumed schema, if one was used.
     pub(crate) fn dynamic(&self) -> Option<&DynamicRecord<'a>> {
         match self {
-            Self::SuppliedSchema(_, decoded)
+            Self::CustomSchema(_, decoded)
             | Self::AssumedCompatible(_, decoded, _)
-            | Self::SuppliedNewType(decoded)
-            | Self::SuppliedIncompatible(decoded, _)
-            | Self::SuppliedTrailingBytes(decoded) => Some(decoded),
+            | Self::CustomSchemaNewType(decoded)
+            | Self::CustomSchemaIncompatible(decoded, _)
+            | Self::CustomSchemaTrailingBytes(decoded) => Some(decoded),
             Self::Builtin(_) | Self::Undecodable(_) => None,
         }
     }
@@ -110,10 +108,10 @@ impl<'a> DecodedRecord<'a> {
         match self {
             Self::Builtin(parsed) => Some(parsed.frame),
             Self::AssumedCompatible(_, _, frame) => Some(*frame),
-            Self::SuppliedSchema(_, decoded)
-            | Self::SuppliedNewType(decoded)
-            | Self::SuppliedIncompatible(decoded, _)
-            | Self::SuppliedTrailingBytes(decoded) => Some(decoded.frame),
+            Self::CustomSchema(_, decoded)
+            | Self::CustomSchemaNewType(decoded)
+            | Self::CustomSchemaIncompatible(decoded, _)
+            | Self::CustomSchemaTrailingBytes(decoded) => Some(decoded.frame),
             Self::Undecodable(ParseError::Frame(_)) => None,
             Self::Undecodable(
                 ParseError::UnknownType(frame)
@@ -137,7 +135,7 @@ impl<'a> DecodedRecord<'a> {
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
         let (code, message) = match self {
-            Self::Builtin(_) | Self::SuppliedSchema(..) | Self::SuppliedNewType(_) => {
+            Self::Builtin(_) | Self::CustomSchema(..) | Self::CustomSchemaNewType(_) => {
                 let tags = self.unknown_tag_count();
                 return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
             }
@@ -146,11 +144,11 @@ impl<'a> DecodedRecord<'a> {
                 let applied = format!("applied with the layout of version {}, as requested", decoded.frame.version);
                 (Code::UnknownRecordVersion, format!("{} is newer than any known version; {applied}", record(frame)))
             }
-            Self::SuppliedIncompatible(decoded, error) => (
+            Self::CustomSchemaIncompatible(decoded, error) => (
                 Code::UnknownRecordVersion,
                 format!("{} is described by --schema, but cannot be applied: {error}", record(&decoded.frame)),
             ),
-            Self::SuppliedTrailingBytes(decoded) => {
+            Self::CustomSchemaTrailingBytes(decoded) => {
                 let (record, bytes) = (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
                 (Code::LeftoverBytes, format!("{record} with {bytes} after its end, according to --schema"))
             }
@@ -167,8 +165,8 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Whether the record cannot be applied even though it might affect the image.
-    pub(crate) fn is_data_loss(&self) -> bool {
-        !matches!(self, Self::SuppliedNewType(_)) && self.parsed().is_none()
+    pub(crate) fn leaves_image_incomplete(&self) -> bool {
+        !matches!(self, Self::CustomSchemaNewType(_)) && self.parsed().is_none()
     }
 
     /// The typed record, even if it has trailing bytes.

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 /// `TYPE:name`, or `TYPE` for the default of a type (`ConfigurationsImageNode`).
-pub(crate) fn resource_dir_name(resource: &ConfigResource) -> String {
+pub(crate) fn resource_shell_name(resource: &ConfigResource) -> String {
     let kind = codes::ConfigResourceType(resource.kind);
     if resource.name.is_empty() { kind.to_string() } else { format!("{kind}:{}", resource.name) }
 }
@@ -19,7 +19,7 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
 }
 
 /// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
-pub(crate) fn quota_dir_name(entity: &QuotaEntity) -> String {
+pub(crate) fn quota_shell_name(entity: &QuotaEntity) -> String {
     let mut out = String::new();
     for (kind, name) in entity.parts() {
         let kind = if kind == "client-id" { "clientId" } else { kind };

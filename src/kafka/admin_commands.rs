@@ -41,7 +41,7 @@ pub(crate) enum AdminCommand {
     UpdateFeaturesToRelease {
         update: UpgradeType,
         version: String,
-        metadata_only: bool,
+        only_metadata_version: bool,
     },
     /// Changes configs, quotas or SCRAM credentials.
     AlterConfigs(ConfigChange),
@@ -62,7 +62,7 @@ pub(crate) enum AdminCommand {
     /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the old partitions too.
     AddPartitions {
         topic: String,
-        partitions: usize,
+        total_partitions: usize,
         assignment: Option<String>,
     },
     DeleteTopic(String),
@@ -189,7 +189,7 @@ impl AdminCommand {
                 let argv = features(*update);
                 levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
             }
-            Self::UpdateFeaturesToRelease { update, version, metadata_only } => {
+            Self::UpdateFeaturesToRelease { update, version, only_metadata_version: metadata_only } => {
                 features(*update).option(if *metadata_only { "--metadata" } else { "--release-version" }, version)
             }
             Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
@@ -209,7 +209,7 @@ impl AdminCommand {
                     }
                 }
             }
-            Self::AddPartitions { topic, partitions, assignment } => topics("--alter")
+            Self::AddPartitions { topic, total_partitions: partitions, assignment } => topics("--alter")
                 .option("--topic", pattern(topic))
                 .option("--partitions", partitions)
                 .option_if_some("--replica-assignment", assignment.as_ref()),

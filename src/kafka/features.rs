@@ -38,8 +38,8 @@ pub struct FeatureLevel {
     pub dependencies: &'static [(&'static str, i16)],
 }
 
-const fn feature_level(level: i16, bootstrap: i16, since: Release) -> FeatureLevel {
-    FeatureLevel { level, bootstrap_metadata_version: bootstrap, production_since: Some(since), dependencies: &[] }
+const fn feature_level(level: i16, bootstrap_metadata_version: i16, since: Release) -> FeatureLevel {
+    FeatureLevel { level, bootstrap_metadata_version, production_since: Some(since), dependencies: &[] }
 }
 
 /// Every feature that releases up to 4.5 know above level 0, other than metadata.version.

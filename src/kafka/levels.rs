@@ -37,9 +37,9 @@ const fn row(
     level: i16,
     name: &'static str,
     changes_metadata: bool,
-    register_broker: i16,
-    register_controller: Option<i16>,
-    partition: i16,
+    broker_record_version: i16,
+    controller_record_version: Option<i16>,
+    partition_record_version: i16,
     unstable_in: Option<Release>,
     description: &'static str,
 ) -> Level {
@@ -47,9 +47,9 @@ const fn row(
         level,
         name,
         changes_metadata,
-        broker_record_version: register_broker,
-        controller_record_version: register_controller,
-        partition_record_version: partition,
+        broker_record_version,
+        controller_record_version,
+        partition_record_version,
         unstable_in,
         description,
     }
@@ -119,7 +119,7 @@ pub(crate) const NEXT_RELEASE: Release = Release::new(4, 5);
 
 /// The candidates for the latest production level of the upcoming release. Nodes support a level above that one only
 /// where `unstable.feature.versions.enable` is set.
-pub(crate) const NEXT_MAX_LEVEL_CANDIDATES: &[i16] = &[33, 34, 35];
+pub(crate) const NEXT_RELEASE_MAX_LEVELS: &[i16] = &[33, 34, 35];
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
 pub(crate) const MIN_LEVEL_FOR_4X: i16 = 7;
@@ -183,7 +183,7 @@ pub(crate) fn max_level_of_release(text: &str) -> Option<i16> {
 pub(crate) fn latest_production_level(release: Release) -> Option<i16> {
     match LATEST_LEVEL_BY_RELEASE.binary_search_by_key(&release, |(release, _)| *release) {
         Ok(index) => Some(LATEST_LEVEL_BY_RELEASE[index].1),
-        Err(_) => NEXT_MAX_LEVEL_CANDIDATES.last().copied().filter(|_| release == NEXT_RELEASE),
+        Err(_) => NEXT_RELEASE_MAX_LEVELS.last().copied().filter(|_| release == NEXT_RELEASE),
     }
 }
 
@@ -212,7 +212,7 @@ pub fn latest_level_by_release() -> impl Iterator<Item = (Release, i16)> {
 
 /// Like `latest_level_by_release`, plus the upcoming release with its highest candidate level.
 pub(crate) fn latest_levels_with_upcoming() -> impl Iterator<Item = (Release, i16)> {
-    latest_level_by_release().chain(NEXT_MAX_LEVEL_CANDIDATES.last().map(|&level| (NEXT_RELEASE, level)))
+    latest_level_by_release().chain(NEXT_RELEASE_MAX_LEVELS.last().map(|&level| (NEXT_RELEASE, level)))
 }
 
 /// The lowest level above `target` and up to `current` that changed metadata records and so blocks the downgrade.

@@ -178,7 +178,7 @@ pub struct LogFile {
     /// Its index range in the batch table.
     pub(crate) batch_indexes: std::ops::Range<usize>,
     /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
-    pub(crate) tail_start: Position,
+    pub(crate) last_batch_end: Position,
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in
     /// it. 0 in `bootstrap.checkpoint`, the time of formatting in the 0-0 snapshot.
     pub last_contained_time: Option<Timestamp>,

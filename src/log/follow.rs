@@ -180,7 +180,7 @@ impl LogFollower {
             return Err(FILE_REWRITTEN_ERROR.into());
         }
         // After damage, new batches cannot be reached by following lengths.
-        if current.size_at_open == file.size || file.tail_start.0 < file.size {
+        if current.size_at_open == file.size || file.last_batch_end.0 < file.size {
             return Ok(None);
         }
         let from = Position(file.size);

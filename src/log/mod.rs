@@ -24,7 +24,7 @@ pub(crate) use available_offsets::OffsetRange;
 pub use batch::codec::decompress;
 pub(crate) use batch::entry::{Batch, BatchEntry, Origin, slice_or_empty};
 pub use batch::header::{BatchHeader, Codec};
-pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, TimestampType};
+pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::{ScannedFile, control_type};
 pub(crate) use batch::torn_tail::Tail;
@@ -43,11 +43,11 @@ pub use kafka_recovery::log_loader::simulate_dir_recovery;
 pub(crate) use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
 pub use salvage::trust_mode::TrustMode;
-pub(crate) use side_files::server_properties::{BUNDLED_USER_CONFIG_FILE, STATIC_VOTERS_KEY};
+pub(crate) use side_files::server_properties::{BUNDLED_SERVER_PROPERTIES, STATIC_VOTERS_KEY};
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use side_files::{
-    EMPTY_FILE_MESSAGE, LeaderEpochs, QuorumState, SIDE_FILE_NAMES, SideFileError, SideFiles, enclosing_metadata_dir,
-    is_valid_side_file,
+    EMPTY_FILE_MESSAGE, LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError, SideFiles,
+    enclosing_metadata_dir, is_valid_side_file,
 };
 pub use side_files::{MetaProperties, PartitionMetadata};
 
@@ -73,7 +73,7 @@ pub struct LogOptions {
     /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk adds 128. A record
     /// costs its size, plus twice its size (at least 1000) for the image. The same applies to everything in a
     /// compressed archive.
-    pub decompression_budget: u64,
+    pub base_decompression_budget: u64,
     /// The offset or time to read up to; `None` means the end.
     pub at: Option<Moment>,
     /// Which batches to apply when there is damage.
@@ -83,7 +83,7 @@ pub struct LogOptions {
     /// The schemas to decode records with; `None` means the built-in ones.
     pub schemas: Option<Arc<Schemas>>,
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
-    pub assume_compatible: bool,
+    pub accepts_newer_record_versions: bool,
     /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped, since the node may
     /// truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
@@ -114,8 +114,8 @@ impl LogOptions {
     pub(crate) fn open_storage(&self, path: &Path) -> Result<Storage> {
         let options = ArchiveOptions {
             mmap: self.mmap,
-            decompression_budget: self.decompression_budget,
-            retain_policy: discovery::file_type::decide_member_retention,
+            initial_memory_budget: self.base_decompression_budget,
+            keep_member_policy: discovery::file_type::decide_member_retention,
         };
         let resolve = |path| Storage::for_path(path, &self.archives, options);
         let Some(overlay) = &self.overlay else { return resolve(path) };
@@ -131,12 +131,12 @@ impl Default for LogOptions {
             mmap: true,
             archives: ArchiveCache::default(),
             max_batch_bytes: 32 << 20,
-            decompression_budget: 40 << 20,
+            base_decompression_budget: 40 << 20,
             at: None,
             trust: TrustMode::default(),
             base: BaseSnapshot::default(),
             schemas: None,
-            assume_compatible: false,
+            accepts_newer_record_versions: false,
             follow: false,
             reads_all_partition_tails: false,
             overlay: None,
@@ -159,7 +159,7 @@ pub struct Log {
     storage: Storage,
     buffers: Arc<SourceBuffers>,
     /// Reserves the budget for its decompressed data until dropped.
-    _lease: Arc<BudgetLease>,
+    _budget_lease: Arc<BudgetLease>,
     /// The snapshot, if any, then the segments.
     files: Vec<LogFile>,
     batch_entries: ChunkedList<BatchEntry>,
@@ -174,7 +174,7 @@ pub struct Log {
     startup_truncation: Option<Truncation>,
     /// Explains how damage affected the choice of snapshot.
     snapshot_damage_note: Option<String>,
-    reencoded: Arc<batch::reencoded::ReencodedValues>,
+    reencoded_values: Arc<batch::reencoded::ReencodedValues>,
     last_record_lookup: Arc<Mutex<batch::record_at_location::LastLookup>>,
     unreadable_dirs: Vec<PathBuf>,
     defects: Defects,
@@ -227,7 +227,7 @@ impl Log {
         let dir = self.dir().or_else(|| self.files.first()?.path.parent());
         *self.is_masked.get_or_init(|| {
             dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER_FILE)))
-                || self.batches().any(|batch| batch.header.is_masked() && batch.has_valid_crc())
+                || self.batches().any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
         })
     }
 
@@ -338,7 +338,7 @@ impl Log {
     }
 
     pub(crate) fn uses_only_builtin_schemas(&self) -> bool {
-        self.options.schemas.is_none() && !self.options.assume_compatible
+        self.options.schemas.is_none() && !self.options.accepts_newer_record_versions
     }
 
     /// Where Kafka would truncate the log at start, if anywhere.
@@ -363,7 +363,7 @@ impl Log {
 
     /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
     /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
-    pub(crate) fn split_index_and_straddlers(&self, offset: Offset) -> (usize, Vec<usize>) {
+    pub(crate) fn split_batches_at_offset(&self, offset: Offset) -> (usize, Vec<usize>) {
         let first = self.segments().first().map(|file| file.batch_indexes.start);
         let all = first.unwrap_or(self.batch_entries.len())..self.batch_entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);

@@ -127,12 +127,12 @@ impl SnapshotWriter {
     /// Bytes of records after which a new batch begins: 8 MiB less room for one header.
     const MAX_BATCH_BYTES: usize = (8 << 20) - 61;
 
-    /// A snapshot with its header batch. `last_contained` is the append time of the last log record
+    /// A snapshot with its header batch. `last_contained_time` is the append time of the last log record
     /// in it, `write_time` the time that its batches get. `control` are further control records of the
     /// header batch as (type, value): the kraft.version and the voters.
-    pub fn new(epoch: Epoch, last_contained: Timestamp, write_time: Timestamp, control: &[(i16, &[u8])]) -> Self {
+    pub fn new(epoch: Epoch, last_contained_time: Timestamp, write_time: Timestamp, control: &[(i16, &[u8])]) -> Self {
         let mut value = vec![0, 0]; // version
-        value.extend(last_contained.0.to_be_bytes());
+        value.extend(last_contained_time.0.to_be_bytes());
         value.push(0); // no tagged fields
         let mut batch =
             BatchWriter::new(Offset(0), epoch, write_time).control().record(Some(&control_key(3)), Some(&value));

@@ -5,7 +5,7 @@ use crate::base::ids::Uuid;
 use crate::image::State;
 use crate::kafka::codes::{AclPatternType, AclResourceType};
 use crate::log::{BaseSnapshot, ServerProperties};
-use crate::model::availability::MinIsr;
+use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
 use crate::record::MetadataRecord;
@@ -16,7 +16,7 @@ use std::sync::OnceLock;
 #[derive(Debug)]
 pub struct DerivedState<'a> {
     state: &'a State,
-    min_isr: OnceLock<MinIsr<'a>>,
+    min_isr: OnceLock<MinIsrResolver<'a>>,
     unfenced_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
     broker_load: OnceLock<foldhash::HashMap<i32, BrokerLoad>>,
     server_properties: &'a [ServerProperties],
@@ -24,7 +24,7 @@ pub struct DerivedState<'a> {
     node_history: OnceLock<NodeHistory>,
     controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
-    full_replay: Option<OnceLock<Option<State>>>,
+    fully_replayed_state: Option<OnceLock<Option<State>>>,
     /// The ACLs on topics by resource name, each with whether the name is a prefix.
     topic_acls: OnceLock<HashMap<String, Vec<(Uuid, bool)>>>,
 }
@@ -53,7 +53,7 @@ impl<'a> DerivedState<'a> {
             broker_configs: OnceLock::new(),
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
-            full_replay: None,
+            fully_replayed_state: None,
             topic_acls: OnceLock::new(),
         }
     }
@@ -61,19 +61,19 @@ impl<'a> DerivedState<'a> {
     /// Finds exact times for objects that the snapshot set. This costs one more read of the log when first needed.
     #[must_use]
     pub(crate) fn with_full_replay(self) -> Self {
-        Self { full_replay: self.state.image().log().may_have_older_history().then(OnceLock::new), ..self }
+        Self { fully_replayed_state: self.state.image().log().may_have_unread_history().then(OnceLock::new), ..self }
     }
 
     /// Whether two objects in one snapshot can have different times.
     pub(crate) fn is_full_replay_enabled(&self) -> bool {
-        self.full_replay.is_some()
+        self.fully_replayed_state.is_some()
     }
 
     /// The same state, replayed from the oldest files. The first call reads the log again.
-    pub(super) fn full_replay(&self) -> Option<&State> {
+    pub(super) fn fully_replayed_state(&self) -> Option<&State> {
         let image = self.state.image();
         let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted).ok();
-        self.full_replay.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
+        self.fully_replayed_state.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
     }
 
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
@@ -116,8 +116,8 @@ impl<'a> DerivedState<'a> {
         Object::find(self.state, id)
     }
 
-    pub(crate) fn min_isr(&self) -> &MinIsr<'a> {
-        self.min_isr.get_or_init(|| MinIsr::new(self.state.image()))
+    pub(crate) fn min_isr(&self) -> &MinIsrResolver<'a> {
+        self.min_isr.get_or_init(|| MinIsrResolver::new(self.state.image()))
     }
 
     /// Whether a broker is registered and not fenced.

@@ -95,7 +95,7 @@ impl Id {
     }
 
     /// The topic's name, if that name resolves to this topic. Two topics can share a name.
-    pub fn reachable_topic_name<'a>(&self, image: &'a Image) -> Option<&'a str> {
+    pub fn topic_name_unless_taken<'a>(&self, image: &'a Image) -> Option<&'a str> {
         let topic = image.topics().by_id(self.topic()?)?;
         image.topics().is_reachable_by_name(topic).then(|| &**topic.name())
     }
@@ -113,9 +113,9 @@ impl Id {
         let name = match self {
             // Avoids allocating: there can be millions of partitions.
             Self::Topic(id) | Self::Partition(id, _) => {
-                let out = if let Some(name) = topic { out.add(name) } else { out.id(*id) };
+                let out = if let Some(name) = topic { out.add(name) } else { out.add_uuid(*id) };
                 if let Self::Partition(_, number) = self {
-                    out.add("-").number(*number);
+                    out.add("-").add_number(*number);
                 }
                 return;
             }
@@ -203,11 +203,11 @@ impl Id {
             },
             Self::Partition(id, number) => Self::Topic(*id).visit_path(topic, visit) && visit(&number.to_string()),
             Self::Config(resource, key) => {
-                visit_all(&["image", "configs", &entity_names::resource_dir_name(resource), key])
+                visit_all(&["image", "configs", &entity_names::resource_shell_name(resource), key])
             }
             Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
             Self::Quota(entity, key) => {
-                visit_all(&["image", "clientQuotas", &entity_names::quota_dir_name(entity), key])
+                visit_all(&["image", "clientQuotas", &entity_names::quota_shell_name(entity), key])
             }
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),

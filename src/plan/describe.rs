@@ -187,7 +187,9 @@ impl Plan {
         Some(match self.safety {
             Safety::DoNotStart if self.loss.is_empty() => format!("Do not start {stopped}: no safe plan was found."),
             Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
-            Safety::Unknown => format!("Do not start {stopped} yet: what is safe depends on voters that are not here."),
+            Safety::DependsOnAbsentVoters => {
+                format!("Do not start {stopped} yet: what is safe depends on voters that are not here.")
+            }
             Safety::Safe if self.loss.is_empty() && !self.steps.iter().any(is_manual) => {
                 format!("Do not start {stopped} yet. With these steps, in this order, nothing is lost.")
             }

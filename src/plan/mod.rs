@@ -44,7 +44,8 @@ pub enum Safety {
     #[default]
     Safe,
     /// It depends on voters whose files are not here. They are unknown, not lost.
-    Unknown,
+    #[serde(rename = "unknown")]
+    DependsOnAbsentVoters,
     /// No start is safe. Steps that accept the loss carry a condition.
     DoNotStart,
 }
@@ -214,7 +215,7 @@ pub enum Condition {
 
 impl Plan {
     /// Whether it has nothing but the advice of single problems, which can then be read beside each.
-    pub(crate) fn has_only_fixes(&self) -> bool {
+    pub(crate) fn has_only_advice_steps(&self) -> bool {
         self.steps.iter().all(|step| matches!(step.action, Action::Fix { .. }))
     }
 }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 const MAX_EDITS_PER_NODE: usize = 12;
 
 /// Applies the edits that remove one of a node's problems without costing it a readable record.
-pub(super) fn repair_node(mut simulation: Simulation, node: NodeIndex, causes: &[Cause]) -> Simulation {
+pub(super) fn simulate_node_repair(mut simulation: Simulation, node: NodeIndex, causes: &[Cause]) -> Simulation {
     let own = causes.iter().filter(|cause| cause.needs_action() && cause.nodes.contains(&node));
     let mut edits: Vec<FileEdit> = Vec::new();
     for edit in own.flat_map(Cause::problems).filter_map(|problem| propose_edit(problem, simulation.node(node))) {

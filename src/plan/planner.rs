@@ -1,7 +1,7 @@
 //! Builds a plan in fixed phases: stop, back up, repair files and identities, start the voters that may lead, wait,
 //! start the rest, run admin commands.
 
-use super::node_repair::{fall_back_to_snapshot, repair_node};
+use super::node_repair::{fall_back_to_snapshot, simulate_node_repair};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, Fix, Severity};
@@ -48,7 +48,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         planner.plan_start_without_repair();
     }
     planner.replace_lost_voters();
-    planner.truncate_at_masked_copy();
+    planner.end_plan_before_masked_copy();
     planner.add_fixes();
     planner.plan
 }
@@ -94,7 +94,7 @@ impl Planner<'_> {
     }
 
     /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier edits go too.
-    fn truncate_at_masked_copy(&mut self) {
+    fn end_plan_before_masked_copy(&mut self) {
         let nodes = &self.cluster.nodes;
         let source = |step: &Step| match &step.action {
             Action::ReplaceVoter { source, .. } => Some(*source),
@@ -115,7 +115,7 @@ impl Planner<'_> {
 
     /// Makes the rest of the plan depend on the voters that are not here.
     fn require_audit_of_absent_voters(&mut self) {
-        self.plan.safety = Safety::Unknown;
+        self.plan.safety = Safety::DependsOnAbsentVoters;
         self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
     }
 
@@ -174,7 +174,7 @@ impl Planner<'_> {
 
     fn plan_repair(&mut self) {
         for node in self.present_nodes.clone() {
-            self.simulation = repair_node(self.simulation.clone(), node, &self.diagnosis.causes);
+            self.simulation = simulate_node_repair(self.simulation.clone(), node, &self.diagnosis.causes);
         }
         for node in self.nodes_with_problem(Code::TwoMetadataLogs) {
             self.simulate_edit(node, self.drop_log_edit(node));
@@ -222,9 +222,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Gives a disk that holds nothing of value the identity that the cluster expects. With `needs_vote`, any disk of a
-    /// voter gets that voter's directory id.
-    fn fix_meta_properties(&mut self, index: NodeIndex, needs_vote: bool) {
+    /// Gives a disk that holds nothing of value the identity that the cluster expects. With `must_act_as_voter`, any
+    /// disk of a voter gets that voter's directory id.
+    fn fix_meta_properties(&mut self, index: NodeIndex, must_act_as_voter: bool) {
         let node = self.simulation.node(index);
         let (Some(dir), Some(id), Some(cluster_id)) = (node.log_dirs.first(), node.id(), self.cluster.id()) else {
             return;
@@ -235,10 +235,10 @@ impl Planner<'_> {
             && dir.partitions.is_empty()
             && !self.diagnosis.actionable_causes().any(|cause| is_replica_loss(cause) && cause.nodes.contains(&index));
         let voter = self.voters.directory_ids.get(&id).copied();
-        let directory = voter.filter(|_| needs_vote || node.meta_properties().is_none()).or(node.directory_id());
+        let directory = voter.filter(|_| must_act_as_voter || node.meta_properties().is_none()).or(node.directory_id());
         let is_right = node.cluster_id() == Some(cluster_id) && directory == node.directory_id();
-        let may_change =
-            is_blank && self.cluster.best_node().has_records() || needs_vote && node.cluster_id() == Some(cluster_id);
+        let may_change = is_blank && self.cluster.best_node().has_records()
+            || must_act_as_voter && node.cluster_id() == Some(cluster_id);
         if is_right || !may_change || node.uses_zookeeper() {
             return;
         }
@@ -253,8 +253,10 @@ impl Planner<'_> {
         let standalone = self.nodes_with_problem(Code::StandaloneVoter);
         let has_diverged = |node: NodeIndex| {
             let side = cluster.lineage_of(node).nodes[0];
-            let is_tail =
-                cluster.forks.iter().any(|fork| fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side);
+            let is_tail = cluster
+                .forks
+                .iter()
+                .any(|fork| fork.kind == ForkKind::UncommittedTail && fork.newest_per_side[1] == side);
             !cluster.agrees_with_best(node) && !is_tail
         };
         self.present_nodes_where(|node| {
@@ -450,7 +452,7 @@ impl Planner<'_> {
         let absent = Condition::VotersLost { voters: self.cluster.absent_voters() };
         let condition = match self.plan.safety {
             Safety::DoNotStart => Some(Condition::LossAccepted),
-            Safety::Unknown => Some(absent),
+            Safety::DependsOnAbsentVoters => Some(absent),
             Safety::Safe => None,
         };
         self.push_edits(&restart.to_refetch, condition.as_ref());
@@ -492,7 +494,7 @@ impl Planner<'_> {
     /// What the metadata loses if `leader` is elected, and the state that it then has.
     fn predict_metadata_loss(&self, election: &QuorumElection<'_>, leader: NodeIndex) -> (Loss, State) {
         let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
-        let end = startup.applied_end();
+        let end = startup.applied_end_offset();
         let as_kafka = (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
         let read = |log: Log| State::read(Arc::new(log.with_cutoff(Some(end.plus(-1)))));
         let surviving = as_kafka.map_or_else(|| node.state().clone(), read);
@@ -506,13 +508,13 @@ impl Planner<'_> {
             self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node) || !loss.is_empty();
         if may_lose_replicas || !self.cluster.forks.is_empty() {
             let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
-            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_missing_last_replica());
+            loss.add_lost_replicas(self.cluster, surviving, is_behind, &self.brokers_missing_sole_replica());
         }
         loss
     }
 
     /// Brokers that lack the only complete replica of a partition.
-    fn brokers_missing_last_replica(&self) -> Vec<NodeIndex> {
+    fn brokers_missing_sole_replica(&self) -> Vec<NodeIndex> {
         let is_reported =
             |node| self.diagnosis.causes.iter().any(|cause| is_replica_loss(cause) && cause.nodes.contains(&node));
         self.present_nodes_where(|node| {
@@ -529,7 +531,7 @@ impl Planner<'_> {
         let is_certain = !self.may_have_absent_voters() || surviving.image().provenance().offset < Offset(0);
         let strays = self.plan.loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::RenamedToStray);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
-        let brokers_missing_data = self.brokers_missing_last_replica();
+        let brokers_missing_data = self.brokers_missing_sole_replica();
         if !self.plan.loss.offsets.is_empty()
             || self.diagnosis.has_code(Code::MetadataBehindData)
             || has_strays && !self.cluster.best_node().has_records()
@@ -574,7 +576,7 @@ impl Planner<'_> {
         if !is_needed || absent.is_empty() || self.plan.safety == Safety::DoNotStart {
             return;
         }
-        if self.plan.has_only_fixes() {
+        if self.plan.has_only_advice_steps() {
             self.require_audit_of_absent_voters();
         }
         let missing = self.voters.majority().saturating_sub(self.present_voters().len());
@@ -597,13 +599,14 @@ impl Planner<'_> {
             for fix in self.remaining_fixes(cause) {
                 let needs_leader = fix.command.as_ref().is_some_and(|command| command.needs_leader);
                 let needs_running_cluster = cause.scope == Scope::State || needs_leader;
-                if self.plan.safety == Safety::DoNotStart && (needs_running_cluster || !fix.starts_brokers.is_empty()) {
+                if self.plan.safety == Safety::DoNotStart && (needs_running_cluster || !fix.brokers_to_start.is_empty())
+                {
                     continue;
                 }
                 let nodes =
                     if matches!(cause.scope, Scope::Files | Scope::Node) { cause.nodes.clone() } else { Vec::new() };
                 let is_same = |step: &Step| matches!(&step.action, Action::Fix { fix: other, nodes: same, .. } if *other == fix && *same == nodes);
-                if !self.plan.has_only_fixes() && self.plan.steps.iter().any(is_same) {
+                if !self.plan.has_only_advice_steps() && self.plan.steps.iter().any(is_same) {
                     continue;
                 }
                 let only_if = (needs_leader && has_no_leader && fix.when.is_none()).then_some(Condition::HasLeader);
@@ -637,7 +640,7 @@ impl Planner<'_> {
             return Vec::new();
         }
         // The general advice for a code says less than steps that were made for these nodes.
-        let has_steps = !self.plan.has_only_fixes();
+        let has_steps = !self.plan.has_only_advice_steps();
         let is_handled = match cause.scope {
             Scope::Quorum => has_steps,
             Scope::Files => {

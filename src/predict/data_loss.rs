@@ -79,8 +79,9 @@ impl Loss {
         for (index, node) in cluster.nodes.iter().enumerate() {
             let is_dropped = cluster.forks.iter().any(|fork| {
                 let side = cluster.lineage_of(index).nodes[0];
-                fork.kind == ForkKind::UncommittedTail && fork.nodes[1] == side
-                    || matches!(fork.kind, ForkKind::Reset | ForkKind::Reformatted) && fork.rejected == Some(side)
+                fork.kind == ForkKind::UncommittedTail && fork.newest_per_side[1] == side
+                    || matches!(fork.kind, ForkKind::DiskRolledBack | ForkKind::Reformatted)
+                        && fork.node_to_discard == Some(side)
             });
             if is_dropped && !cluster.agrees_with_best(index) {
                 continue;
@@ -120,13 +121,13 @@ impl Loss {
         sort_by_key(&mut self.objects, |object| !object.starts_with("topic:"));
     }
 
-    /// Compares the partition directories of the current nodes with `surviving`. `is_behind` says that this metadata is known
-    /// to be older than the directories, so that it proves nothing about where replicas belong.
+    /// Compares the partition directories of the current nodes with `surviving`. `is_metadata_stale` says that this
+    /// metadata is known to be older than the directories, so that it proves nothing about where replicas belong.
     pub(crate) fn add_lost_replicas(
         &mut self,
         cluster: &Cluster,
         surviving: &State,
-        is_behind: bool,
+        is_metadata_stale: bool,
         emptied_nodes: &[NodeIndex],
     ) {
         let (image, deleted) =
@@ -141,7 +142,8 @@ impl Loss {
             for (log_dir, dir, classification) in report.classified_dirs(&cluster.nodes[node].log_dirs) {
                 let (id, partition) = (dir.valid_topic_id(), dir.partition);
                 let is_live = id.is_some_and(|id| image.topics().by_id(id).is_some());
-                let has_moved = matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_behind;
+                let has_moved =
+                    matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_metadata_stale;
                 let is_obsolete = has_moved || id.is_some_and(|id| deleted.contains_key(&id));
                 let follows_empty_leader = id.is_some_and(|id| last_copies.contains(&(id, partition)));
                 let fate = match dir.suffix {

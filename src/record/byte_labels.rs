@@ -41,7 +41,7 @@ pub enum SpanValue<'a> {
 }
 
 /// Labels the bytes of a record. `bytes` is the whole record including its length prefix, as counted by
-/// `Record::length`. `control` is set for a control batch. Unreadable bytes get a
+/// `Record::length`. `is_control` is set for a control batch. Unreadable bytes get a
 /// label too.
 pub fn label_bytes<'a>(bytes: &'a [u8], is_control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
     let mut labeler = Labeler { bytes, schemas, value_start: 0, labels: Vec::new() };

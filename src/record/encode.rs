@@ -248,8 +248,8 @@ fn narrow<T: TryFrom<i64>>(n: i64, path: &str) -> EncodeResult<T> {
     T::try_from(n).map_err(|_| error(path, EncodeErrorKind::OutOfRange))
 }
 
-fn put_length(out: &mut Vec<u8>, length: usize, bias: u32, path: &str) -> EncodeResult<()> {
-    let length = i32::try_from(length).ok().and_then(|n| n.checked_add(bias as i32));
+fn put_length(out: &mut Vec<u8>, length: usize, added_to_length: u32, path: &str) -> EncodeResult<()> {
+    let length = i32::try_from(length).ok().and_then(|n| n.checked_add(added_to_length as i32));
     put_uvarint(out, length.ok_or_else(|| error(path, EncodeErrorKind::TooLong))? as u32);
     Ok(())
 }

@@ -33,8 +33,8 @@ impl fmt::Debug for UnknownTags<'_> {
     }
 }
 
-fn is_known(known: u32, tag: u32) -> bool {
-    known.checked_shr(tag).is_some_and(|bits| bits & 1 == 1)
+fn is_known(known_mask: u32, tag: u32) -> bool {
+    known_mask.checked_shr(tag).is_some_and(|bits| bits & 1 == 1)
 }
 
 /// Reads the tagged fields at the end of a struct.
@@ -52,14 +52,14 @@ pub(super) struct Tag<'a> {
 }
 
 impl TagReader {
-    /// Reads the section's count. `known` is a bit mask of the tags in the schema.
+    /// Reads the section's count. `known_mask` is a bit mask of the tags in the schema.
     #[inline(always)]
-    pub(super) fn new(cursor: &mut Cursor<'_>, known: u32) -> CursorResult<Self> {
+    pub(super) fn new(cursor: &mut Cursor<'_>, known_mask: u32) -> CursorResult<Self> {
         let position = cursor.position();
         let left = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
         cursor.require_remaining(u64::from(left).saturating_mul(2), position)?;
-        Ok(Self { remaining_tags: left, first_tag_position: cursor.position(), known_mask: known })
+        Ok(Self { remaining_tags: left, first_tag_position: cursor.position(), known_mask })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.

@@ -168,7 +168,7 @@ impl DiskRepair<'_> {
     }
 
     /// Checks that taking back the steps so far would give the directory that the plan was made for.
-    fn check_unchanged(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
+    fn check_matches_plan(&self, plan: &RecoveryPlan, mut checksums: BTreeMap<String, u32>) -> Result<(), Refusal> {
         let (old, moved_in) = (self.backup_dir.join("old"), self.completed_incoming_moves());
         let links =
             [self.log_dir.join(METADATA_DIR), self.backup_dir.clone(), self.backup_dir.join("new"), old.clone()];
@@ -182,7 +182,7 @@ impl DiskRepair<'_> {
             let message =
                 format!("this plan was applied to {}, and Kafka has started on it since", self.log_dir.display());
             let hint = "going back now would lose data; if the cluster is still broken, stop it and run `kraftlens recover` again";
-            return Err(Reason::AlreadyStarted.refuse(message, hint));
+            return Err(Reason::StartedSinceApply.refuse(message, hint));
         }
         let moved: Vec<_> = moved_in.iter().filter_map(|(name, from)| Some((from, checksums.remove(name)?))).collect();
         let renamed = moved.into_iter().filter(|(from, _)| from.parent() == Some(&self.log_dir));
@@ -288,11 +288,11 @@ impl<'a> NodeRepair<'a> {
         if unmatched_disks.len() != dirs.len() || distinct != dirs.len() {
             if unmatched_disks.is_empty() {
                 let hint = format!("it has the nodes {}", plan.disks.iter().map(|disk| disk.node).dedup().join(", "));
-                return Err(Reason::Incomplete.refuse(format!("the plan has no node {node}"), hint));
+                return Err(Reason::MissingNodeOrDisk.refuse(format!("the plan has no node {node}"), hint));
             }
             let names = unmatched_disks.iter().map(|(_, disk)| &disk.name).join(", ");
             let message = format!("node {node} has these log directories in the plan: {names}");
-            return Err(Reason::Incomplete.refuse(message, "give each of them once"));
+            return Err(Reason::MissingNodeOrDisk.refuse(message, "give each of them once"));
         }
         let locks = dirs.iter().map(|dir| LogDirLock::acquire(dir)).collect::<Result<_, _>>()?;
         let mut disk_repairs = Vec::new();
@@ -325,7 +325,7 @@ impl<'a> NodeRepair<'a> {
                 return Err(Reason::DiskMismatch.refuse(message, "check the path, or pass a symlink with that name"));
             }
             let chosen = repair(&best[0]);
-            chosen.check_unchanged(plan, sums)?;
+            chosen.check_matches_plan(plan, sums)?;
             unmatched_disks.retain(|(index, _)| *index != best[0].0);
             disk_repairs.push(chosen);
         }

@@ -5,7 +5,7 @@ use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{
-    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_REPAIR_MARKER,
+    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_APPLY_MARKER,
 };
 use crate::evidence::{Evidence, Node};
 use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR, file_name};
@@ -40,12 +40,12 @@ pub(super) struct Replica<'a> {
 }
 
 /// The directories of one topic, by partition.
-pub(super) type TopicDirs<'a> = BTreeMap<i32, Vec<Replica<'a>>>;
+pub(super) type TopicReplicas<'a> = BTreeMap<i32, Vec<Replica<'a>>>;
 
 /// All partition directories.
 #[derive(Default)]
 pub(super) struct PartitionDirs<'a> {
-    pub by_topic: BTreeMap<Uuid, TopicDirs<'a>>,
+    pub by_topic: BTreeMap<Uuid, TopicReplicas<'a>>,
     pub without_topic_id: Vec<Replica<'a>>,
 }
 
@@ -105,7 +105,7 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
         for dir in node.log_dirs.iter().filter(|dir| dir.exists) {
             let Some(node_id) = dir.node_id().or(node.id().map(|id| id.0)) else {
                 let message = format!("{}: no meta.properties shows which node this is", dir.path.display());
-                return Err(Reason::Incomplete.refuse(message, "put the node's server.properties beside it"));
+                return Err(Reason::MissingNodeOrDisk.refuse(message, "put the node's server.properties beside it"));
             };
             if dir.is_copy_without_segments {
                 return Err(refuse_unreadable(&dir.path, "this copy lacks the segments of its partitions"));
@@ -122,7 +122,7 @@ fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     let Ok(files) = options.open_storage(dir) else { return false };
     let is_backup = |path: &&PathBuf| file_name(path).starts_with(BACKUP_DIR_PREFIX);
     let entries = files.list(dir).unwrap_or_default();
-    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)))
+    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_APPLY_MARKER)))
 }
 
 pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>, Refusal> {
@@ -157,7 +157,7 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
                 }
             }
         }
-        for old in disk.dir.plan_ids_and_backups.iter().map(|(_, backup)| backup.join("old")) {
+        for old in disk.dir.recovery_backup_dirs.iter().map(|(_, backup)| backup.join("old")) {
             let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
             for partition in dir.partitions.iter().filter(|partition| partition.may_have_messages()) {
                 notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");

@@ -36,7 +36,7 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, Default)]
 pub struct RecoverOptions {
     /// Names or ids of deleted topics to bring back.
-    pub undelete: Vec<String>,
+    pub topics_to_undelete: Vec<String>,
     /// Of several topics with one name, the one to keep.
     pub keep_topic_ids: Vec<Uuid>,
     /// Keys of dynamic configs to remove from all resources.
@@ -48,7 +48,7 @@ pub struct RecoverOptions {
     /// Whether the retention in outdated metadata is known to be right.
     pub keep_retention: bool,
     /// The copy to start from, instead of the best one.
-    pub source: Option<PathBuf>,
+    pub source_copy: Option<PathBuf>,
 }
 
 /// A repair, and what the operator has to know before applying it.

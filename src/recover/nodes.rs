@@ -121,7 +121,7 @@ impl<'a> NodePlanner<'a> {
             let message = format!("the log directories of these nodes are not here: {}", missing.iter().join(", "));
             let hint = "they may have the newest data: give them too. For a replacement, give its formatted disk. \
                         For a node that will never return, use --lost ID";
-            return Err(Reason::Incomplete.refuse(message, hint));
+            return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
         for id in &options.lost_nodes {
             if self.disk_indexes_by_node.contains_key(id) {
@@ -146,7 +146,7 @@ impl<'a> NodePlanner<'a> {
         if self.controllers.is_empty() || self.brokers.is_empty() {
             let message = "a cluster needs a controller and a broker, and these nodes do not include both";
             let hint = "give the log directories of all nodes, each with its server.properties";
-            return Err(Reason::Incomplete.refuse(message, hint));
+            return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
         Ok(())
     }
@@ -180,7 +180,7 @@ impl<'a> NodePlanner<'a> {
             let message = format!("node {id} has {expected} log directories, but these are here: {paths}");
             let hint =
                 "give exactly those in its server.properties; remove a lost disk from log.dirs, or format a new one";
-            return Err(Reason::Incomplete.refuse(message, hint));
+            return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
         let is_data_disk =
             |disk: &&Disk<'_>| self.brokers.contains(&id) && (disks.len() == 1 || !disk.dir.has_only_metadata());
@@ -207,7 +207,7 @@ impl<'a> NodePlanner<'a> {
         })
     }
 
-    fn plan_disk(&mut self, index: usize, has_metadata: bool, notes: &mut Notes) -> Result<(), Refusal> {
+    fn plan_disk(&mut self, index: usize, gets_snapshot: bool, notes: &mut Notes) -> Result<(), Refusal> {
         let Disk { node_id, dir, summaries, .. } = &self.disks[index];
         let name = file_name(&dir.path).into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
@@ -226,7 +226,14 @@ impl<'a> NodePlanner<'a> {
         }
         let checksum = combine_checksums(&entry_checksums(dir, summaries)?);
         self.directory_ids.push(directory_id.unwrap_or(Uuid::ZERO));
-        self.disk_plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
+        self.disk_plans.push(DiskPlan {
+            node: *node_id,
+            name,
+            checksum,
+            has_metadata: gets_snapshot,
+            files,
+            ..DiskPlan::default()
+        });
         Ok(())
     }
 
@@ -304,7 +311,7 @@ impl<'a> NodePlanner<'a> {
 
     pub(super) fn into_plan(mut self, snapshot: Vec<u8>) -> Result<RecoveryPlan, Refusal> {
         for (disk, plan) in self.disks.iter().zip(&mut self.disk_plans) {
-            drop_offsets_of_replaced_dirs(disk, plan)?;
+            drop_stale_checkpoint_lines(disk, plan)?;
         }
         let Self { cluster_id, metadata_version, disk_plans: disks, .. } = self;
         let (Offset(end_offset), Epoch(epoch)) = self.snapshot_id;
@@ -313,7 +320,7 @@ impl<'a> NodePlanner<'a> {
 }
 
 /// Where one directory takes the place of another, Kafka must not apply the other's log start offset to it.
-fn drop_offsets_of_replaced_dirs(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
+fn drop_stale_checkpoint_lines(disk: &Disk<'_>, plan: &mut DiskPlan) -> Result<(), Refusal> {
     let set_aside: HashSet<&String> = plan.set_aside.iter().collect();
     let replaced: BTreeSet<String> =
         plan.renames().map(|(_, name)| name).filter(|name| set_aside.contains(name)).collect();
@@ -347,7 +354,8 @@ fn choose_cluster_id(disks: &[Disk<'_>], copies: &MetadataCopies<'_>) -> Result<
     let id = ids.into_iter().next().or_else(logged).or_else(|| disks.iter().find_map(id_of));
     // It is written into a properties file as it is.
     id.filter(|id| id.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\')).ok_or_else(|| {
-        Reason::Incomplete.refuse("no meta.properties has a valid cluster.id", "give the log directories of all nodes")
+        Reason::MissingNodeOrDisk
+            .refuse("no meta.properties has a valid cluster.id", "give the log directories of all nodes")
     })
 }
 

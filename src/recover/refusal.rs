@@ -8,11 +8,11 @@ pub enum Reason {
     /// A file cannot be read.
     Unreadable,
     /// The secrets in the metadata are masked.
-    Masked,
+    SecretsMasked,
     /// It has records or features on which the repair is not proven.
     Unsupported,
     /// A node or a disk is neither given nor declared lost.
-    Incomplete,
+    MissingNodeOrDisk,
     /// The files contradict each other.
     Inconsistent,
     /// Only the operator can decide, with an option.
@@ -28,7 +28,7 @@ pub enum Reason {
     /// The directories are not as the plan found them.
     DiskMismatch,
     /// Kafka has started on the new files.
-    AlreadyStarted,
+    StartedSinceApply,
     /// A file cannot be written or moved.
     WriteFailed,
 }

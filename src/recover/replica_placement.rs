@@ -1,10 +1,10 @@
 //! Puts each partition's replicas where its data is, and makes those with the newest data its leader and ISR.
 
-use super::log_dir_scan::{Replica, TopicDirs};
+use super::log_dir_scan::{Replica, TopicReplicas};
 use super::nodes::NodePlanner;
 use super::notes::{NoteCode, Notes};
 use super::source_selection::{EPOCH_MARGIN, MetadataCopies};
-use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, max_metadata_epoch};
+use super::topics::{CONSUMER_OFFSETS_TOPIC, TopicDefinition, max_recorded_leader_epoch};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::image::PartitionView;
@@ -47,7 +47,7 @@ pub(super) struct ReplicaPlacer<'a, 'b, 'c> {
 }
 
 impl ReplicaPlacer<'_, '_, '_> {
-    pub(super) fn place_topic(&mut self, topic: &mut TopicDefinition, dirs: &TopicDirs<'_>, is_in_metadata: bool) {
+    pub(super) fn place_topic(&mut self, topic: &mut TopicDefinition, dirs: &TopicReplicas<'_>, is_in_metadata: bool) {
         let last = topic.partitions.keys().chain(dirs.keys()).max().copied().unwrap_or(0);
         for number in 0..=last {
             if is_in_metadata && !topic.partitions.contains_key(&number) {
@@ -58,14 +58,15 @@ impl ReplicaPlacer<'_, '_, '_> {
         }
     }
 
-    fn place_partition(&mut self, topic: &TopicDefinition, number: i32, all: &[Replica<'_>]) -> Assignment {
-        let old = topic.partitions.get(&number).cloned().unwrap_or_default();
-        let original_name = format!("{}-{number}", topic.name);
+    fn place_partition(&mut self, topic: &TopicDefinition, partition_id: i32, all: &[Replica<'_>]) -> Assignment {
+        let old = topic.partitions.get(&partition_id).cloned().unwrap_or_default();
+        let original_name = format!("{}-{partition_id}", topic.name);
         let subject = &format!("partition:{original_name}");
         let rank =
             |replica: &Replica<'_>| old.replicas.iter().position(|id| *id == replica.broker()).unwrap_or(usize::MAX);
         let mut all = all.to_vec();
-        let compacted_below = all.iter().filter_map(|own| own.dir.offset_in(&own.disk.dir.cleaner_offsets)).max();
+        let compacted_below =
+            all.iter().filter_map(|own| own.dir.checkpoint_entry_in(&own.disk.dir.cleaner_offsets)).max();
         for own in &mut all {
             own.unexplained_gaps =
                 if topic.may_be_compacted() { &[] } else { own.summary.unexplained_gaps(compacted_below) };
@@ -98,7 +99,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.notes.add(NoteCode::CorruptBatch, subject, detail);
                 loses_messages = true;
             }
-            if let Some(from) = self.find_divergence(topic, number, replica, leader) {
+            if let Some(from) = self.find_divergence(topic, partition_id, replica, leader) {
                 let detail = format!(
                     "offsets {from} to {} in {}",
                     replica.summary.end_offset.plus(-1),
@@ -125,7 +126,7 @@ impl ReplicaPlacer<'_, '_, '_> {
                 self.nodes.set_replica_aside(replica);
             }
         }
-        let replicas = self.choose_brokers(&old, &used, number);
+        let replicas = self.choose_brokers(&old, &used, partition_id);
         let isr: Vec<i32> = match used.first() {
             Some(leader) => used
                 .iter()
@@ -150,8 +151,11 @@ impl ReplicaPlacer<'_, '_, '_> {
             Some(replica) => self.nodes.directory_ids[replica.disk_index],
             None => self.nodes.data_dir_ids(*id).into_iter().exactly_one().unwrap_or(Uuid::UNASSIGNED),
         };
-        let epoch =
-            all.iter().filter_map(Replica::highest_epoch).chain(max_metadata_epoch(self.copies, topic, number)).max();
+        let epoch = all
+            .iter()
+            .filter_map(Replica::highest_epoch)
+            .chain(max_recorded_leader_epoch(self.copies, topic, partition_id))
+            .max();
         let leader_epoch = Epoch(epoch.map_or(0, |epoch| epoch.0.max(0)).saturating_add(EPOCH_MARGIN));
         Assignment {
             directories: replicas.iter().map(directory).collect(),
@@ -164,7 +168,7 @@ impl ReplicaPlacer<'_, '_, '_> {
     }
 
     /// The brokers with data, and as many of the former ones as it takes to keep the replication factor.
-    fn choose_brokers(&self, old: &Assignment, used: &[Replica<'_>], number: i32) -> Vec<i32> {
+    fn choose_brokers(&self, old: &Assignment, used: &[Replica<'_>], partition_id: i32) -> Vec<i32> {
         let mut brokers: Vec<i32> = used.iter().map(Replica::broker).collect();
         for id in old.replicas.iter().filter(|id| self.nodes.brokers.contains(id)) {
             if brokers.len() < old.replicas.len() && !brokers.contains(id) {
@@ -173,11 +177,12 @@ impl ReplicaPlacer<'_, '_, '_> {
         }
         if brokers.is_empty() {
             let count = old.replicas.len().clamp(1, self.nodes.brokers.len());
-            brokers
-                .extend(self.nodes.brokers.iter().cycle().skip(number as usize % self.nodes.brokers.len()).take(count));
+            brokers.extend(
+                self.nodes.brokers.iter().cycle().skip(partition_id as usize % self.nodes.brokers.len()).take(count),
+            );
         } else if old.replicas.is_empty() {
             // Spread the preferred leaders.
-            let shift = number as usize % brokers.len();
+            let shift = partition_id as usize % brokers.len();
             brokers.rotate_left(shift);
         }
         brokers.sort_by_key(|id| old.replicas.iter().position(|own| own == id).unwrap_or(usize::MAX));
@@ -187,7 +192,7 @@ impl ReplicaPlacer<'_, '_, '_> {
     /// Announces the messages that the leader, the first of `all`, has lost. Returns whether there are any.
     fn note_missing_segments(&mut self, all: &[Replica<'_>], subject: &str) -> bool {
         let describe = |lost: Range<Offset>| {
-            let other = all.iter().find(|own| own.summary.has_any_in(&lost));
+            let other = all.iter().find(|own| own.summary.has_any_offset_in(&lost));
             let rescue = other.map(|own| format!(" (some are in {})", own.path().display())).unwrap_or_default();
             format!("{} to {}{rescue}", lost.start, lost.end.plus(-1))
         };
@@ -204,7 +209,7 @@ impl ReplicaPlacer<'_, '_, '_> {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
-        let recorded = |own: &Replica<'_>| own.dir.offset_in(&own.disk.dir.checkpointed_offsets);
+        let recorded = |own: &Replica<'_>| own.dir.checkpoint_entry_in(&own.disk.dir.checkpointed_offsets);
         let recorded = used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
         if let Some(end) = recorded.filter(|end| *end > leader.summary.end_offset) {
             self.notes.add(
@@ -237,15 +242,16 @@ impl ReplicaPlacer<'_, '_, '_> {
     fn find_divergence(
         &self,
         topic: &TopicDefinition,
-        number: i32,
+        partition_id: i32,
         replica: &Replica<'_>,
         leader: &Replica<'_>,
     ) -> Option<Offset> {
         let (own, other) = (replica.summary, leader.summary);
         let split =
             self.copies.split_brain.as_ref().filter(|split| split.separates(replica.disk.node, leader.disk.node));
-        let is_shared =
-            |epoch: &Epoch| split.is_none_or(|split| Some(*epoch) <= split.last_common_leader_epoch(topic.id, number));
+        let is_shared = |epoch: &Epoch| {
+            split.is_none_or(|split| Some(*epoch) <= split.last_common_leader_epoch(topic.id, partition_id))
+        };
         let has = |log: &Replica<'_>, epoch: &Epoch| {
             log.summary.last_epoch == Some(*epoch) || log.summary.epochs.iter().any(|(own, _)| own == epoch)
         };
@@ -281,6 +287,6 @@ fn is_unsafe_as_follower(replica: &Replica<'_>, leader: &Replica<'_>) -> bool {
     };
     let is_corrupt =
         replica.summary.end_after_corrupt_batch.is_some() && !std::ptr::eq(replica.summary, leader.summary);
-    let hides_messages = is_corrupt || replica.unexplained_gaps.iter().any(|gap| leader.summary.has_any_in(gap));
+    let hides_messages = is_corrupt || replica.unexplained_gaps.iter().any(|gap| leader.summary.has_any_offset_in(gap));
     starts_later(replica, leader) || starts_later(leader, replica) || hides_messages
 }

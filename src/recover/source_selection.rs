@@ -23,7 +23,7 @@ pub(super) const EPOCH_MARGIN: i32 = 10;
 /// One copy of the metadata.
 pub(super) struct MetadataCopy<'a> {
     pub node: &'a Node,
-    has_damaged_header: bool,
+    has_damaged_batch_header: bool,
     /// The point up to which no record is missing.
     complete_until: LogEnd,
     /// The topics on the disks that its log deletes. Only known for the tips of branches.
@@ -100,7 +100,7 @@ impl<'a> MetadataCopy<'a> {
         };
         Self {
             node,
-            has_damaged_header,
+            has_damaged_batch_header: has_damaged_header,
             complete_until,
             deleted_but_on_disk: BTreeMap::new(),
             known_disk_topic_count: 0,
@@ -169,7 +169,7 @@ impl<'a> MetadataCopies<'a> {
             for (index, node) in cluster.nodes.iter().enumerate() {
                 if node.log.is_masked() {
                     let message = format!("{} is masked: its secrets are gone", node.path().display());
-                    return Err(Reason::Masked.refuse(message, "make an exact bundle of this node"));
+                    return Err(Reason::SecretsMasked.refuse(message, "make an exact bundle of this node"));
                 }
                 let voted = node.log.side_files().quorum_state.as_ref();
                 max_quorum_epoch = max_quorum_epoch.max(voted.map_or(Epoch(0), |file| file.leader_epoch));
@@ -178,9 +178,11 @@ impl<'a> MetadataCopies<'a> {
             }
         }
         let is_chosen = |copy: &MetadataCopy<'_>| {
-            options.source.as_ref().is_some_and(|path| copy.node.log.path().starts_with(path))
+            options.source_copy.as_ref().is_some_and(|path| copy.node.log.path().starts_with(path))
         };
-        if let Some(path) = options.source.as_ref().filter(|_| all.iter().filter(|copy| is_chosen(copy)).count() != 1) {
+        if let Some(path) =
+            options.source_copy.as_ref().filter(|_| all.iter().filter(|copy| is_chosen(copy)).count() != 1)
+        {
             let message = format!("--source {} is not exactly one of the copies", path.display());
             return Err(Reason::InvalidOption.refuse(message, "give the directory of one node or backup, as in PATH"));
         }
@@ -200,13 +202,16 @@ impl<'a> MetadataCopies<'a> {
         }
         sort_by_key(&mut branch_tips, |copy| Reverse((is_chosen(copy), copy.known_disk_topic_count)));
         let split_brain = evidence.clusters.iter().find_map(|cluster| {
-            let forks = cluster.forks.iter().filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reset));
+            let forks = cluster
+                .forks
+                .iter()
+                .filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::DiskRolledBack));
             let last = forks.map(|fork| fork.last_common).min()?;
             let reopen = |node: &Arc<Node>| node.log.reopen(Some(last?), BaseSnapshot::Newest).ok();
             let last_common_state = cluster.nodes.iter().find_map(reopen).map(|log| State::read(Arc::new(log)));
             Some(SplitBrain { cluster, last_common_state })
         });
-        let (disk_topic_count, has_explicit_source) = (dirs.by_topic.len(), options.source.is_some());
+        let (disk_topic_count, has_explicit_source) = (dirs.by_topic.len(), options.source_copy.is_some());
         Ok(Self { branch_tips, superseded, split_brain, disk_topic_count, has_explicit_source, max_quorum_epoch })
     }
 
@@ -236,7 +241,7 @@ impl<'a> MetadataCopies<'a> {
 
     /// The end offset and the epoch of the new snapshot.
     pub(super) fn choose_snapshot_id(&self) -> Result<(Offset, Epoch), Refusal> {
-        let copies = self.branch_tips.iter().chain(&self.superseded).filter(|copy| !copy.has_damaged_header);
+        let copies = self.branch_tips.iter().chain(&self.superseded).filter(|copy| !copy.has_damaged_batch_header);
         let ends = copies.map(|copy| copy.node.log_end());
         let (epoch, end) =
             ends.fold((self.max_quorum_epoch, Offset(0)), |max, own| (max.0.max(own.0), max.1.max(own.1)));
@@ -280,7 +285,7 @@ impl<'a> MetadataCopies<'a> {
     }
 
     /// Announces what the other branch tips changed and the source did not. Returns whether a config is among it.
-    pub(super) fn note_branch_differences(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
+    pub(super) fn note_diverged_copy_changes(&self, kept_topics: &BTreeSet<Uuid>, notes: &mut Notes) -> bool {
         let Some((source, others)) = self.branch_tips.split_first() else { return false };
         let mut has_config = false;
         for other in others {

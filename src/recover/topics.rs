@@ -1,6 +1,6 @@
 //! Decides which topics the repaired cluster has, and with which configs.
 
-use super::log_dir_scan::{PartitionDirs, Replica, TopicDirs};
+use super::log_dir_scan::{PartitionDirs, Replica, TopicReplicas};
 use super::nodes::NodePlanner;
 use super::replica_placement::{Assignment, ReplicaPlacer};
 use super::source_selection::MetadataCopies;
@@ -46,10 +46,10 @@ enum TopicOrigin {
 struct CandidateTopic<'a> {
     topic: TopicDefinition,
     origin: TopicOrigin,
-    dirs: &'a TopicDirs<'a>,
+    dirs: &'a TopicReplicas<'a>,
 }
 
-static NO_DIRS: TopicDirs<'static> = BTreeMap::new();
+static NO_DIRS: TopicReplicas<'static> = BTreeMap::new();
 
 fn read_configs(records: RecordResolver<'_>, configs: Option<&ResourceConfigs>) -> BTreeMap<String, String> {
     let read = |(key, handle): (&Arc<str>, &RecordRef)| match records.read(*handle)? {
@@ -100,7 +100,7 @@ impl<'a> CandidateTopic<'a> {
         format!("id {}, up to {messages}", self.topic.id)
     }
 
-    fn discard(&self, code: NoteCode, nodes: &mut NodePlanner<'_>, notes: &mut Notes) {
+    fn set_aside(&self, code: NoteCode, nodes: &mut NodePlanner<'_>, notes: &mut Notes) {
         self.replicas().for_each(|replica| nodes.set_replica_aside(replica));
         if code == NoteCode::NameTaken || self.replicas().any(Replica::has_messages) {
             notes.add(code, self.topic.note_subject(), self.describe());
@@ -133,7 +133,7 @@ pub(super) fn reconcile_with_disks(
     }
     copies.note_source_damage(notes);
     let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
-    let has_disputed_config = copies.note_branch_differences(&handled, notes);
+    let has_disputed_config = copies.note_diverged_copy_changes(&handled, notes);
     note_outdated_metadata(copies, &wanted, notes);
     let has_stale_metadata =
         [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges].iter().any(|code| notes.has(*code));
@@ -223,7 +223,7 @@ fn collect_candidates<'a>(
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
     let known = copies.source_image().into_iter().flat_map(|image| image.topics().iter().map(|topic| topic.id()));
-    let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) = (Vec::new(), options.undelete.iter().collect());
+    let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) = (Vec::new(), options.topics_to_undelete.iter().collect());
     for id in known.chain(dirs.by_topic.keys().copied()).collect::<BTreeSet<_>>() {
         let dirs = dirs.by_topic.get(&id).unwrap_or(&NO_DIRS);
         let has_only_suffixes = |suffixes: &[DirSuffix]| {
@@ -252,9 +252,9 @@ fn collect_candidates<'a>(
             );
         }
         let names = [wanted.topic.name.clone(), id.to_string()];
-        let is_requested = names.iter().any(|name| options.undelete.contains(name));
+        let is_requested = names.iter().any(|name| options.topics_to_undelete.contains(name));
         if is_deleted && !is_requested {
-            wanted.discard(NoteCode::DeletedTopic, nodes, notes);
+            wanted.set_aside(NoteCode::DeletedTopic, nodes, notes);
             continue;
         }
         if is_deleted || is_deleted_on_disks {
@@ -330,7 +330,7 @@ fn resolve_name_conflicts<'a>(
             );
         }
         kept.extend(same_name_topics.pop());
-        same_name_topics.iter().for_each(|own| own.discard(NoteCode::NameTaken, nodes, notes));
+        same_name_topics.iter().for_each(|own| own.set_aside(NoteCode::NameTaken, nodes, notes));
     }
     Ok(kept)
 }
@@ -376,7 +376,7 @@ fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>
     }
     let mut newer = all.iter().filter(|CandidateTopic { topic, dirs, .. }| {
         dirs.iter().any(|(number, replicas)| {
-            let logged = max_metadata_epoch(copies, topic, *number);
+            let logged = max_recorded_leader_epoch(copies, topic, *number);
             logged.is_none() || replicas.iter().any(|replica| replica.highest_epoch() > logged)
         })
     });
@@ -390,9 +390,14 @@ fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>
     }
 }
 
-pub(super) fn max_metadata_epoch(copies: &MetadataCopies<'_>, topic: &TopicDefinition, number: i32) -> Option<Epoch> {
-    let others = copies.branch_tips.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(number));
-    others.map(|own| own.leader_epoch()).chain(topic.partitions.get(&number).map(|own| own.leader_epoch)).max()
+pub(super) fn max_recorded_leader_epoch(
+    copies: &MetadataCopies<'_>,
+    topic: &TopicDefinition,
+    partition_id: i32,
+) -> Option<Epoch> {
+    let others =
+        copies.branch_tips.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(partition_id));
+    others.map(|own| own.leader_epoch()).chain(topic.partitions.get(&partition_id).map(|own| own.leader_epoch)).max()
 }
 
 /// Whether unclean elections are on by default, or a controller's settings are unknown.

@@ -12,8 +12,8 @@ pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, event_summary,
 pub(crate) use pages::compare_and_verify::describe_agreement;
 pub use pages::details::details_page;
 pub(crate) use pages::details::stopped_cluster_note;
-pub(crate) use pages::info::{cluster_label, describe_collisions, evidence_gaps_row, roles};
-pub(crate) use pages::plan::{fix_rows, loss_rows, step_rows};
+pub(crate) use pages::info::{cluster_label, describe_id_collisions, evidence_gaps_row, roles};
+pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows};
 pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
 pub(crate) use wrap::wrap_text;
@@ -169,7 +169,7 @@ impl Page {
                     let wrapped = wrap_text(&escape_keeping_shell_quotes(text), width.unwrap_or(usize::MAX));
                     lines.extend(wrapped.into_iter().map(|line| StyledLine { spans: vec![(*tone, line)], link: None }));
                 }
-                Block::ProblemHeading(row, name) => lay_out_headline(row, name, width, &mut lines),
+                Block::ProblemHeading(row, name) => lay_out_problem_heading(row, name, width, &mut lines),
                 Block::Rows(indent, rows) => lay_out_rows(*indent, rows, width, wraps_commands, &mut lines),
                 Block::Table(rows) => lay_out_table(rows, &mut lines),
             }
@@ -181,7 +181,7 @@ impl Page {
 /// The width of the severity label, including padding.
 const SEVERITY_WIDTH: usize = 7;
 
-fn lay_out_headline(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+fn lay_out_problem_heading(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<StyledLine>) {
     /// Further apart nobody sees that they belong together.
     const MAX_WIDTH: usize = 100;
     /// The minimum width of the sentence. With less room, the code goes on its own line.

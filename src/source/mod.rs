@@ -14,7 +14,8 @@ mod pipe;
 mod storage;
 
 pub(crate) use archive::{
-    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision, TOPIC_DATA_REASON,
+    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision,
+    TOPIC_DATA_SKIPPED_MESSAGE,
 };
 pub(crate) use budget::{BudgetLease, MemoryBudget};
 pub(crate) use growing::GrowingFile;

@@ -64,9 +64,12 @@ impl Storage {
         }
     }
 
-    /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of `own_budget` bytes.
-    pub(crate) fn lease_budget(&self, own_budget: u64) -> BudgetLease {
-        BudgetLease::new(self.archive().map_or_else(|| MemoryBudget::new(own_budget), |archive| archive.budget.clone()))
+    /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of
+    /// `fallback_budget_bytes` bytes.
+    pub(crate) fn lease_budget(&self, fallback_budget_bytes: u64) -> BudgetLease {
+        BudgetLease::new(
+            self.archive().map_or_else(|| MemoryBudget::new(fallback_budget_bytes), |archive| archive.budget.clone()),
+        )
     }
 
     fn resolve<'a>(&'a self, path: impl Into<Cow<'a, Path>>) -> ResolvedPath<'a> {
@@ -395,7 +398,7 @@ impl ArchiveCache {
             return Ok(archive);
         }
         let metadata = path.metadata()?;
-        let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.decompression_budget);
+        let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.initial_memory_budget);
         let cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, archive)) = cache().get(path).filter(|(cached, _)| *cached == version) {
             return Ok(Arc::clone(archive));

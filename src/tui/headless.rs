@@ -23,7 +23,7 @@ use tui_input::Input;
 /// Characters that take other room than their bytes suggest.
 const UNUSUAL_CHARS: [char; 4] = ['日', '\u{301}', '\u{202e}', '\x1b'];
 /// Lines for `:` that chance would hardly type.
-const PROMPT_LINES: [&str; 16] = [
+const FUZZ_PROMPT_INPUTS: [&str; 16] = [
     "partitions",
     "features",
     "files",
@@ -156,11 +156,12 @@ impl FuzzDriver {
     }
 
     /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
-    /// the screen. Draws after `every` events and at the end. Returns the last screen, its message and what was copied.
+    /// the screen. Draws after `events_per_draw` events and at the end. Returns the last screen, its message and what
+    /// was copied.
     ///
     /// # Panics
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
-    pub fn run_script(&self, script: &[u8], draw_interval: usize) -> String {
+    pub fn run_script(&self, script: &[u8], events_per_draw: usize) -> String {
         let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
         self.loaded_action(0).map(|action| model.update(action));
         // Most scripts leave the overview at once, so it is not laid out before the first event.
@@ -179,7 +180,7 @@ impl FuzzDriver {
                 16..24 => Some(Action::Click { column: next(200), row: next(40), double: byte < 20 }),
                 24..32 => {
                     if let (Mode::Panes, Some(line)) =
-                        (&model.mode, PROMPT_LINES.get(usize::from(byte % 8) + 8 * usize::from(next(2))))
+                        (&model.mode, FUZZ_PROMPT_INPUTS.get(usize::from(byte % 8) + 8 * usize::from(next(2))))
                     {
                         model.mode = Mode::Prompt { line: Input::from(*line), hint: None, history_steps_back: 0 };
                     }
@@ -195,7 +196,7 @@ impl FuzzDriver {
             let action = action.filter(|action| !matches!(action, Action::Command(Command::LastHealthy)));
             model.update(action.unwrap_or(Action::TaskDone));
             assert!(is_cursor_visible(&model), "the cursor is outside at step {step}");
-            if step.is_multiple_of(draw_interval) {
+            if step.is_multiple_of(events_per_draw) {
                 draw_screen(&model);
             }
         }
@@ -203,8 +204,8 @@ impl FuzzDriver {
         draw_screen(&model).content.iter().map(Cell::symbol).chain(messages).collect()
     }
 
-    fn loaded_action(&self, log: usize) -> Option<Action> {
-        let loaded = self.loaded_states.get(log).or(self.loaded_states.first())?;
+    fn loaded_action(&self, state_index: usize) -> Option<Action> {
+        let loaded = self.loaded_states.get(state_index).or(self.loaded_states.first())?;
         Some(Action::Loaded(Box::new(Ok(loaded.clone()))))
     }
 }
@@ -221,7 +222,7 @@ fn is_cursor_visible(model: &Model) -> bool {
     let (Some(browser), Some(layout)) = (&model.browser, model.layout()) else {
         return true;
     };
-    let list = browser.active_view().list();
+    let list = browser.active_view().list_cursor();
     let page = list.page_height(content_area(layout.panels[browser.screen().active_panel]).height.into());
     page == 0 || (list.top()..list.top() + page).contains(&list.cursor())
 }

@@ -36,7 +36,7 @@ use task::{Executor, TaskProgress};
 
 pub(crate) struct Options {
     /// Whether secrets may be shown: they are masked at first, and a key shows them.
-    pub secrets: Secrets,
+    pub allowed_secrets_mode: Secrets,
     pub theme: Theme,
     pub read_options: ReadOptions,
     /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
@@ -110,7 +110,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
     terminal::spawn_input_reader(sender.clone());
     let settings = Settings {
         secrets: Secrets::Masked,
-        may_reveal_secrets: options.secrets == Secrets::Revealed,
+        may_reveal_secrets: options.allowed_secrets_mode == Secrets::Revealed,
         executor: Executor::Background(sender.clone()),
         read_option_args: options.read_option_args,
         now: Some(Timestamp(chrono::Utc::now().timestamp_millis())),

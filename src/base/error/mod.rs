@@ -70,10 +70,10 @@ pub enum ErrorKind {
     #[error("{0}")]
     PermissionDenied(PermissionDenied),
     /// The input is not a metadata log or snapshot.
-    #[error("{what}, not a metadata log or snapshot")]
+    #[error("{actual_content}, not a metadata log or snapshot")]
     NotMetadata {
         /// A description, such as "a producer state snapshot".
-        what: String,
+        actual_content: String,
         /// What to open instead.
         hint: String,
     },

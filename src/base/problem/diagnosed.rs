@@ -165,7 +165,7 @@ pub struct Fix {
     pub command: Option<Command>,
     /// The brokers that it starts. A start can truncate or stray replicas, so a plan has to know.
     #[serde(skip)]
-    pub starts_brokers: Vec<NodeId>,
+    pub brokers_to_start: Vec<NodeId>,
 }
 
 /// A command line. `Display` quotes it for a POSIX shell.
@@ -180,8 +180,8 @@ pub struct Command {
 }
 
 impl Command {
-    /// A command that works without a running cluster: `Command::without_cluster(["mv", from, to])`.
-    pub(crate) fn without_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
+    /// A command that works without a running cluster: `Command::needing_no_cluster(["mv", from, to])`.
+    pub(crate) fn needing_no_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
     }
 }
@@ -195,7 +195,7 @@ impl fmt::Display for Command {
 impl Fix {
     /// Creates a fix without a condition or a command.
     pub(crate) fn new(action: impl Into<String>) -> Self {
-        Self { when: None, action: action.into(), command: None, starts_brokers: Vec::new() }
+        Self { when: None, action: action.into(), command: None, brokers_to_start: Vec::new() }
     }
 
     /// Sets the condition.
@@ -209,7 +209,7 @@ impl Fix {
     }
 
     pub(crate) fn with_brokers_to_start(self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
-        Self { starts_brokers: brokers.into_iter().collect(), ..self }
+        Self { brokers_to_start: brokers.into_iter().collect(), ..self }
     }
 
     /// The rest of the quorum works: what this node lacks can be copied from it.

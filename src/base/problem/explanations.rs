@@ -9,16 +9,16 @@ pub(crate) struct CodeHelp {
     pub kafka_behavior: &'static str,
     pub advice: &'static str,
     /// Additional advice for when there are other controllers. May be empty.
-    pub quorum_advice: &'static str,
+    pub multi_controller_advice: &'static str,
 }
 
 const fn help(meaning: &'static str, kafka: &'static str, advice: &'static str) -> CodeHelp {
-    CodeHelp { meaning, kafka_behavior: kafka, advice, quorum_advice: "" }
+    CodeHelp { meaning, kafka_behavior: kafka, advice, multi_controller_advice: "" }
 }
 
 impl CodeHelp {
-    const fn quorum_advice(self, quorum_advice: &'static str) -> Self {
-        Self { quorum_advice, ..self }
+    const fn multi_controller_advice(self, quorum_advice: &'static str) -> Self {
+        Self { multi_controller_advice: quorum_advice, ..self }
     }
 }
 
@@ -57,7 +57,9 @@ impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
     pub(crate) fn help(self) -> Option<CodeHelp> {
         Some(match self {
-            Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER),
+            Self::CrcMismatch => {
+                help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
+            }
             Self::TruncatedBatch => help(
                 "The process or the machine stopped during a write, or the copy was taken from a running node.",
                 "Kafka truncates the partial batch at startup.",
@@ -68,17 +70,17 @@ impl Code {
                 "Kafka truncates the zero bytes at startup.",
                 NO_ACTION_NEEDED,
             )
-            .quorum_advice("The node fetches the missing records from the leader."),
+            .multi_controller_advice("The node fetches the missing records from the leader."),
             Self::NotABatch => {
                 help("The file is damaged there, or a part of it comes from another file.", KAFKA_TRUNCATES, SAVE_COPY)
-                    .quorum_advice(FETCH_FROM_LEADER)
+                    .multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::UnsupportedMagic => {
                 help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS_AT_BATCH, SAVE_COPY)
-                    .quorum_advice(FETCH_FROM_LEADER)
+                    .multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
-                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::BatchTooLarge => help(
                 "kraftlens limits decompression, because a small file could fill the memory.",
@@ -86,14 +88,14 @@ impl Code {
                 "Give a higher --max-batch if you trust the file.",
             ),
             Self::UnexpectedRecordForm => {
-                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::OffsetGap => help(
                 "A segment was deleted, truncated, or left out of the copy.",
                 "Kafka opens the log and skips the missing records. If no record follows them, the node hangs.",
                 SAVE_COPY,
             )
-            .quorum_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FETCH_FROM_LEADER),
             Self::OffsetOverlap => help(
                 "Segments from two copies are in one directory, or a segment has a wrong name.",
                 "Kafka refuses to start, reads the offsets twice, or reuses them for new records.",
@@ -101,14 +103,14 @@ impl Code {
             ),
             Self::MisnumberedBatch => {
                 help(BYTES_CHANGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE_COPY)
-                    .quorum_advice(FETCH_FROM_LEADER)
+                    .multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::EpochDecreases => help(
                 "Epochs only increase, so two different logs were spliced together.",
                 "Kafka opens the log without an error.",
                 CHECK_MIXED_COPIES,
             )
-            .quorum_advice(COMPARE_COPIES),
+            .multi_controller_advice(COMPARE_COPIES),
             Self::SegmentNameMismatch => help(
                 "The file was renamed, or copied under the name of another one.",
                 "Kafka uses the name. It refuses to start when the offsets are too far from it.",
@@ -119,9 +121,9 @@ impl Code {
                 "Kafka checks only the file name, and silently loads what is there.",
                 "Do not delete older snapshots: one of them may hold more.",
             )
-            .quorum_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FETCH_FROM_LEADER),
             Self::NoHeader => help(BYTES_CHANGED, "The node stops while it loads the snapshot.", SAVE_COPY)
-                .quorum_advice(FETCH_FROM_LEADER),
+                .multi_controller_advice(FETCH_FROM_LEADER),
             Self::LoneSegment => help(
                 "The segment was opened by itself, and what was before it is in other files.",
                 "Kafka never reads one segment alone.",
@@ -133,7 +135,7 @@ impl Code {
                 REFUSES_TO_START,
                 "Look for the snapshots in the original directory.",
             )
-            .quorum_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FETCH_FROM_LEADER),
             Self::EmptyLog => help(
                 "The node has never had a leader, or it has lost its log.",
                 "Kafka starts with an empty log, and fetches the leader's.",
@@ -144,7 +146,7 @@ impl Code {
                 "Kafka silently starts with an empty state.",
                 SAVE_COPY,
             )
-            .quorum_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FETCH_FROM_LEADER),
             Self::SnapshotIdMismatch => help(
                 "The snapshot was renamed, or it is from another cluster.",
                 "Kafka uses the name. It may delete the whole log for a snapshot that seems to be ahead.",
@@ -155,20 +157,20 @@ impl Code {
                 "It applies the whole batch again, so some records are applied twice. A controller may stop there.",
                 SAVE_COPY,
             )
-            .quorum_advice("Compare with the snapshot of another controller."),
+            .multi_controller_advice("Compare with the snapshot of another controller."),
             Self::SnapshotDiffersFromLog => help(
                 "The snapshot lacks objects that the log has, or has others.",
                 "Kafka starts from the snapshot. Brokers treat the partitions of missing topics as strays.",
                 "Move the snapshot away before the node starts, if the log has everything.",
             )
-            .quorum_advice("Otherwise compare with the other controllers."),
+            .multi_controller_advice("Otherwise compare with the other controllers."),
             Self::MissingLogEnd => help(
                 "The newest segments are gone, or the copy was made without its *.log files.",
                 "Kafka silently opens what is there, and forgets that there was more. Without any log it starts an \
                  empty cluster, and brokers treat all their partitions as strays.",
                 SAVE_COPY,
             )
-            .quorum_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FETCH_FROM_LEADER),
             Self::SnapshotAhead => help(
                 "A follower that was far behind copies a snapshot from the leader. The only voter cannot: its log was \
                  truncated, or replaced by an older one.",
@@ -191,13 +193,13 @@ impl Code {
                 "Kafka does not check it at start.",
                 CHECK_MIXED_COPIES,
             )
-            .quorum_advice(COMPARE_COPIES),
+            .multi_controller_advice(COMPARE_COPIES),
             Self::SideFileMismatch => help(
                 "The file is older than the log, or from another copy.",
                 "Kafka usually keeps the file and trusts it.",
                 CHECK_MIXED_COPIES,
             )
-            .quorum_advice("If they have a leader, the node can fetch everything from it."),
+            .multi_controller_advice("If they have a leader, the node can fetch everything from it."),
             Self::BadArchive => help(
                 "The archive was not written or copied completely.",
                 "The node itself may be fine.",
@@ -219,7 +221,7 @@ impl Code {
                 NO_NODE_STARTS,
                 START_SAME_RELEASE,
             )
-            .quorum_advice(FORMATTING_WONT_HELP),
+            .multi_controller_advice(FORMATTING_WONT_HELP),
             Self::PreviewFrame => help(
                 "Kafka 2.8 wrote this log, when KRaft was a preview.",
                 "No later release reads it.",
@@ -245,42 +247,41 @@ impl Code {
                 "Kafka applies the record like any other.",
                 CHECK_MIXED_COPIES,
             )
-            .quorum_advice(COMPARE_COPIES),
+            .multi_controller_advice(COMPARE_COPIES),
             Self::BadControlRecord => {
-                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).quorum_advice(FETCH_FROM_LEADER)
+                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::UnknownTopic
             | Self::UnknownPartition
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
-            | Self::RemovesAbsentObject => {
-                help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY).quorum_advice(KEEP_COPY_WITHOUT_RECORD)
-            }
+            | Self::RemovesAbsentObject => help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY)
+                .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::BrokerEpochMismatch => help(
                 "The record was meant for an earlier or later registration of the broker.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
+            .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
                 "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
+            .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::InvalidValue | Self::DirectoryCountMismatch => help(
                 "The record is damaged, or a controller wrote what it should not have written.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
+            .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::BadTransaction => help(
                 "A transaction began inside another one, or ended without a beginning.",
                 STOPS_CONTROLLERS,
                 SAVE_COPY,
             )
-            .quorum_advice(KEEP_COPY_WITHOUT_RECORD),
+            .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::RecordsAfterAbort => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",

@@ -47,16 +47,16 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
     /// The memory budget for stored problems: 2 MiB. A diagnosis and its table hold several copies of each.
     const MAX_STORED_BYTES: usize = 2 << 20;
     /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
-    const GUARANTEED_PER_CODE: u64 = 10;
+    const ALWAYS_STORED_PER_CODE: u64 = 10;
     /// The maximum size in bytes of a problem stored over budget.
-    const MAX_GUARANTEED_ITEM_BYTES: usize = 2 << 10;
+    const MAX_ALWAYS_STORED_ITEM_BYTES: usize = 2 << 10;
 
     pub(crate) fn push(&mut self, problem: T) {
         let count = self.counts.entry(problem.borrow().code_and_severity()).or_default();
         *count += 1;
         let bytes = problem.borrow().memory_size();
         let fits = self.stored_bytes + bytes <= Self::MAX_STORED_BYTES;
-        let is_guaranteed = *count <= Self::GUARANTEED_PER_CODE && bytes <= Self::MAX_GUARANTEED_ITEM_BYTES;
+        let is_guaranteed = *count <= Self::ALWAYS_STORED_PER_CODE && bytes <= Self::MAX_ALWAYS_STORED_ITEM_BYTES;
         if *count <= Self::MAX_STORED_PER_CODE && (fits || is_guaranteed) {
             self.stored_bytes += bytes;
             self.stored.push(problem);

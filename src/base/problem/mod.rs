@@ -100,22 +100,22 @@ pub struct Defect {
     /// The location of the damage that caused this defect, and an explanation.
     pub caused_by: Option<(Location, String)>,
     /// What sets it apart from other defects of its code.
-    pub detail: Option<DefectDetail>,
+    pub special_case: Option<DefectSpecialCase>,
 }
 
 /// A fact about a defect that its code does not imply, and on which the advice depends.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DefectDetail {
+pub enum DefectSpecialCase {
     /// Because of this snapshot Kafka drops a log with records that the snapshot lacks.
     LogDroppedForSnapshot,
     /// The snapshot's contents are older than its name claims.
     RenamedSnapshot,
     /// The defect only affects the earlier state that was asked for.
-    HistoricalStateOnly,
+    AffectsOnlyPastState,
     /// The missing state may be in this `*.deleted` snapshot.
     MayBeInDeletedSnapshot(String),
     /// The defect is in a snapshot that Kafka does not load.
-    UnusedSnapshot,
+    InUnusedSnapshot,
     /// `quorum-state` lists other voters than the log.
     QuorumStateVotersDiffer,
     /// The snapshot lacks a controller's registration that the log has.
@@ -166,7 +166,7 @@ pub struct SalvageableBatch {
 
 impl Defect {
     /// How many salvageable batches one defect lists.
-    pub(crate) const MAX_SALVAGEABLE: usize = 100;
+    pub(crate) const MAX_SALVAGEABLE_BATCHES: usize = 100;
 
     /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
     pub(crate) fn permission_denied(path: &Path, denied: &PermissionDenied) -> Self {
@@ -192,7 +192,7 @@ impl Defect {
             conflict: None,
             loads_if_record_skipped: None,
             caused_by: None,
-            detail: None,
+            special_case: None,
         }
     }
 
@@ -224,8 +224,8 @@ impl Defect {
     }
 
     /// Sets what distinguishes it from other defects of its code.
-    pub(crate) fn detail(self, detail: DefectDetail) -> Self {
-        Self { detail: Some(detail), ..self }
+    pub(crate) fn special_case(self, detail: DefectSpecialCase) -> Self {
+        Self { special_case: Some(detail), ..self }
     }
 
     fn code_and_severity(&self) -> (Code, Severity) {

@@ -6,10 +6,10 @@ use crate::base::ids::{Timestamp, Uuid};
 /// Appends to a string without the overhead of `write!`, which matters over millions of lines.
 pub(crate) trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
-    fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
-    fn id(&mut self, id: Uuid) -> &mut Self;
+    fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
+    fn add_uuid(&mut self, id: Uuid) -> &mut Self;
     /// Formats as [`Rfc3339`].
-    fn time(&mut self, time: Timestamp) -> &mut Self;
+    fn add_rfc3339(&mut self, time: Timestamp) -> &mut Self;
 }
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
@@ -42,7 +42,7 @@ impl Append for String {
     }
 
     #[inline(always)]
-    fn number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
+    fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
         let Some((padded, digits)) = lookup_padded_digits(number) else {
             return append_large_number(self, number);
         };
@@ -51,7 +51,7 @@ impl Append for String {
         self
     }
 
-    fn id(&mut self, id: Uuid) -> &mut Self {
+    fn add_uuid(&mut self, id: Uuid) -> &mut Self {
         // UTF-8 is checked much faster in whole words.
         let (mut padded, end) = ([0; 32], self.len() + 22);
         let [text @ .., _, _, _, _, _, _, _, _, _, _] = &mut padded;
@@ -60,7 +60,7 @@ impl Append for String {
         self
     }
 
-    fn time(&mut self, time: Timestamp) -> &mut Self {
+    fn add_rfc3339(&mut self, time: Timestamp) -> &mut Self {
         match Rfc3339(time).write_into(&mut [0; 24]) {
             Some(text) => self.add(text),
             None => self.add(&Rfc3339(time).to_string()),
@@ -76,6 +76,6 @@ fn append_large_number(out: &mut String, number: impl itoa::Integer) -> &mut Str
 #[test]
 fn appended_numbers_match_display() {
     for number in (-20..3000).chain([i64::MIN, i64::MAX]) {
-        assert_eq!(*String::from("é").number(number), format!("é{number}"));
+        assert_eq!(*String::from("é").add_number(number), format!("é{number}"));
     }
 }

@@ -24,7 +24,7 @@ pub(crate) use encoded::{Base64, Hex};
 pub(crate) use escape::{Escaped, escape, is_plain_ascii};
 pub use glob::GlobPattern;
 pub(crate) use java::double::JavaDouble;
-pub(crate) use java::order::{decimal_sort_key, java_cmp};
+pub(crate) use java::order::{java_cmp, lexicographic_sort_key};
 pub use java::properties::parse_properties;
 pub(crate) use named::named;
 pub(crate) use quoted::Quoted;

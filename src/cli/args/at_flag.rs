@@ -61,7 +61,7 @@ impl FromToArgs {
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<HistoryBounds, Failure> {
         let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
         let (from, to) = (resolve(self.from)?, resolve(self.to)?);
-        check_order(from, to)?;
+        check_from_not_after_to(from, to)?;
         // Start after these states, not with the record that led to them.
         let from = match (from, self.from) {
             (Some(Moment::Offset(offset)), Some(MomentSpec::LastHealthy | MomentSpec::End)) => {
@@ -74,7 +74,7 @@ impl FromToArgs {
 }
 
 /// Refuses a `--from` that is after the `--to`.
-pub(crate) fn check_order(from: Option<Moment>, to: Option<Moment>) -> Result<(), Failure> {
+pub(crate) fn check_from_not_after_to(from: Option<Moment>, to: Option<Moment>) -> Result<(), Failure> {
     let is_reversed = matches!((from, to), (Some(Moment::Offset(from)), Some(Moment::Offset(to))) if from > to)
         || matches!((from, to), (Some(Moment::Time(from)), Some(Moment::Time(to))) if from > to);
     if is_reversed { Err(usage_error("--from is after --to, so nothing would be shown")) } else { Ok(()) }

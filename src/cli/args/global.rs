@@ -113,15 +113,15 @@ impl GlobalArgs {
             mmap: !self.no_mmap,
             archives: self.archives.clone(),
             max_batch_bytes: self.max_batch,
-            decompression_budget: if self.max_batch > defaults.max_batch_bytes {
+            base_decompression_budget: if self.max_batch > defaults.max_batch_bytes {
                 self.max_batch.saturating_mul(8)
             } else {
-                defaults.decompression_budget
+                defaults.base_decompression_budget
             },
             at: self.at,
             trust: self.trust(),
             schemas: self.schemas.clone(),
-            assume_compatible: self.assume_compatible,
+            accepts_newer_record_versions: self.assume_compatible,
             ..defaults
         }
     }
@@ -182,12 +182,12 @@ impl GlobalArgs {
     }
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
-    pub(crate) fn read_option_args(&self) -> Vec<String> {
+    pub(crate) fn file_reading_flags(&self) -> Vec<String> {
         Self { at: None, reveal: false, ..self.clone() }.inherited_flags(&[])
     }
 
     /// A ready-to-paste command about the same state.
-    pub(crate) fn command_line(&self, tokens: &[&str]) -> String {
+    pub(crate) fn suggested_command(&self, tokens: &[&str]) -> String {
         let mut tokens: Vec<String> = tokens.iter().map(|token| (*token).to_owned()).collect();
         let mut flags = self.inherited_flags(&tokens);
         // A path inside an archive on stdin starts with a hyphen.

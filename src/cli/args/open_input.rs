@@ -34,7 +34,7 @@ impl GlobalArgs {
     }
 
     /// Resolves a path with several copies to the chosen one.
-    pub(crate) fn resolve_copy(&self, path: &Path) -> Result<PathBuf> {
+    pub(crate) fn path_of_best_copy(&self, path: &Path) -> Result<PathBuf> {
         let found = self.log_options().open_storage(path).and_then(|files| crate::log::discover(&files, path));
         match found {
             Ok(found)

@@ -44,7 +44,7 @@ impl SelectionArgs {
     ) -> Result<(), Failure> {
         for text in terms(&self.only) {
             let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
-            if !selector.is_exact()
+            if !selector.names_specific_objects()
                 || images.iter().any(|image| selector.find(image).next().is_some())
                 || existed(&selector)
             {

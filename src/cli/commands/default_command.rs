@@ -33,10 +33,10 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
     }
     let server_properties = read_all_server_properties(&args.server_properties)?;
     let options = tui::Options {
-        secrets: global.secrets_mode(),
+        allowed_secrets_mode: global.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log: global.log_options(), server_properties },
-        read_option_args: global.read_option_args(),
+        read_option_args: global.file_reading_flags(),
     };
     match tui::run(args.path, options) {
         // The browser has already shown the problems.
@@ -49,7 +49,7 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
             };
             console.out.flush()?;
             signal_hook::low_level::emulate_default_handler(signal)?;
-            Ok(Outcome::unanswered_if(true))
+            Ok(Outcome::failed_if(true))
         }
         Err(tui::BrowseError::Load(error)) => Err(Failure::Error(error)),
         Err(tui::BrowseError::Terminal(error)) => Err(Failure::Write(error)),

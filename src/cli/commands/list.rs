@@ -307,10 +307,10 @@ fn print(
     }
     rows.truncate(limit);
     let columns: Vec<Column> = request.columns.iter().map(|field| Column::from(*field)).collect();
-    let shared = |field: &Field| (field.same_per_topic, field.same_per_snapshot);
+    let shared = |field: &Field| (field.same_per_topic, field.same_for_snapshot_objects);
     let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
-    let has_snapshot_fields =
-        !table.derived().is_full_replay_enabled() && request.columns.iter().any(|field| field.same_per_snapshot);
+    let has_snapshot_fields = !table.derived().is_full_replay_enabled()
+        && request.columns.iter().any(|field| field.same_for_snapshot_objects);
     let write = |buffer: &mut RowBuffer<'_>| {
         let mut cursor = table.cursor();
         let (mut topic, mut origin) = (None, None);
@@ -328,7 +328,7 @@ fn print(
             }
             for (&run, written) in runs.iter().zip(&mut written) {
                 if run.first().is_some_and(|field| {
-                    (field.same_per_topic && same_topic) || (field.same_per_snapshot && same_snapshot)
+                    (field.same_per_topic && same_topic) || (field.same_for_snapshot_objects && same_snapshot)
                 }) {
                     buffer.repeat_cells(written);
                     continue;

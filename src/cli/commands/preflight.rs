@@ -141,12 +141,12 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
         RowFormat::Text => console.show(&render::preflight_page(&preflight, args.verbose))?,
         RowFormat::Jsonl | RowFormat::Csv => {
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
-            let mut blockers = preflight.variants.iter().flat_map(|answer| &answer.blockers);
+            let mut blockers = preflight.variant_verdicts.iter().flat_map(|answer| &answer.blockers);
             blockers.try_for_each(|row| writer.write(row, console.out))?;
         }
     }
     let mut outcome = Outcome::from_verdict(state.defects(), preflight.accepted.is_some() && !preflight.can_proceed());
-    outcome.is_unanswered |= preflight.accepted.is_none();
+    outcome.has_failed |= preflight.accepted.is_none();
     Ok(outcome)
 }
 

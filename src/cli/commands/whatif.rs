@@ -70,12 +70,12 @@ struct Document<'a> {
     /// When the last broker was shut down; null when the log does not end with that.
     shutdown: Option<PointInTime>,
     /// One for each broker, or one for the parts that were named.
-    answers: Vec<Answer<'a>>,
+    answers: Vec<OutageEntry<'a>>,
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Answer<'a> {
+struct OutageEntry<'a> {
     #[serde(flatten)]
     outage: &'a Outage<'a>,
     /// The affected partitions, worst first.
@@ -117,7 +117,7 @@ fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
         let (topic, partition) = (affected.topic, affected.partition);
         let election = outage.predict_election(topic, partition);
         PartitionRow {
-            without: &outage.failed.components,
+            without: &outage.failed.requested_names,
             object: Id::Partition(topic.id(), partition.id()).selector_text(Some(topic.name())),
             topic: topic.name(),
             partition: partition.id(),
@@ -152,7 +152,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
     } else {
         let all = Outage::simulate_each_broker(configs);
         let path = args.path.to_string_lossy();
-        let page = outage_per_broker_page(&all, |id| global.command_line(&["whatif", &path, &id.to_string()]));
+        let page = outage_per_broker_page(&all, |id| global.suggested_command(&["whatif", &path, &id.to_string()]));
         let is_harmful = !all.is_empty() && !all.values().any(Outage::is_safe_to_stop);
         (all.into_values().collect(), page, is_harmful)
     };
@@ -166,7 +166,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
                 .shutdown_and_prior_state
                 .as_ref()
                 .map(|(end, _)| PointInTime { offset: end.last_event_offset, time: end.last_event_time });
-            let answers = outages.iter().map(|outage| Answer { outage, partitions: outage }).collect();
+            let answers = outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();
             json::print(&Document { copy: CopyIdentity::new(state, &args.path), shutdown, answers }, console.out)?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {

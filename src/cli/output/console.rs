@@ -3,7 +3,7 @@
 use crate::base::text::Escaped;
 use crate::render::Page;
 pub(crate) use crate::render::Tone;
-pub(crate) use crate::render::formats::color::Paint;
+pub(crate) use crate::render::formats::color::Colorizer;
 use std::io::{self, Write};
 
 /// When colors are used.
@@ -22,14 +22,14 @@ pub(crate) struct Console<'a> {
     pub(crate) err: &'a mut dyn Write,
     /// Whether a terminal shows the results: Kafka's raw texts are escaped there.
     pub(crate) is_terminal: bool,
-    pub(crate) paint: Paint,
+    pub(crate) paint: Colorizer,
     /// Width for multi-column listings; None for one name per line.
     pub(crate) listing_width: Option<usize>,
 }
 
 impl<'a> Console<'a> {
     pub(crate) fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, is_terminal: bool) -> Self {
-        Self { out, err, is_terminal, paint: Paint::new(false), listing_width: None }
+        Self { out, err, is_terminal, paint: Colorizer::new(false), listing_width: None }
     }
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.
@@ -55,7 +55,7 @@ impl<'a> Console<'a> {
     pub(crate) fn set_color(&mut self, when: ColorWhen) {
         let is_disabled = std::env::var_os("NO_COLOR").is_some_and(|v| !v.is_empty())
             || std::env::var_os("TERM").is_some_and(|v| v == "dumb");
-        self.paint = Paint::new(match when {
+        self.paint = Colorizer::new(match when {
             ColorWhen::Auto => self.is_terminal && !is_disabled,
             ColorWhen::Always => true,
             ColorWhen::Never => false,

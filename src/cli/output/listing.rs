@@ -13,13 +13,13 @@ pub(crate) struct ListingEntry {
 }
 
 /// Quotes or escapes a name for printing.
-pub(crate) type NameFormat = fn(&str) -> Cow<'_, str>;
+pub(crate) type NameEscaper = fn(&str) -> Cow<'_, str>;
 
 /// Writes the leaves as one block, then a block for each directory, which is a name with its children.
 pub(crate) fn write_listing(
     leaves: &[ListingEntry],
     dirs: impl ExactSizeIterator<Item = (String, Vec<ListingEntry>)>,
-    format: NameFormat,
+    format: NameEscaper,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     let has_headings = !leaves.is_empty() || dirs.len() > 1;
@@ -35,7 +35,7 @@ pub(crate) fn write_listing(
     Ok(())
 }
 
-fn write_block(entries: &[ListingEntry], format: NameFormat, console: &mut Console<'_>) -> io::Result<()> {
+fn write_block(entries: &[ListingEntry], format: NameEscaper, console: &mut Console<'_>) -> io::Result<()> {
     const MAX_NAME_WIDTH: usize = 40;
     /// Columns are of no use to names of this length, and all of them at once may not fit in memory.
     const MAX_NAME_LEN_FOR_COLUMNS: usize = 4096;

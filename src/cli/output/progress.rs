@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 /// How long a terminal waits before the bar shows.
 const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
 
-/// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once `stop` is set.
+/// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once `is_cancelled` is set.
 pub(crate) struct TerminalProgress<'a> {
     message: &'static str,
     template: &'static str,

@@ -35,12 +35,13 @@ pub struct Cause {
     /// Problems that follow from it, or repeat it in another place.
     pub symptoms: Vec<Problem>,
     /// How many more problems of its code were counted, but not kept.
-    pub omitted: u64,
+    #[serde(rename = "omitted")]
+    pub omitted_count: u64,
 }
 
 impl Cause {
     pub(crate) fn new(problem: Problem, scope: Scope, nodes: impl IntoIterator<Item = NodeIndex>) -> Self {
-        Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), omitted: 0 }
+        Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), omitted_count: 0 }
     }
 
     /// Whether it is a warning or an error.
@@ -73,12 +74,12 @@ impl Cause {
         }
     }
 
-    /// The title as a sentence, followed by the number of offline partitions if it causes any. `offline` counts them
-    /// for all causes together.
-    pub(crate) fn describe(&self, cluster: &Cluster, offline: u64) -> String {
+    /// The title as a sentence, followed by the number of offline partitions if it causes any.
+    /// `total_offline_partitions` counts them for all causes together.
+    pub(crate) fn describe(&self, cluster: &Cluster, total_offline_partitions: u64) -> String {
         let mut text = to_sentence(&self.title(cluster));
         if let Some(own) = self.problem.find_consequence(ConsequenceKind::Offline) {
-            let all = offline.max(own.partition_count);
+            let all = total_offline_partitions.max(own.partition_count);
             let name =
                 own.first_partition.as_ref().filter(|_| all == 1).map_or_else(String::new, |name| format!(": {name}"));
             text.push_str(&format!(" {} offline{name}.", counted(Thousands(all), "partition is", "partitions are")));

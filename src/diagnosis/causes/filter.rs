@@ -37,7 +37,7 @@ impl CauseFilter {
     /// Whether the baseline has the cause with all its symptoms.
     pub(crate) fn is_in_baseline(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let is_listed =
-            |problem: &Problem| self.baseline.contains_key(problem.code, &baseline_key(problem, cause, cluster));
+            |problem: &Problem| self.baseline.accepts_problem_key(problem.code, &baseline_key(problem, cause, cluster));
         cause.problem.affected.is_none() && cause.problems().filter(|problem| problem.affected.is_none()).all(is_listed)
     }
 }
@@ -49,7 +49,7 @@ pub(crate) fn to_baseline<'a>(causes: impl IntoIterator<Item = (&'a Cluster, &'a
         for problem in cause.problems() {
             match &problem.affected {
                 Some(evidence) => baseline.add_objects(problem.code, evidence),
-                None => baseline.add_key(problem.code, baseline_key(problem, cause, cluster)),
+                None => baseline.accept_problem_key(problem.code, baseline_key(problem, cause, cluster)),
             }
         }
     }

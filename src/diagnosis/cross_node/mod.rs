@@ -78,8 +78,8 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         nodes.filter(|&node| cluster.nodes[node].log_end().1 > fork.offset).collect()
     };
     let report = |fork: &Fork| {
-        let [mut winning, mut other] = fork.nodes.map(|node| side(fork, node));
-        if cluster.agrees_with_best(fork.nodes[1]) {
+        let [mut winning, mut other] = fork.newest_per_side.map(|node| side(fork, node));
+        if cluster.agrees_with_best(fork.newest_per_side[1]) {
             std::mem::swap(&mut winning, &mut other);
         }
         if [&winning, &other].iter().any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node))) {
@@ -110,7 +110,7 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
                     Fix::new("put these files on a persistent disk").when("if a controller has temporary storage");
                 Problem::without_location(Code::ReformattedVoter, summary).kafka_behavior(kafka).fix(fix)
             }
-            ForkKind::Reset => {
+            ForkKind::DiskRolledBack => {
                 let last = fork.offset.plus(-1);
                 let summary =
                     format!("this node was reset to offset {last}: {winning_names} is the current copy, not {names}");

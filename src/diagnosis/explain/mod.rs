@@ -2,8 +2,8 @@
 
 mod server_log;
 
-pub(crate) use server_log::KnownMessage;
-pub use server_log::find_known_messages;
+pub(crate) use server_log::ServerLogMatch;
+pub use server_log::find_server_log_matches;
 
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::rules::find_rule;
@@ -33,7 +33,7 @@ impl Explanation {
             (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka_references))
         } else {
             let help = code.help()?;
-            let advice = [help.advice, help.quorum_advice].join(" ").trim_end().to_owned();
+            let advice = [help.advice, help.multi_controller_advice].join(" ").trim_end().to_owned();
             (code.description().trim_end_matches('.'), help.meaning, Some(help.kafka_behavior), advice.into(), None)
         };
         Some(Self { id: code.as_str(), severity: code.severity(), title, meaning, behaviour, advice, kafka_references })

@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 /// A known message that was found in a text.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct KnownMessage {
+pub struct ServerLogMatch {
     /// The problems that make Kafka log it.
     pub codes: Vec<Code>,
     /// How many lines have it.
@@ -63,8 +63,8 @@ fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
 ///
 /// # Errors
 /// If `input` cannot be read.
-pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessage>> {
-    let mut found: BTreeMap<usize, KnownMessage> = BTreeMap::new();
+pub fn find_server_log_matches(mut input: impl BufRead) -> io::Result<Vec<ServerLogMatch>> {
+    let mut found: BTreeMap<usize, ServerLogMatch> = BTreeMap::new();
     let (mut bytes, mut line) = (Vec::new(), 1u64);
     while input.by_ref().take(MAX_LINE_CHUNK_BYTES).read_until(b'\n', &mut bytes)? > 0 {
         if PATTERNS.caught_up.is_match(&bytes) {
@@ -75,7 +75,7 @@ pub fn find_known_messages(mut input: impl BufRead) -> io::Result<Vec<KnownMessa
                 let text =
                     String::from_utf8_lossy(rest.get(..MAX_QUOTE_BYTES).unwrap_or(rest).trim_ascii_end()).into_owned();
                 let count = found.get(&index).map_or(1, |earlier| earlier.count + 1);
-                found.insert(index, KnownMessage { codes: codes.clone(), count, last_line: line, text });
+                found.insert(index, ServerLogMatch { codes: codes.clone(), count, last_line: line, text });
             }
         }
         line += u64::from(bytes.ends_with(b"\n"));

@@ -1,11 +1,11 @@
 //! Turns what the readers found into problems, with advice where the general help of a code is not specific enough.
 
 use crate::base::error::PermissionDenied;
-use crate::base::problem::{Code, Defect, DefectDetail, Fix, Problem, Severity};
+use crate::base::problem::{Code, Defect, DefectSpecialCase, Fix, Problem, Severity};
 
 impl From<Defect> for Problem {
     fn from(defect: Defect) -> Self {
-        let advice = match &defect.detail {
+        let advice = match &defect.special_case {
             Some(detail) => Some(advise_on_detail(detail, &defect)),
             None => advise_on_code(&defect).map(str::to_owned),
         };
@@ -13,28 +13,28 @@ impl From<Defect> for Problem {
     }
 }
 
-fn advise_on_detail(detail: &DefectDetail, defect: &Defect) -> String {
+fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
     const MOVE_AWAY: &str = "move it away before the node starts";
     match detail {
-        DefectDetail::LogDroppedForSnapshot => {
+        DefectSpecialCase::LogDroppedForSnapshot => {
             let last = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
             let inspect = last.map_or_else(String::new, |last| format!("look at the records with --at {last}; "));
             format!("{inspect}unless the node has just fetched this snapshot from the leader, {MOVE_AWAY}")
         }
-        DefectDetail::RenamedSnapshot => {
+        DefectSpecialCase::RenamedSnapshot => {
             format!("unless the clocks of the controllers differ by that much, it was renamed: {MOVE_AWAY}")
         }
-        DefectDetail::HistoricalStateOnly => {
+        DefectSpecialCase::AffectsOnlyPastState => {
             "choose a later time or offset: the files do not have the full state at this one".to_owned()
         }
-        DefectDetail::MayBeInDeletedSnapshot(name) => {
+        DefectSpecialCase::MayBeInDeletedSnapshot(name) => {
             format!("{name} may have it: in a copy of the directory remove .deleted from its name")
         }
-        DefectDetail::UnusedSnapshot => "check the disk for errors; the state is not affected".to_owned(),
-        DefectDetail::QuorumStateVotersDiffer => {
+        DefectSpecialCase::InUnusedSnapshot => "check the disk for errors; the state is not affected".to_owned(),
+        DefectSpecialCase::QuorumStateVotersDiffer => {
             "compare controller.quorum.voters of all nodes: with two lists two leaders are possible".to_owned()
         }
-        DefectDetail::SnapshotLacksController => {
+        DefectSpecialCase::SnapshotLacksController => {
             "restart each of these controllers that still exists, before the next upgrade".to_owned()
         }
     }

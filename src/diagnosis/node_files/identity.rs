@@ -27,7 +27,7 @@ pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems:
     let mut by_id: HashMap<Uuid, &LogDir> = HashMap::new();
     for dir in &node.log_dirs {
         let Some(properties) = dir.properties() else {
-            problems.push(no_identity_problem(dir));
+            problems.push(bad_meta_properties_problem(dir));
             continue;
         };
         let name = dir.path.display();
@@ -59,7 +59,7 @@ pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems:
     }
 }
 
-fn no_identity_problem(dir: &LogDir) -> Problem {
+fn bad_meta_properties_problem(dir: &LogDir) -> Problem {
     const AUDIT_FIRST: &str = "audit it together with the other nodes before you format it: empty voters can elect a leader with an empty log";
     const FORMAT: &str = "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
     const MOUNT: &str = "mount it, and do not format the empty mount point";
@@ -155,7 +155,7 @@ pub(super) fn check_registration(
 }
 
 fn absent_dir_problem(broker: NodeId, directory: Uuid, inventory: &ReplicaInventory) -> Problem {
-    let replicas = inventory.replicas_by_absent_dir.get(&directory);
+    let replicas = inventory.replicas_by_absent_log_dir.get(&directory);
     let count =
         replicas.map_or("no replica is".to_owned(), |all| counted(Thousands(all.count), "replica is", "replicas are"));
     let summary =

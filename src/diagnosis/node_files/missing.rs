@@ -54,7 +54,7 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
     let mut groups: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for replica in missing.into_iter().filter(|replica| !replica.has_future_replica) {
         let is_lost = replica.recovery == ReplicaRecovery::Lost && !replica.has_incomplete_dir;
-        match replica.renamed_dir.as_ref().filter(|_| is_lost) {
+        match replica.stray_or_delete_dir.as_ref().filter(|_| is_lost) {
             Some((path, suffix)) => problems.push(renamed_dir_problem(broker, replica, path, *suffix)),
             None => {
                 let key = (&replica.topic, replica.topic_id, replica.has_incomplete_dir, &replica.recovery);

@@ -23,7 +23,7 @@ pub(super) fn check_partition_dirs<'a>(
     inventory.classified_dirs(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
         let mut problem = check_partition_dir(node, log_dir, dir, classification)
             .or_else(|| (classification.class == DirClass::Stray).then(|| check_stray_dir(dir, metadata)))
-            .or_else(|| check_unassigned_dir(dir, classification.class, node.id()?, metadata?))?;
+            .or_else(|| check_non_replica_dir(dir, classification.class, node.id()?, metadata?))?;
         problem.location = Location::file(log_dir.path.join(&*dir.name));
         problem.startup_effect =
             (classification.action == DirStartupAction::RefusesToStart).then_some(StartupEffect::Refuses);
@@ -65,7 +65,7 @@ fn check_partition_dir(
         }
         // Checked with Kafka 4.4.0: it cannot create the directory where the link is, but ignores a leftover one.
         (_, TopicIdFile::BrokenLink, _)
-            if dir.suffix.is_none() && dir.offset_in(&log_dir.checkpointed_offsets).is_some() =>
+            if dir.suffix.is_none() && dir.checkpoint_entry_in(&log_dir.checkpointed_offsets).is_some() =>
         {
             Problem::without_location(Code::MissingReplica, format!("{name} is a link that leads to no directory"))
                 .severity(Severity::Error)
@@ -121,7 +121,9 @@ fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogD
     let is_complete = |own: &PartitionSummary| {
         let mut others = logs.iter().map(|(_, log)| log).filter(|log| log.last_epoch.is_some());
         own.end_after_corrupt_batch.is_none()
-            && others.all(|log| own.last_epoch >= log.last_epoch && own.has_all_in(&(log.start_offset..log.end_offset)))
+            && others.all(|log| {
+                own.last_epoch >= log.last_epoch && own.has_all_offsets_in(&(log.start_offset..log.end_offset))
+            })
     };
     logs.iter()
         .find(|(_, log)| is_complete(log))
@@ -130,7 +132,7 @@ fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogD
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its broker.
-fn check_unassigned_dir(
+fn check_non_replica_dir(
     dir: &PartitionDir,
     class: DirClass,
     broker: NodeId,
@@ -146,7 +148,7 @@ fn check_unassigned_dir(
             let kafka = "opens it under the name of the directory, and does not find it for its topic";
             return Some(problem.expected_found(format!("{owner}-{partition}"), &**name).kafka_behavior(kafka));
         }
-        (DirClass::Recreated, _) => {
+        (DirClass::OfRecreatedTopic, _) => {
             let current = image.topics().by_name(dir.topic())?;
             let older = match deleted {
                 Some(deleted) => {
@@ -214,7 +216,7 @@ pub(super) fn check_foreign_metadata(
     let in_use =
         in_use.filter(|(.., classification)| !matches!(classification.class, DirClass::Stray | DirClass::Delete));
     let unknown_ids = in_use.map(|(_, dir, classification)| {
-        let is_unknown = matches!(classification.class, DirClass::UnknownTopic | DirClass::Recreated);
+        let is_unknown = matches!(classification.class, DirClass::UnknownTopic | DirClass::OfRecreatedTopic);
         dir.valid_topic_id().filter(|id| is_unknown && !metadata.deleted_topics.contains_key(id))
     });
     let ids = unknown_ids.collect::<Option<Vec<_>>>()?;

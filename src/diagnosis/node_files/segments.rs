@@ -62,7 +62,8 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
         return None;
     }
     let all = own.find_partition_replicas(cluster);
-    let compacted_below = all.iter().filter_map(|other| other.dir.offset_in(&other.log_dir.cleaner_offsets)).max();
+    let compacted_below =
+        all.iter().filter_map(|other| other.dir.checkpoint_entry_in(&other.log_dir.cleaner_offsets)).max();
     let gaps = log.unexplained_gaps(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
     let corrupt = log.end_after_corrupt_batch.map(|end| log.end_offset.min(end.plus(-1))..end);
     let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();
@@ -83,7 +84,7 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
         let is_intact = !dir.ends_before_checkpoint
             && other.end_after_corrupt_batch.is_none()
             && other.last_epoch >= log.last_epoch;
-        is_intact && ranges.iter().chain([&kept]).all(|range| other.has_all_in(range))
+        is_intact && ranges.iter().chain([&kept]).all(|range| other.has_all_offsets_in(range))
     };
     let source = all.iter().find(is_complete).and_then(|other| other.node.id());
     Some(match source {

@@ -32,12 +32,12 @@ impl Baseline {
     }
 
     /// Accepts a problem that is not about objects, by a key that identifies it.
-    pub(crate) fn add_key(&mut self, code: Code, key: String) {
+    pub(crate) fn accept_problem_key(&mut self, code: Code, key: String) {
         self.0.entry(code.to_string()).or_default().objects.insert(key);
     }
 
-    /// Whether a problem was accepted with [`Baseline::add_key`].
-    pub(crate) fn contains_key(&self, code: Code, key: &str) -> bool {
+    /// Whether a problem was accepted with [`Baseline::accept_problem_key`].
+    pub(crate) fn accepts_problem_key(&self, code: Code, key: &str) -> bool {
         self.accepted_for(code.as_str()).is_some_and(|accepted| accepted.objects.contains(key))
     }
 

@@ -66,20 +66,24 @@ pub(crate) fn audit_without_rules(log: &Arc<Log>) -> Audit {
 
 /// Reads a log and runs the rules.
 pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
-    reaudit_if_shutdown_in_snapshot(audit_to_end(log, options), options)
+    reaudit_if_shutdown_in_snapshot(audit_in_one_pass(log, options), options)
 }
 
-fn audit_to_end(log: &Arc<Log>, options: &AuditOptions) -> Audit {
+fn audit_in_one_pass(log: &Arc<Log>, options: &AuditOptions) -> Audit {
     replay_and_run_rules(log, options, &()).expect("nothing cancels without a progress reporter")
 }
 
 /// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
 /// collides with the metadata directory.
-pub(crate) fn run_log_dir_rules(state: &State, identity: (NodeId, Option<Uuid>), has_metadata: bool) -> Vec<Problem> {
+pub(crate) fn run_log_dir_rules(
+    state: &State,
+    identity: (NodeId, Option<Uuid>),
+    is_metadata_log_dir: bool,
+) -> Vec<Problem> {
     let options = AuditOptions::default();
     let mut context = options.new_context(state, state.image().provenance().time);
     context.node_and_directory_id = Some(identity);
-    let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| has_metadata || !needs_metadata);
+    let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| is_metadata_log_dir || !needs_metadata);
     selected.filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem()).collect()
 }
 
@@ -115,7 +119,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     let earlier =
         earlier.filter(|earlier| earlier.find_record_loss_defect().is_none() && !found.began_before_snapshot(earlier));
     if let Some(earlier) = earlier {
-        let earlier = audit_to_end(&Arc::new(earlier), options);
+        let earlier = audit_in_one_pass(&Arc::new(earlier), options);
         if earlier.shutdown_and_prior_state.is_some() {
             (audit.rule_problems, audit.baselined_count, audit.shutdown_and_prior_state) =
                 (earlier.rule_problems, earlier.baselined_count, earlier.shutdown_and_prior_state);
@@ -144,12 +148,13 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
 fn find_outage_before_shutdown(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
     let first = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?.first_applied_offset().plus(-1);
     let Audit { state, rule_problems, .. } =
-        audit_to_end(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
+        audit_in_one_pass(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
     let mut down = rule_problems.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
     // The shutdown has already shrunk ISRs.
     down.consequences.retain(|consequence| consequence.kind == ConsequenceKind::Offline);
     let brokers = state.image().cluster().brokers();
-    let is_separate = brokers.values().all(|broker| !broker.fenced || !shutdown.departures.contains_key(&broker.id));
+    let is_separate =
+        brokers.values().all(|broker| !broker.fenced || !shutdown.stopped_brokers.contains_key(&broker.id));
     is_separate.then_some((down, state))
 }
 
@@ -161,7 +166,7 @@ fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn P
         batch_index = found.first_batch_index;
         pass.read_unless_canceled(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
-            let state = pass.finish_copy_filtered(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
+            let state = pass.preview_filtered_state(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
             shutdown = Some((found, state));
         }
     }
@@ -182,7 +187,7 @@ fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn P
 fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: &AuditOptions) -> (Vec<Problem>, u64) {
     let mut context = options.new_context(state, now);
     let scan = partition_scan::scan(&context, options);
-    context.placements = scan.placements;
+    context.partition_counts_by_broker = scan.partition_counts_by_broker;
     context.down_broker_impact = scan.down_broker_impact;
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;

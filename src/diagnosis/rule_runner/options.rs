@@ -48,9 +48,9 @@ impl AuditOptions {
         self.server_properties = config;
     }
 
-    /// The input of the rules. `last_time` counts as the current time unless one was given.
-    pub(super) fn new_context<'a>(&'a self, state: &'a State, last_time: Timestamp) -> Context<'a> {
-        Context::new(state, &self.overrides, self.server_properties.as_ref(), self.now.unwrap_or(last_time))
+    /// The input of the rules. `default_now` counts as the current time unless one was given.
+    pub(super) fn new_context<'a>(&'a self, state: &'a State, default_now: Timestamp) -> Context<'a> {
+        Context::new(state, &self.overrides, self.server_properties.as_ref(), self.now.unwrap_or(default_now))
     }
 
     pub(super) fn new_violations<'a>(&'a self, rule: &'static Rule, image: &'a Image) -> Violations<'a> {

@@ -8,7 +8,7 @@ use rayon::prelude::*;
 /// The result of the partition pass.
 #[derive(Default)]
 pub(super) struct PartitionScan<'a> {
-    pub(super) placements: BTreeMap<i32, BrokerPlacement<'a>>,
+    pub(super) partition_counts_by_broker: BTreeMap<i32, BrokerPartitionCounts<'a>>,
     pub(super) down_broker_impact: PartitionImpact,
     pub(super) shared_address_impact: PartitionImpact,
     pub(super) unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
@@ -30,7 +30,7 @@ pub(super) fn scan<'a>(context: &Context<'a>, options: &'a AuditOptions) -> Part
 fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&'a Arc<Topic>]) -> PartitionScan<'a> {
     let image = context.image();
     let mut violations = PARTITION_RULES.map(|(rule, _)| options.new_violations(rule, image));
-    let (mut scan, mut counter) = (PartitionScan::default(), PlacementCounter::default());
+    let (mut scan, mut counter) = (PartitionScan::default(), BrokerPartitionCounter::default());
     let prefetch = |some: &&[&Arc<Topic>]| image.records().prefetch_partitions(some.iter().map(|t| &***t));
     for &topic in topics.chunks(16).inspect(prefetch).flatten() {
         let topic_min_isr = context.min_isr.topic_override(topic);
@@ -42,22 +42,20 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                     report_violation(partition, violations);
                 }
             }
-            counter.count_placements(name, partition);
+            counter.count_broker_roles(name, partition);
             let waits_for_broker = state.is_offline()
                 && !partition.leader_candidates().electable_once_active.is_empty()
                 && partition.lossless_unclean_candidate().is_none();
-            match partition.missing_replica_cause() {
-                MissingReplicaCause::BrokerDown => count_impact(&mut scan.down_broker_impact, partition),
-                MissingReplicaCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
-                MissingReplicaCause::Unexplained if state.is_offline() => {
+            match partition.degradation_cause() {
+                DegradationCause::BrokerDown => count_impact(&mut scan.down_broker_impact, partition),
+                DegradationCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
+                DegradationCause::Unexplained if state.is_offline() => {
                     scan.unexplained_offline.push((topic, state));
                     scan.down_broker_impact.offline += u64::from(waits_for_broker);
                 }
-                MissingReplicaCause::NoneMissing
-                | MissingReplicaCause::CatchingUp
-                | MissingReplicaCause::Unexplained => {}
+                DegradationCause::NotDegraded | DegradationCause::CatchingUp | DegradationCause::Unexplained => {}
             }
-            if partition.missing_replica_cause() == MissingReplicaCause::BrokerDown || waits_for_broker {
+            if partition.degradation_cause() == DegradationCause::BrokerDown || waits_for_broker {
                 counter.count_blocking_brokers(name, partition);
             }
             if state.is_recovering() {
@@ -69,7 +67,7 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             }
         }
     }
-    PartitionScan { placements: counter.0.into_iter().collect(), violations: violations.into(), ..scan }
+    PartitionScan { partition_counts_by_broker: counter.0.into_iter().collect(), violations: violations.into(), ..scan }
 }
 
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
@@ -81,8 +79,8 @@ fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) 
 impl PartitionScan<'_> {
     /// Merges the result of the next chunk of topics.
     fn merge(mut self, next: Self) -> Self {
-        for (broker, placement) in next.placements {
-            self.placements.entry(broker).or_default().merge(placement);
+        for (broker, placement) in next.partition_counts_by_broker {
+            self.partition_counts_by_broker.entry(broker).or_default().merge(placement);
         }
         self.down_broker_impact.merge(next.down_broker_impact);
         self.shared_address_impact.merge(next.shared_address_impact);
@@ -97,10 +95,10 @@ impl PartitionScan<'_> {
 type Predicate = fn(&PartitionContext<'_>) -> bool;
 
 /// The partition rules. Since this is a constant, their tests are compiled into the pass instead of being called.
-const PARTITION_RULES: [(&Rule, Predicate); partition_rules::<0>().1] = partition_rules().0;
+const PARTITION_RULES: [(&Rule, Predicate); partition_rules_and_total::<0>().1] = partition_rules_and_total().0;
 
 /// The first `N` partition rules, and how many there are.
-const fn partition_rules<const N: usize>() -> ([(&'static Rule, Predicate); N], usize) {
+const fn partition_rules_and_total<const N: usize>() -> ([(&'static Rule, Predicate); N], usize) {
     let (mut found, mut count, mut rest) = ([(RULES[0], (|_| false) as Predicate); N], 0, RULES);
     while let [rule, others @ ..] = rest {
         if let Check::Partitions { is_violated, .. } = rule.check {
@@ -127,9 +125,9 @@ fn report_violation(partition: &PartitionContext<'_>, violations: &mut Violation
 }
 
 #[derive(Default)]
-struct PlacementCounter<'a>(BrokerMap<BrokerPlacement<'a>>);
+struct BrokerPartitionCounter<'a>(BrokerMap<BrokerPartitionCounts<'a>>);
 
-impl<'a> PlacementCounter<'a> {
+impl<'a> BrokerPartitionCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
     fn count_blocking_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
         if !partition.state.is_offline() {
@@ -143,7 +141,7 @@ impl<'a> PlacementCounter<'a> {
         }
     }
 
-    fn count_placements(
+    fn count_broker_roles(
         &mut self,
         name: PartitionName<'a>,
         PartitionContext { view, state, .. }: &PartitionContext<'_>,
@@ -167,7 +165,7 @@ impl<'a> PlacementCounter<'a> {
     }
 
     #[inline]
-    fn entry(&mut self, broker: i32, name: PartitionName<'a>) -> &mut BrokerPlacement<'a> {
+    fn entry(&mut self, broker: i32, name: PartitionName<'a>) -> &mut BrokerPartitionCounts<'a> {
         let placement = self.0.entry(broker);
         placement.first_partition.get_or_insert(name);
         placement

@@ -191,7 +191,7 @@ pub(crate) fn means_no_quorum_leader(code: Code) -> bool {
 #[cfg(test)]
 mod tests {
     use super::RULES;
-    use super::framework::Summary;
+    use super::framework::SummaryTemplate;
     use crate::base::problem::Code;
     use std::collections::BTreeSet;
     use std::path::Path;
@@ -219,7 +219,7 @@ mod tests {
 
     #[test]
     fn summary_has_singular_and_plural() {
-        let summary = Summary::WithCount("ACL(s) {has a host|have hosts} that never {matches|match}");
+        let summary = SummaryTemplate::WithCount("ACL(s) {has a host|have hosts} that never {matches|match}");
         assert_eq!(summary.phrase(true), "ACL has a host that never matches");
         assert_eq!(summary.phrase(false), "ACLs have hosts that never match");
     }

@@ -69,10 +69,10 @@ fn assess_config_change(
     let name = definition(kind, key).map_or(key, |definition| definition.name);
     if kind == ConfigResourceType::BROKER {
         let topic_config = inheriting_topic_configs(name).next();
-        assess_data_config(topic_config.map_or(name, |config| config.name), old, new, found);
+        assess_storage_config(topic_config.map_or(name, |config| config.name), old, new, found);
         assess_security(name, old, new, found);
     } else {
-        assess_data_config(name, old, new, found);
+        assess_storage_config(name, old, new, found);
     }
 }
 
@@ -130,7 +130,7 @@ fn inherited_value(image: &Image, resource: &ConfigResource, key: &str) -> Optio
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
-fn assess_data_config(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
+fn assess_storage_config(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
     let numbers = before.number().zip(after.number());
     let is_lower = numbers.is_some_and(|(before, after)| after < before);
     let gains = |policy: &str| after.list_items().contains(policy) && !before.list_items().contains(policy);
@@ -143,7 +143,7 @@ fn assess_data_config(name: &str, before: &EffectiveValue, after: &EffectiveValu
         {
             R::RetentionShortened
         }
-        "cleanup.policy" if gains("delete") || gains("compact") => R::CleanupChanged,
+        "cleanup.policy" if gains("delete") || gains("compact") => R::CleanupPolicyAdded,
         "remote.storage.enable" if before.is_true() && !after.is_true() => R::RemoteStorageDisabled,
         "max.message.bytes" if is_lower => R::MessageSizeLowered,
         "default.replication.factor" if is_lower => R::DefaultReplicationLowered,

@@ -4,7 +4,7 @@ use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::ids::Uuid;
 use crate::image::{Image, Partition, Topic};
 use crate::model::Id;
-use crate::model::availability::MinIsr;
+use crate::model::availability::MinIsrResolver;
 use std::collections::BTreeSet;
 
 /// A partition in one of the two states.
@@ -25,7 +25,7 @@ impl<'a> PartitionState<'a> {
     }
 
     /// Its min.insync.replicas, if it has a leader but fewer in-sync replicas than that.
-    fn unmet_min_isr(&self, min_isr: &MinIsr<'_>) -> Option<usize> {
+    fn unmet_min_isr(&self, min_isr: &MinIsrResolver<'_>) -> Option<usize> {
         let min = usize::try_from(min_isr.for_partition(self.topic, self.partition).0).ok()?;
         (self.partition.isr_count() < min && !self.partition.is_offline()).then_some(min)
     }
@@ -64,7 +64,7 @@ impl RiskAssessor<'_> {
                 (new.target_replicas(), BTreeSet::from_iter(old.image.partition_view(old.partition).replicas.iter()));
             found.add_if(target.len() < old.target_replicas().len(), R::ReplicasReduced);
             let keeps_a_replica = replicas.is_empty() || target.iter().any(|id| replicas.contains(id));
-            found.add_if(same_topic.is_some() && !keeps_a_replica, R::ReplicasReplaced);
+            found.add_if(same_topic.is_some() && !keeps_a_replica, R::AllReplicasReplaced);
         }
         let [was_lost, is_lost] = difference.old_and_new("directories").map(|value| match value {
             Some(Value::List(all)) => all.iter().filter(|id| **id == Value::Directory(Uuid::LOST)).count(),

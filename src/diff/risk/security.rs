@@ -35,7 +35,7 @@ impl RiskAssessor<'_> {
                 // Setting a password always generates a new salt.
                 let has_new_password =
                     ["storedKey", "serverKey", "salt"].iter().any(|name| difference.field(name).is_some());
-                found.add_if(has_new_password, R::ScramChanged);
+                found.add_if(has_new_password, R::ScramPasswordChanged);
             }
         }
     }

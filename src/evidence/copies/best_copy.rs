@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 impl Cluster {
     pub(super) fn choose_best_copy(&self) -> NodeIndex {
         let priority = |history: &&LogLineage| {
-            let is_rejected = self.forks.iter().any(|fork| fork.rejected == Some(history.nodes[0]));
+            let is_rejected = self.forks.iter().any(|fork| fork.node_to_discard == Some(history.nodes[0]));
             let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
             // A majority of the voters has records that another history lacks.
             let is_committed = history.commit_proof == Some(CommitProof::Majority)

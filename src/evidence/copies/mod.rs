@@ -189,8 +189,8 @@ impl Cluster {
     /// A recovery plan that is applied on a node that has not started since, and the nodes on which it is not.
     pub(crate) fn partly_applied_recovery(&self) -> Option<(&str, Vec<NodeIndex>)> {
         let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
-        waiting.flat_map(|dir| &dir.plan_ids_and_backups).find_map(|(plan, _)| {
-            let lacks = |dir: &LogDir| dir.plan_ids_and_backups.iter().all(|(own, _)| own != plan);
+        waiting.flat_map(|dir| &dir.recovery_backup_dirs).find_map(|(plan, _)| {
+            let lacks = |dir: &LogDir| dir.recovery_backup_dirs.iter().all(|(own, _)| own != plan);
             let mut nodes = self.one_copy_per_node();
             nodes.retain(|&node| self.nodes[node].log_dirs.iter().any(lacks));
             (!nodes.is_empty()).then_some((plan.as_str(), nodes))
@@ -215,7 +215,7 @@ impl Cluster {
     /// The offsets at which other histories leave this one.
     fn fork_offsets(&self, history: &LogLineage) -> impl Iterator<Item = Offset> {
         let newest = history.nodes[0];
-        self.forks.iter().filter(move |fork| fork.nodes.contains(&newest)).map(|fork| fork.offset)
+        self.forks.iter().filter(move |fork| fork.newest_per_side.contains(&newest)).map(|fork| fork.offset)
     }
 }
 

@@ -15,14 +15,16 @@ use std::sync::Arc;
 #[serde(rename_all = "camelCase")]
 pub struct Fork {
     /// The index of the newest node of each history. The first would win an election.
-    pub nodes: [NodeIndex; 2],
+    #[serde(rename = "nodes")]
+    pub newest_per_side: [NodeIndex; 2],
     /// The first offset at which their records differ.
     pub offset: Offset,
     /// The last offset that they have in common, if any.
     pub last_common: Option<Offset>,
     pub kind: ForkKind,
     /// The one of `nodes` whose history has no claim to be kept, if the files show that.
-    pub rejected: Option<NodeIndex>,
+    #[serde(rename = "rejected")]
+    pub node_to_discard: Option<NodeIndex>,
     /// The evidence for `kind`, for people.
     pub reasons: Vec<String>,
 }
@@ -39,7 +41,8 @@ pub enum ForkKind {
     /// The rejected side is a new log, which its nodes began after they were formatted again.
     Reformatted,
     /// A disk was restored to an earlier state and continued from there. The rejected side is its former future.
-    Reset,
+    #[serde(rename = "reset")]
+    DiskRolledBack,
 }
 
 /// Whether the same node continues in both histories at the same time. A node that truncates an old leader's tail never
@@ -94,10 +97,12 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
     let shared = overlap(&left_node.log, &right_node.log);
     let difference = shared.first_difference?;
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
-    let fork = |kind, rejected, reasons| Some(Fork { nodes, offset, last_common, kind, rejected, reasons });
+    let fork = |kind, rejected, reasons| {
+        Some(Fork { newest_per_side: nodes, offset, last_common, kind, node_to_discard: rejected, reasons })
+    };
     match side_that_ended_first(left_node, right_node, &difference) {
         Some(old) if is_sole_voter_rollback(left_node, right_node, &difference) => {
-            return fork(ForkKind::Reset, Some(nodes[old]), Vec::new());
+            return fork(ForkKind::DiskRolledBack, Some(nodes[old]), Vec::new());
         }
         Some(old) if offset == Offset(0) && !shared.has_same_tail => {
             let is_voter = |id| all_nodes[nodes[old]].voter_ids().contains(&id);

@@ -8,7 +8,7 @@ use crate::source::RecordRef;
 
 /// What two logs have in common.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Overlap {
+pub struct LogOverlap {
     /// The number of identical records.
     pub common_record_count: u64,
     /// Offset and epoch of the last of them.
@@ -37,9 +37,9 @@ pub struct RecordDifference {
 /// Replicas store the leader's batches byte for byte, so whole batches are compared first. If the bytes differ (a log
 /// copied record by record, another codec), records are compared by epoch, control flag, timestamp, key and value.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
-pub fn overlap(left: &Log, right: &Log) -> Overlap {
+pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
     let (mut a, mut b) = (LogCursor::new(left), LogCursor::new(right));
-    let mut overlap = Overlap::default();
+    let mut overlap = LogOverlap::default();
     loop {
         if a.records.is_none()
             && b.records.is_none()
@@ -81,7 +81,7 @@ pub fn overlap(left: &Log, right: &Log) -> Overlap {
     }
 }
 
-impl Overlap {
+impl LogOverlap {
     fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
         self.first_harmless_difference =
             self.first_harmless_difference.or(self.first_difference.take().map(|difference| difference.offset));
@@ -101,7 +101,7 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
         && x.timestamp == y.timestamp
         && x.key == y.key
         && (x.value == y.value
-            || (batch_x.header.is_masked() || batch_y.header.is_masked())
+            || (batch_x.header.has_masked_secrets() || batch_y.header.has_masked_secrets())
                 && eq_ignoring_masks(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
 }
 

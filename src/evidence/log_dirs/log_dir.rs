@@ -104,7 +104,7 @@ impl PartitionDir {
     }
 
     /// Its partition's entry in one of the offset checkpoints of its log directory.
-    pub(crate) fn offset_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
+    pub(crate) fn checkpoint_entry_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
         offsets.get(&(self.topic().to_owned(), self.partition)).copied()
     }
 
@@ -217,7 +217,7 @@ pub struct LogDir {
     /// Directories that Kafka would not create here.
     pub unexpected_dirs: Vec<Box<str>>,
     /// The directories in which `apply` keeps old files, each with the id of its recovery plan.
-    pub plan_ids_and_backups: Vec<(String, PathBuf)>,
+    pub recovery_backup_dirs: Vec<(String, PathBuf)>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
     /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
@@ -269,7 +269,7 @@ impl LogDir {
             },
             partitions,
             unexpected_dirs: Vec::new(),
-            plan_ids_and_backups: Vec::new(),
+            recovery_backup_dirs: Vec::new(),
             metadata_dir: None,
             clean_shutdown_broker_epoch: read_clean_shutdown_epoch(&storage, path),
             checkpointed_offsets: BTreeMap::new(),
@@ -280,7 +280,7 @@ impl LogDir {
         for entry in &entries {
             let name = file_name(&entry.path);
             if let Some((plan, _)) = name.strip_prefix(BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-')) {
-                dir.plan_ids_and_backups.push((plan.to_owned(), entry.path.clone()));
+                dir.recovery_backup_dirs.push((plan.to_owned(), entry.path.clone()));
             }
             match DirName::parse(&name) {
                 DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
@@ -293,7 +293,7 @@ impl LogDir {
             (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
         });
         dir.unexpected_dirs.sort();
-        dir.plan_ids_and_backups.sort();
+        dir.recovery_backup_dirs.sort();
         dir.read_offset_checkpoints();
         dir.load_partition_summaries(options);
         dir.mark_lost_messages();
@@ -338,7 +338,7 @@ impl LogDir {
         let has_segments = self.partitions.iter().any(|dir| dir.newest_base_and_has_bytes.is_some());
         for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
             let (base, has_bytes) = dir.newest_base_and_has_bytes.unwrap_or_default();
-            let checkpointed = dir.offset_in(&self.checkpointed_offsets);
+            let checkpointed = dir.checkpoint_entry_in(&self.checkpointed_offsets);
             if !has_bytes && checkpointed > Some(base) {
                 (dir.has_lost_newest_segment, self.is_copy_without_segments) = (has_segments, !has_segments);
             }

@@ -20,7 +20,7 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::image::Image;
 
 /// The file in a backup directory of `apply` that leaves it with the last step.
-pub(crate) const UNFINISHED_REPAIR_MARKER: &str = "new/meta.properties";
+pub(crate) const UNFINISHED_APPLY_MARKER: &str = "new/meta.properties";
 
 /// The directories that a broker registered.
 pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {

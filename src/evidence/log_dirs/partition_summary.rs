@@ -62,13 +62,13 @@ impl PartitionSummary {
         &self.gaps[..self.gaps.partition_point(|gap| Some(gap.end) > compacted_below)]
     }
 
-    pub(crate) fn has_any_in(&self, range: &Range<Offset>) -> bool {
+    pub(crate) fn has_any_offset_in(&self, range: &Range<Offset>) -> bool {
         let (start, end) = (range.start.max(self.start_offset), range.end.min(self.end_offset));
         let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.start > start));
         start < end && gap.is_none_or(|gap| gap.end < end)
     }
 
-    pub(crate) fn has_all_in(&self, range: &Range<Offset>) -> bool {
+    pub(crate) fn has_all_offsets_in(&self, range: &Range<Offset>) -> bool {
         let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.start >= range.end));
         self.start_offset <= range.start && range.end <= self.end_offset && gap.is_none_or(|gap| gap.end <= range.start)
     }
@@ -99,7 +99,7 @@ impl PartitionSummary {
             summary
                 .gaps
                 .extend(next_base.replace(base).map(|next| end.next_offset..next).filter(|gap| !gap.is_empty()));
-            summary.end_after_corrupt_batch = summary.end_after_corrupt_batch.max(end.end_after_corrupt_batch);
+            summary.end_after_corrupt_batch = summary.end_after_corrupt_batch.max(end.valid_end_past_corruption);
             if !is_older {
                 summary.end_offset = summary.end_offset.max(end.next_offset);
                 (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
@@ -127,12 +127,12 @@ struct SegmentEnd {
     /// Of that batch, if there is one.
     epoch: Option<Epoch>,
     max_producer_id: Option<i64>,
-    end_after_corrupt_batch: Option<Offset>,
+    valid_end_past_corruption: Option<Offset>,
 }
 
 impl SegmentEnd {
     /// Reads from the last index entry on. After a crash that may point at lost data, so earlier ones are tried too.
-    fn read(segment: &FileReader, base: Offset, index: Option<&FileReader>, crc_bytes: u64) -> io::Result<Self> {
+    fn read(segment: &FileReader, base: Offset, index: Option<&FileReader>, crc_budget: u64) -> io::Result<Self> {
         let position = |entry: u64| {
             let bytes = index?.read_at(entry * 8 + 4, 4).ok()?;
             Cursor::new(&bytes).u32().ok().map(u64::from).filter(|position| (1..segment.size()).contains(position))
@@ -144,10 +144,10 @@ impl SegmentEnd {
             let middle = used.midpoint(end);
             if position(middle).is_some() { used = middle + 1 } else { end = middle }
         }
-        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, end_after_corrupt_batch: None };
+        let mut found = Self { next_offset: base, epoch: None, max_producer_id: None, valid_end_past_corruption: None };
         let earlier = (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
         for start in earlier.chain([0]) {
-            found.read_batches(segment, start, crc_bytes)?;
+            found.read_batches(segment, start, crc_budget)?;
             if found.epoch.is_some() {
                 break;
             }
@@ -157,7 +157,7 @@ impl SegmentEnd {
 
     /// Follows the batch headers from `position` up to the first invalid one. The log ends at the first wrong CRC.
     // Kafka: LogSegment.recover.
-    fn read_batches(&mut self, segment: &FileReader, mut position: u64, mut crc_bytes: u64) -> io::Result<()> {
+    fn read_batches(&mut self, segment: &FileReader, mut position: u64, mut crc_budget: u64) -> io::Result<()> {
         let mut is_cut = false;
         while let Ok(header) = BatchHeader::parse_any_magic(&segment.read_at(position, HEADER_SIZE as u64)?) {
             let length = u64::from(header.length);
@@ -168,13 +168,13 @@ impl SegmentEnd {
                 break;
             }
             let is_corrupt =
-                length <= crc_bytes && header.compute_crc(&segment.read_at(position, length)?) != header.crc;
-            (position, crc_bytes) = (position + length, crc_bytes.checked_sub(length).unwrap_or(crc_bytes));
+                length <= crc_budget && header.compute_crc(&segment.read_at(position, length)?) != header.crc;
+            (position, crc_budget) = (position + length, crc_budget.checked_sub(length).unwrap_or(crc_budget));
             if is_corrupt {
                 is_cut = true;
                 continue;
             } else if is_cut {
-                self.end_after_corrupt_batch = Some(header.next_offset());
+                self.valid_end_past_corruption = Some(header.next_offset());
             } else {
                 (self.next_offset, self.epoch) = (header.next_offset(), Some(header.epoch));
             }

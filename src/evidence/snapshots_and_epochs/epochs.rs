@@ -3,7 +3,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, NodeId, Offset};
-use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
+use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord};
@@ -168,7 +168,7 @@ impl EpochTracker {
                         .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
                         .conflicts_with(location, "the leader change with its voters")
                         .kafka_behavior("uses controller.quorum.voters of each node")
-                        .detail(DefectDetail::QuorumStateVotersDiffer),
+                        .special_case(DefectSpecialCase::QuorumStateVotersDiffer),
                 );
             }
         }

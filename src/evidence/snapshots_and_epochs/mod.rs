@@ -25,7 +25,7 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
         snapshot_structure::check_header_and_footer(file, log, &mut defects);
         snapshot_structure::check_against_log(file, log, &mut defects);
     }
-    defects.extend(check_unfinished_snapshot(log));
+    defects.extend(check_footerless_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
@@ -35,7 +35,7 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
 }
 
 /// Kafka loads the newest snapshot even if it has no footer, and then stops at any damage in it.
-fn check_unfinished_snapshot(log: &Log) -> Defects {
+fn check_footerless_snapshot(log: &Log) -> Defects {
     use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
     let unfinished = log.defects().stored().iter().filter(|defect| defect.code == NoFooter);
     let newest = unfinished.filter_map(|defect| defect.location.file.as_ref()).max();
@@ -104,7 +104,7 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
         (defect.startup_effect, defect.kafka_behavior) = (None, Some("does not load this file".to_owned()));
-        defect.detail = Some(crate::base::problem::DefectDetail::UnusedSnapshot);
+        defect.special_case = Some(crate::base::problem::DefectSpecialCase::InUnusedSnapshot);
     });
     defects
 }

@@ -4,7 +4,7 @@
 //! two.
 
 use crate::base::error::Location;
-use crate::base::problem::{Code, Defect, DefectDetail, Defects, Severity};
+use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
 use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
@@ -97,7 +97,7 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
             .kafka_behavior("starts without the registration; each controller registers again when it starts")
-            .detail(DefectDetail::SnapshotLacksController),
+            .special_case(DefectSpecialCase::SnapshotLacksController),
         Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => {
             defect.kafka_behavior("starts from the snapshot without a warning, and treats unknown partitions as strays")
         }

@@ -6,8 +6,8 @@ use crate::base::problem::{Code, Severity};
 use crate::evidence::{Node, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
-    BUNDLE_TOP_FILES, BUNDLED_USER_CONFIG_FILE, Log, LogFile, LogOptions, SIDE_FILE_NAMES, SINGLE_FILES_SUFFIX,
-    ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
+    BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogFile, LogOptions, METADATA_DIR_SIDE_FILES,
+    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
 };
 use crate::source::default_to_current_dir;
 use std::collections::BTreeMap;
@@ -53,7 +53,7 @@ impl BundleContents {
     /// If there is nothing to pack, or a path cannot be read. A bundle would hide that from whoever reads it.
     pub fn find(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Result<Self> {
         let mut evidence = collect(paths, configs, options);
-        let mut contents = Self { ignored_input_errors: evidence.ignored_input_errors, ..Self::default() };
+        let mut contents = Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             contents.add_node(node, configs);
         }
@@ -137,7 +137,7 @@ impl BundleContents {
         };
         self.nodes_with_config_count += 1;
         let bundled_path = match config_dir.filter(|_| given_configs.contains(config)) {
-            Some(dir) => dir.join(BUNDLED_USER_CONFIG_FILE),
+            Some(dir) => dir.join(BUNDLED_SERVER_PROPERTIES),
             None => config.path.to_path_buf(),
         };
         self.source_path_by_part.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
@@ -155,8 +155,8 @@ impl BundleContents {
         let read = log.side_files().meta_properties.iter().map(|file| &file.path);
         let mut read_or_damaged = read.chain(log.defects().stored().iter().flat_map(|defect| &defect.location.file));
         let identity = read_or_damaged.find(|file| file.ends_with("meta.properties")).map(|file| file.to_path_buf());
-        let others =
-            enclosing_metadata_dir(log.storage(), &file.path).map(|dir| SIDE_FILE_NAMES.map(|name| dir.join(name)));
+        let others = enclosing_metadata_dir(log.storage(), &file.path)
+            .map(|dir| METADATA_DIR_SIDE_FILES.map(|name| dir.join(name)));
         for side in others.into_iter().flatten().chain(identity).filter(|side| log.storage().is_file(side)) {
             self.source_path_by_part.insert((PartKind::SideFile, place.join(&*file_name(&side))), side);
         }

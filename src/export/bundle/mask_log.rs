@@ -7,7 +7,7 @@ use crate::base::bytes::Cursor;
 use crate::kafka::secrets::{self, MASK_BYTE};
 use crate::log::writer::update_crc;
 use crate::log::{
-    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, MASKED_ATTRIBUTE, Record, ScannedFile, Tail,
+    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, Record, ScannedFile, Tail,
 };
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::schema::Schemas;
@@ -110,7 +110,7 @@ fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw:
     const CODEC_BITS: i16 = 7;
     let size = (out.len() - LOG_OVERHEAD) as u32;
     out[8..LOG_OVERHEAD].copy_from_slice(&size.to_be_bytes());
-    out[21..23].copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_ATTRIBUTE).to_be_bytes());
+    out[21..23].copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_SECRETS_FLAG).to_be_bytes());
     update_crc(&mut out);
     out
 }
@@ -159,7 +159,7 @@ impl Masker<'_> {
             return;
         }
         match dynamic::decode(self.schemas, value) {
-            Ok(decoded) if !secrets::reuses_secret_api_key(frame.api_key, decoded.schema.name()) => {
+            Ok(decoded) if !secrets::redefines_secret_record_type(frame.api_key, decoded.schema.name()) => {
                 self.mask_decoded(&decoded.data, decoded.leftover);
             }
             _ => self.fill(frame.body, UNPARSABLE_BYTE),

@@ -14,13 +14,13 @@ pub(crate) use mask_side_files::masked_configs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Code, Defects};
-use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_REPAIR_MARKER};
+use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_APPLY_MARKER};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_USER_CONFIG_FILE, BatchEntry, FileContent, FileKind,
-    LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, SIDE_FILE_NAMES, ScannedFile, ServerProperties, file_name,
-    may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BatchEntry, FileContent, FileKind,
+    LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties,
+    file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
@@ -155,7 +155,7 @@ impl Packer<'_> {
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_LISTING_ATTEMPTS {
             let mut paths = self.storage.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| !path.ends_with(BUNDLED_USER_CONFIG_FILE) && !path.ends_with("server.properties"));
+            paths.retain(|path| !path.ends_with(BUNDLED_SERVER_PROPERTIES) && !path.ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
             let has_vanished = |(path, file): &(PathBuf, Result<LoadedFile>)| {
@@ -171,7 +171,7 @@ impl Packer<'_> {
     fn load(&self, path: &Path) -> Result<LoadedFile> {
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
-        let is_known = is_index || LOG_DIR_ONLY_FILES.contains(&&*name) || SIDE_FILE_NAMES.contains(&&*name);
+        let is_known = is_index || LOG_DIR_ONLY_FILES.contains(&&*name) || METADATA_DIR_SIDE_FILES.contains(&&*name);
         if self.storage.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {
@@ -223,7 +223,7 @@ impl Packer<'_> {
             return Err(Error::io(io::Error::other(defect.summary.clone()), &file.path));
         }
         Ok(match content {
-            FileContent::Other(_) | FileContent::Archive(_) => vec![MASK_BYTE; file.size as usize],
+            FileContent::OtherKnownType(_) | FileContent::Archive(_) => vec![MASK_BYTE; file.size as usize],
             _ => mask_log::mask_log(file, self.options.log_options.schemas.as_deref().unwrap_or(Schemas::builtin())),
         })
     }
@@ -275,11 +275,11 @@ impl Packer<'_> {
         }
         self.pack_partition_summaries(&dir, name)?;
         // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set aside.
-        for (_, backup) in &dir.plan_ids_and_backups {
+        for (_, backup) in &dir.recovery_backup_dirs {
             let name = name.join(backup.file_name().unwrap_or_default());
             self.archive.add_dir(&name, self.storage.permissions(backup))?;
-            if self.storage.is_file(&backup.join(UNFINISHED_REPAIR_MARKER)) {
-                self.archive.add_file(&name.join(UNFINISHED_REPAIR_MARKER), None, &[])?;
+            if self.storage.is_file(&backup.join(UNFINISHED_APPLY_MARKER)) {
+                self.archive.add_file(&name.join(UNFINISHED_APPLY_MARKER), None, &[])?;
             }
             if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log_options) {
                 self.pack_partition_summaries(&old, &name.join("old"))?;

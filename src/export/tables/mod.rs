@@ -45,7 +45,7 @@ impl ObjectRow<'_, '_> {
 
     /// Whether the previous row has the same value. Never true for the first row that a writer asks for.
     fn is_same_as_previous(&self, field: &Field) -> bool {
-        (field.same_per_topic && self.same_topic) || (field.same_per_snapshot && self.same_snapshot)
+        (field.same_per_topic && self.same_topic) || (field.same_for_snapshot_objects && self.same_snapshot)
     }
 }
 

@@ -200,10 +200,10 @@ struct LeafBuffer {
 
 impl LeafBuffer {
     #[inline]
-    fn push_absent(&mut self, definition: i16) {
+    fn push_absent(&mut self, def_level: i16) {
         self.def_levels.resize(self.len, self.max_def_level);
-        self.def_levels.push(definition);
-        self.begin_value().next_rep_level = i16::from(definition > 1);
+        self.def_levels.push(def_level);
+        self.begin_value().next_rep_level = i16::from(def_level > 1);
     }
 
     /// Counts a value, which the caller adds to the list for its type.
@@ -352,7 +352,7 @@ impl ValueSink for ColumnBuffer {
 
     fn begin_fields(&mut self) {}
 
-    fn name(&mut self, name: &str) {
+    fn write_field_name(&mut self, name: &str) {
         self.text(name);
     }
 

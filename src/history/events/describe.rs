@@ -42,7 +42,7 @@ fn list_with_more(names: &[String], count: usize) -> String {
 }
 
 /// The names of a few partitions, or the number of many.
-fn format_names_or_count(names: &[String], count: u64) -> String {
+fn format_partition_names_or_count(names: &[String], count: u64) -> String {
     if count <= MAX_LISTED_NAMES as u64 { join_and(names) } else { format_partition_count(count) }
 }
 
@@ -70,18 +70,20 @@ impl ClusterEvent {
         let took = elapsed.map_or_else(String::new, |elapsed| format!(" in {elapsed:#}"));
         let elapsed = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
         match &self.kind {
-            Kind::Election { leader, epoch, previous, .. } => {
+            Kind::Election { leader, epoch, previous_leader: previous, .. } => {
                 let again = if *previous == Some(*leader) { " again" } else { "" };
                 format!("controller {leader} becomes leader{again} (epoch {epoch}){elapsed}")
             }
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
-            Kind::Topic { change, name, partitions, .. } => match (change, format_partition_count(*partitions)) {
-                (TopicChange::Created, count) => format!("topic {name} created ({count})"),
-                (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
-                (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
-            },
+            Kind::Topic { change, name, partition_count: partitions, .. } => {
+                match (change, format_partition_count(*partitions)) {
+                    (TopicChange::Created, count) => format!("topic {name} created ({count})"),
+                    (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
+                    (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
+                }
+            }
             Kind::OtherPartitionChanges => self.effects.describe(None).join("; "),
             Kind::OtherObject(update) => update.description.clone(),
             Kind::MissingOffsets { first, last } => format!("offsets {first} to {last} are missing or damaged"),
@@ -162,7 +164,7 @@ impl ClusterEvent {
             self.find_release_change().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
         let mut details = Vec::from_iter(release);
         match &self.kind {
-            Kind::Election { silence_ms, .. } => {
+            Kind::Election { no_leader_ms: silence_ms, .. } => {
                 details.extend(silence_ms.map(|ms| format!("there was none for up to {}", rounded_duration(ms))));
             }
             // Internal topics have the same configs everywhere.
@@ -197,11 +199,11 @@ impl ClusterEvent {
         // A partition may have gone offline with several brokers, and for different times.
         let is_total_of_restarts = self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
         let subject = match first_offline_names.len() {
-            few @ ..MAX_LISTED_NAMES => format_names_or_count(first_offline_names, few as u64),
+            few @ ..MAX_LISTED_NAMES => format_partition_names_or_count(first_offline_names, few as u64),
             _ if is_total_of_restarts && *offline > MAX_LISTED_NAMES as u64 => {
                 format!("up to {}", format_partition_count(*offline))
             }
-            _ => format_names_or_count(first_offline_names, *offline),
+            _ => format_partition_names_or_count(first_offline_names, *offline),
         };
         let verb = if first_offline_names.len() == 1 { "was" } else { "were" };
         match offline_duration {
@@ -231,7 +233,7 @@ impl PartitionEffects {
         };
         let count = |count: u64, one, many| phrase(format_partition_count(count), count, one, many);
         let offline_for = self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
-        let offline = format_names_or_count(&self.first_offline_names, self.went_offline);
+        let offline = format_partition_names_or_count(&self.first_offline_names, self.went_offline);
         let offline = phrase(offline, self.went_offline, "goes offline", "go offline");
         let phrases = [
             offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
@@ -260,13 +262,13 @@ impl Interval {
             IntervalKind::QuorumLeader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
             IntervalKind::NoQuorumLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {}", state.label()),
-            IntervalKind::Offline { partitions, names } => {
-                format!("{} offline", format_names_or_count(names, *partitions))
+            IntervalKind::PartitionsOffline { partition_count: partitions, first_partition_names: names } => {
+                format!("{} offline", format_partition_names_or_count(names, *partitions))
             }
-            IntervalKind::OutOfSync { peak } => {
+            IntervalKind::OutOfSync { peak_partition_count: peak } => {
                 format!("replicas out of sync in up to {}", format_partition_count(*peak))
             }
-            IntervalKind::Unknown => "unknown state".to_owned(),
+            IntervalKind::ClusterStateUnknown => "unknown state".to_owned(),
         }
     }
 }

@@ -57,9 +57,9 @@ pub(crate) enum ClusterEventKind {
     Election {
         leader: NodeId,
         epoch: Epoch,
-        previous: Option<NodeId>,
+        previous_leader: Option<NodeId>,
         /// Milliseconds since the previous leader's last record, if the log was silent for that long.
-        silence_ms: Option<i64>,
+        no_leader_ms: Option<i64>,
     },
     /// A step in the life of the broker with this id.
     Broker(i32, BrokerChange),
@@ -68,7 +68,7 @@ pub(crate) enum ClusterEventKind {
     /// A broker registered with other static configs than before (KIP-1326). Each key is a child.
     StaticConfigChange { broker: i32 },
     /// The children are the configs that were created or deleted with the topic.
-    Topic { change: TopicChange, id: Uuid, name: Arc<str>, partitions: u64 },
+    Topic { change: TopicChange, id: Uuid, name: Arc<str>, partition_count: u64 },
     /// Partitions changed, and no broker event explains it: an election on request, a reassignment, a slow follower.
     OtherPartitionChanges,
     /// Any other object changed: a config, feature, ACL, quota, credential or token.
@@ -88,18 +88,18 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub(crate) enum BrokerChange {
         /// It registered under an id that had no registration.
-        Registered = "broker-registered" => "registered",
+        FirstRegistered = "broker-registered" => "registered",
         /// A new process registered after the previous one was fenced.
         Started = "broker-started" => "started",
         /// A new process registered while the previous one still counted as up.
         StartedUncleanly = "broker-started-uncleanly" => "restarted without a clean shutdown",
         /// It was unfenced for the first time.
-        Up = "broker-up" => "up",
+        FirstUp = "broker-up" => "up",
         UpAgain = "broker-up-again" => "up again",
         /// It began a controlled shutdown.
         ShuttingDown = "broker-shutting-down" => "shutting down",
         /// It was fenced at the end of a controlled shutdown.
-        Stopped = "broker-stopped" => "shut down",
+        StoppedCleanly = "broker-stopped" => "shut down",
         /// It was fenced without a controlled shutdown.
         Down = "broker-down" => "down",
         /// It reported a failed log directory (KIP-858).
@@ -125,7 +125,7 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub(crate) enum ControllerChange {
         /// It registered under an id that had no registration.
-        Registered = "controller-registered" => "registered",
+        FirstRegistered = "controller-registered" => "registered",
         /// A new process registered.
         Restarted = "controller-restarted" => "restarted",
         VoterAdded = "voter-added" => "added to the voters",
@@ -135,7 +135,7 @@ named! {
         DecommissionedWithoutRanges = "controller-decommissioned" => "decommissioned (marked, without feature ranges)",
         DecommissionedPermissive = "controller-decommissioned" => "decommissioned (marked, with permissive ranges)",
         /// Patched Kafka gave it permissive feature ranges, without that entry.
-        DecommissionedUnmarked = "controller-decommissioned" => "decommissioned (permissive ranges, not marked)",
+        DecommissionedByRangesOnly = "controller-decommissioned" => "decommissioned (permissive ranges, not marked)",
         /// It registered normally after it had been decommissioned.
         Recommissioned = "controller-returned" => "back in service after being decommissioned",
         Unregistered = "controller-unregistered" => "unregistered",

@@ -10,7 +10,7 @@ const MINUTE_MS: i64 = 60 * SECOND_MS;
 /// The longest time that a restart takes, and the longest pause within a rolling restart.
 const MAX_RESTART_MS: i64 = 30 * MINUTE_MS;
 /// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a restarted broker.
-const MAX_REBALANCE_DELAY_MS: i64 = 10 * MINUTE_MS;
+const MAX_LEADER_REBALANCE_DELAY_MS: i64 = 10 * MINUTE_MS;
 /// How many events may lie between two that are folded.
 const MAX_FOLD_LOOKBACK_EVENTS: usize = 20;
 
@@ -43,7 +43,7 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let Kind::Broker(id, change) = event.kind else { continue };
         match (change, in_progress.remove(&id)) {
             (B::ShuttingDown, _) => drop(in_progress.insert(id, (event, vec![index]))),
-            (B::Stopped | B::Started, Some((first, mut steps))) => {
+            (B::StoppedCleanly | B::Started, Some((first, mut steps))) => {
                 steps.push(index);
                 in_progress.insert(id, (first, steps));
             }
@@ -73,7 +73,9 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 members.push(index);
             }
             (Kind::Restart { broker }, _) => rolling_restarts.push((HashSet::from([*broker]), vec![index])),
-            (Kind::OtherPartitionChanges, Some((_, members))) if is_rebalance && is_within(MAX_REBALANCE_DELAY_MS) => {
+            (Kind::OtherPartitionChanges, Some((_, members)))
+                if is_rebalance && is_within(MAX_LEADER_REBALANCE_DELAY_MS) =>
+            {
                 members.push(index);
                 continue;
             }
@@ -166,7 +168,7 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND_MS),
         (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE_MS),
         (Kind::OtherPartitionChanges, Kind::OtherPartitionChanges) => {
-            a.severity() == b.severity() && is_within(MAX_REBALANCE_DELAY_MS)
+            a.severity() == b.severity() && is_within(MAX_LEADER_REBALANCE_DELAY_MS)
         }
         // A node that keeps restarting.
         (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release_change) == (&b.kind, &b.release_change),

@@ -39,7 +39,7 @@ impl ClusterHistory {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
         let longest =
-            log.may_have_older_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
+            log.may_have_unread_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
     }
@@ -61,11 +61,11 @@ pub(crate) struct HistoryRecorder {
     current_batch_end: Option<LogPoint>,
     previous_batch_end: Option<LogPoint>,
     /// Whether the current batch describes the state before the history: a snapshot, or the log that it covers.
-    is_before_history: bool,
+    is_loading_initial_state: bool,
     /// Whether the leaders write NoOp records when idle, so that silence means that there is no leader.
     has_seen_no_op: bool,
     /// The ranges of missing offsets that are still ahead.
-    missing_ranges: VecDeque<(Offset, Offset)>,
+    upcoming_offset_gaps: VecDeque<(Offset, Offset)>,
     nodes: NodeTracker,
     partitions: PartitionTracker,
 }
@@ -85,9 +85,9 @@ impl HistoryRecorder {
             history_start: LogPoint { offset: log.first_applied_offset(), time },
             current_batch_end: None,
             previous_batch_end: None,
-            is_before_history: true,
+            is_loading_initial_state: true,
             has_seen_no_op: false,
-            missing_ranges: missing_offset_ranges(log).map(|(first, last, _)| (first, last)).collect(),
+            upcoming_offset_gaps: missing_offset_ranges(log).map(|(first, last, _)| (first, last)).collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
         }
@@ -147,9 +147,11 @@ impl HistoryRecorder {
                 selection.selects_object(&RecordSubject::from_epoch_leader(epoch, id))
             }
             IntervalKind::NoQuorumLeader => selection.can_select(Kind::EpochLeader),
-            IntervalKind::Broker { id, .. } => self.selects(Id::Broker(id)),
-            IntervalKind::Offline { .. } | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),
-            IntervalKind::Unknown => true,
+            IntervalKind::Broker { id, .. } => self.selects_object(Id::Broker(id)),
+            IntervalKind::PartitionsOffline { .. } | IntervalKind::OutOfSync { .. } => {
+                selection.can_select(Kind::Partition)
+            }
+            IntervalKind::ClusterStateUnknown => true,
         };
         is_selected && self.options.bounds.overlaps(interval.start, interval.end)
     }
@@ -188,7 +190,7 @@ impl HistoryRecorder {
             kind,
             start,
             end: start,
-            began_before_log: self.is_before_history,
+            began_before_log: self.is_loading_initial_state,
             is_ongoing: true,
         });
         self.intervals.len() - 1
@@ -207,21 +209,21 @@ impl HistoryRecorder {
 
     /// Reports the missing offsets that lie before `next`.
     fn emit_missing_offsets(&mut self, next: LogPoint) {
-        while let Some(&(first, last)) = self.missing_ranges.front().filter(|(first, _)| *first < next.offset) {
-            self.missing_ranges.pop_front();
+        while let Some(&(first, last)) = self.upcoming_offset_gaps.front().filter(|(first, _)| *first < next.offset) {
+            self.upcoming_offset_gaps.pop_front();
             let start = LogPoint { offset: first, ..self.current_batch_end.unwrap_or(self.history_start) };
             let end = LogPoint { offset: last, ..next };
             let mut event = ClusterEvent::new(ClusterEventKind::MissingOffsets { first, last }, start);
             event.extend_to(start, end);
             event.duration = Some(Elapsed { ms: end.millis_since(start), is_ongoing: false });
             self.events.push(event);
-            let unknown = self.open_interval(IntervalKind::Unknown, start);
+            let unknown = self.open_interval(IntervalKind::ClusterStateUnknown, start);
             self.close_interval(unknown, end);
         }
     }
 
     fn other_object_changed(&mut self, record_ref: RecordRef, change: &Change) {
-        if self.is_before_history {
+        if self.is_loading_initial_state {
             return;
         }
         self.flush_transitions();
@@ -244,12 +246,12 @@ impl HistoryRecorder {
 
     /// The selected objects that a record changed, as events: either its own, or the configs that changed along with
     /// a broker or a topic.
-    fn object_events(&self, record_ref: RecordRef, change: &Change, wants_side_effects: bool) -> Vec<ClusterEvent> {
+    fn object_events(&self, record_ref: RecordRef, change: &Change, only_side_effects: bool) -> Vec<ClusterEvent> {
         let mut events = Vec::new();
         for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
             let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
-            if is_side_effect == wants_side_effects && !has_own_event_kind && self.selects_difference(&difference) {
+            if is_side_effect == only_side_effects && !has_own_event_kind && self.selects_difference(&difference) {
                 let update = Box::new(self.object_update(difference, is_side_effect));
                 events.push(ClusterEvent::new(ClusterEventKind::OtherObject(update), self.log_point_of(record_ref)));
             }
@@ -296,10 +298,10 @@ impl Observer for HistoryRecorder {
             return;
         }
         let header = &batch.header;
-        if self.is_before_history {
+        if self.is_loading_initial_state {
             self.open_initial_leadership(batch);
-            self.open_initial_out_of_sync();
-            self.is_before_history = false;
+            self.open_preexisting_out_of_sync();
+            self.is_loading_initial_state = false;
         }
         let now = LogPoint { offset: header.last_offset(), time: header.max_timestamp };
         self.emit_missing_offsets(LogPoint { offset: header.base_offset, ..now });

@@ -8,7 +8,7 @@ use crate::history::{
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
-use crate::model::nodes::FeatureRangeForm;
+use crate::model::nodes::FeatureRangeRewrite;
 use crate::model::{Id, Object, ObjectData, RecordSubject};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,15 +64,15 @@ impl HistoryRecorder {
         let state = after.map(|broker| match (broker.fenced, broker.in_controlled_shutdown) {
             (false, false) => BrokerPhase::Up,
             (false, true) => BrokerPhase::ShuttingDown,
-            (true, true) => BrokerPhase::Stopped,
-            (true, false) if self.is_before_history => BrokerPhase::Down,
+            (true, true) => BrokerPhase::StoppedCleanly,
+            (true, false) if self.is_loading_initial_state => BrokerPhase::Down,
             (true, false) if has_started || old_state == Some(BrokerPhase::Starting) => BrokerPhase::Starting,
             (true, false) => BrokerPhase::Down,
         });
         let change = match (before, after, state) {
-            _ if self.is_before_history => None,
+            _ if self.is_loading_initial_state => None,
             (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
-            (None, ..) => Some(BrokerChange::Registered),
+            (None, ..) => Some(BrokerChange::FirstRegistered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
             _ if has_started && old_state == Some(BrokerPhase::Up) => Some(BrokerChange::StartedUncleanly),
             _ if has_started => Some(BrokerChange::Started),
@@ -81,16 +81,19 @@ impl HistoryRecorder {
                     |broker| self.empty_image.records().broker_view(broker).map(|view| view.log_dirs.len());
                 (!has_registered && directories(after) < directories(before)).then_some(BrokerChange::DirectoryFailed)
             }
-            (.., Some(BrokerPhase::Up)) => Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::Up }),
+            (.., Some(BrokerPhase::Up)) => {
+                Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::FirstUp })
+            }
             (.., Some(BrokerPhase::ShuttingDown)) => Some(BrokerChange::ShuttingDown),
-            (.., Some(BrokerPhase::Stopped)) => Some(BrokerChange::Stopped),
+            (.., Some(BrokerPhase::StoppedCleanly)) => Some(BrokerChange::StoppedCleanly),
             (.., Some(BrokerPhase::Down | BrokerPhase::Starting)) => Some(BrokerChange::Down),
         };
         let event = change.map(|change| {
             let sides = before.zip(after).filter(|_| has_registered);
             let release =
                 sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
-            let index = self.push_event(ClusterEventKind::Broker(id, change), record, self.selects(Id::Broker(id)));
+            let index =
+                self.push_event(ClusterEventKind::Broker(id, change), record, self.selects_object(Id::Broker(id)));
             self.events[index].release_change = release;
             self.flush_transitions();
             index
@@ -104,7 +107,7 @@ impl HistoryRecorder {
     fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
         let start = self.event_start(event);
         let (mut downtime_event_index, mut has_been_up) =
-            (None, self.is_before_history || state == Some(BrokerPhase::Up));
+            (None, self.is_loading_initial_state || state == Some(BrokerPhase::Up));
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval_index, start);
             has_been_up |= tracked.has_been_up;
@@ -128,7 +131,7 @@ impl HistoryRecorder {
         let reports = |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
         let both_report_configs = reports(before).and(reports(after)).is_some();
-        if !self.is_before_history && before.registration != after.registration && both_report_configs {
+        if !self.is_loading_initial_state && before.registration != after.registration && both_report_configs {
             let keys = self.object_events(after.registration, change, true);
             if !keys.is_empty() {
                 let index = self.push_event(
@@ -152,11 +155,11 @@ impl HistoryRecorder {
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
         let registration = self.empty_image.records().controller_record(controller.registration)?;
-        match (controller.decommission_record.is_some(), FeatureRangeForm::from_registration(&registration)) {
-            (true, FeatureRangeForm::Original) => Some(ControllerChange::Decommissioned),
-            (true, FeatureRangeForm::Missing) => Some(ControllerChange::DecommissionedWithoutRanges),
-            (true, FeatureRangeForm::Permissive) => Some(ControllerChange::DecommissionedPermissive),
-            (false, FeatureRangeForm::Permissive) => Some(ControllerChange::DecommissionedUnmarked),
+        match (controller.decommission_record.is_some(), FeatureRangeRewrite::from_registration(&registration)) {
+            (true, FeatureRangeRewrite::Original) => Some(ControllerChange::Decommissioned),
+            (true, FeatureRangeRewrite::Missing) => Some(ControllerChange::DecommissionedWithoutRanges),
+            (true, FeatureRangeRewrite::Permissive) => Some(ControllerChange::DecommissionedPermissive),
+            (false, FeatureRangeRewrite::Permissive) => Some(ControllerChange::DecommissionedByRangesOnly),
             (false, _) => None,
         }
     }
@@ -168,7 +171,7 @@ impl HistoryRecorder {
         before: Option<&Controller>,
         after: Option<&Controller>,
     ) {
-        if self.is_before_history {
+        if self.is_loading_initial_state {
             return;
         }
         let [old_form, form] = [before, after].map(|side| self.decommission_change(side?));
@@ -180,13 +183,14 @@ impl HistoryRecorder {
             (_, None, _) => ControllerChange::Unregistered,
             (.., Some(_)) if form == old_form => return,
             (.., Some(form)) => form,
-            (None, ..) => ControllerChange::Registered,
+            (None, ..) => ControllerChange::FirstRegistered,
             _ if old_form.is_some() => ControllerChange::Recommissioned,
             (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
             _ => ControllerChange::Restarted,
         };
         self.flush_transitions();
-        let index = self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Controller(id)));
+        let index =
+            self.push_event(ClusterEventKind::Controller(id, change), record, self.selects_object(Id::Controller(id)));
         self.events[index].release_change = release;
     }
 
@@ -194,11 +198,11 @@ impl HistoryRecorder {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
         let before = before.or_else(|| (self.history_start.offset.0 == 0).then(BTreeSet::new));
-        let Some(before) = before.filter(|_| !self.is_before_history) else { return };
+        let Some(before) = before.filter(|_| !self.is_loading_initial_state) else { return };
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
             let change = if is_added { ControllerChange::VoterAdded } else { ControllerChange::VoterRemoved };
-            self.push_event(ClusterEventKind::Controller(id, change), record, self.selects(Id::Voter(id)));
+            self.push_event(ClusterEventKind::Controller(id, change), record, self.selects_object(Id::Voter(id)));
         }
     }
 
@@ -227,16 +231,22 @@ impl HistoryRecorder {
         let previous = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
             let is_long = start.millis_since(last) >= BROKER_STATE_EXPIRY_MS;
-            for kind in [IntervalKind::NoQuorumLeader].into_iter().chain(is_long.then_some(IntervalKind::Unknown)) {
+            for kind in
+                [IntervalKind::NoQuorumLeader].into_iter().chain(is_long.then_some(IntervalKind::ClusterStateUnknown))
+            {
                 let interval = self.open_interval(kind, last);
                 self.close_interval(interval, start);
             }
         }
-        let election = (!self.is_before_history).then(|| {
+        let election = (!self.is_loading_initial_state).then(|| {
             let silence_ms = silent_since.map(|last| start.millis_since(last));
             let subject = RecordSubject::from_epoch_leader(epoch, Some(leader));
             let is_selected = self.options.selection.selects_object(&subject);
-            self.push_event(ClusterEventKind::Election { leader, epoch, previous, silence_ms }, new.record, is_selected)
+            self.push_event(
+                ClusterEventKind::Election { leader, epoch, previous_leader: previous, no_leader_ms: silence_ms },
+                new.record,
+                is_selected,
+            )
         });
         let interval_index = self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);
         self.nodes.leader = Some(Leadership { id: Some(leader), interval_index, election_event_index: election });
@@ -256,8 +266,9 @@ impl HistoryRecorder {
             && let Some(fencing) = tracked.downtime_event_index.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {
-            fencing.kind = ClusterEventKind::Broker(id, BrokerChange::Stopped);
-            self.intervals[tracked.interval_index].kind = IntervalKind::Broker { id, state: BrokerPhase::Stopped };
+            fencing.kind = ClusterEventKind::Broker(id, BrokerChange::StoppedCleanly);
+            self.intervals[tracked.interval_index].kind =
+                IntervalKind::Broker { id, state: BrokerPhase::StoppedCleanly };
         }
         let events = brokers
             .into_values()

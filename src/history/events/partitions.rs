@@ -37,7 +37,7 @@ pub(super) struct PartitionTracker {
     /// The lowest such count so far: these have been out of sync since before the log begins.
     preexisting_out_of_sync_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
-    initial_out_of_sync_interval: Option<usize>,
+    preexisting_out_of_sync_interval: Option<usize>,
     new_out_of_sync_interval: Option<usize>,
 }
 
@@ -82,8 +82,8 @@ impl CandidateCause {
         use BrokerChange as B;
         let has_new_leader = change.old_leader != change.new_leader;
         match self.change {
-            B::Up | B::UpAgain => has_new_leader && change.new_leader == self.broker,
-            B::Registered | B::Started | B::UnknownIdUnregistered => false,
+            B::FirstUp | B::UpAgain => has_new_leader && change.new_leader == self.broker,
+            B::FirstRegistered | B::Started | B::UnknownIdUnregistered => false,
             _ if has_new_leader => change.old_leader == self.broker,
             _ => change.has_isr_shrunk,
         }
@@ -108,7 +108,7 @@ impl HistoryRecorder {
         RecordSubject { kind: Some(id.kind()), id: Some(id), topic, ..RecordSubject::default() }
     }
 
-    pub(super) fn selects(&self, id: Id) -> bool {
+    pub(super) fn selects_object(&self, id: Id) -> bool {
         self.options.selection.selects_object(&self.subject(id))
     }
 
@@ -126,31 +126,31 @@ impl HistoryRecorder {
     }
 
     fn topic_event_kind(&self, change: TopicChange, id: Uuid, partitions: u64) -> ClusterEventKind {
-        ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partitions }
+        ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partition_count: partitions }
     }
 
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
         self.partitions.topic_names.insert(topic.id(), topic.name().clone());
-        if !self.is_before_history {
+        if !self.is_loading_initial_state {
             self.flush_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
-            self.push_event(kind, record, self.selects(Id::Topic(topic.id())));
+            self.push_event(kind, record, self.selects_object(Id::Topic(topic.id())));
         }
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.flush_transitions();
         let (id, point) = (topic.id(), self.log_point_of(record));
-        let mut is_selected = self.selects(Id::Topic(id));
+        let mut is_selected = self.selects_object(Id::Topic(id));
         for partition in topic.partitions() {
-            is_selected = is_selected || self.selects(Id::Partition(id, partition.id()));
+            is_selected = is_selected || self.selects_object(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
                 self.track_out_of_sync(true, false, record);
             }
         }
         self.record_offline_count(point);
-        if !self.is_before_history {
+        if !self.is_loading_initial_state {
             let kind = self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
             let index = self.push_event(kind, record, is_selected);
             self.events[index].children = self.object_events(record, change, true);
@@ -158,7 +158,7 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.is_before_history).then(|| self.add_partitions_to_event(topic, partitions)).flatten();
+        let event = (!self.is_loading_initial_state).then(|| self.add_partitions_to_event(topic, partitions)).flatten();
         for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
             let selected = self.selected_fields(topic, partition.id());
             let is_out_of_sync = selected.isr && partition.is_under_replicated();
@@ -176,16 +176,16 @@ impl HistoryRecorder {
         let (first, last) =
             (partitions.first()?.creation_record(), self.log_point_of(partitions.last()?.creation_record()));
         let continues = self.last_unemitted_event().is_some_and(|event| {
-            matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partitions, .. }
-                if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partitions == 0))
+            matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partition_count, .. }
+                if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partition_count == 0))
         });
         if !continues {
             let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
-            self.push_event(kind, first, self.selects(Id::Topic(id)));
+            self.push_event(kind, first, self.selects_object(Id::Topic(id)));
         }
-        let has_selected = partitions.iter().any(|new| self.selects(Id::Partition(id, new.id())));
+        let has_selected = partitions.iter().any(|new| self.selects_object(Id::Partition(id, new.id())));
         let event = self.events.last_mut()?;
-        if let ClusterEventKind::Topic { partitions: count, .. } = &mut event.kind {
+        if let ClusterEventKind::Topic { partition_count: count, .. } = &mut event.kind {
             *count += partitions.len() as u64;
         }
         event.extend_to(last, last);
@@ -281,7 +281,10 @@ impl HistoryRecorder {
         let outages = &self.partitions.outages;
         if !outages.last().is_some_and(|last| last.event_index == event && last.still_offline > 0) {
             let start = self.event_start(event);
-            let interval = self.open_interval(IntervalKind::Offline { partitions: 0, names: Vec::new() }, start);
+            let interval = self.open_interval(
+                IntervalKind::PartitionsOffline { partition_count: 0, first_partition_names: Vec::new() },
+                start,
+            );
             self.partitions.outages.push(Outage { event_index: event, interval_index: interval, still_offline: 0 });
         }
         let state = &mut self.partitions;
@@ -294,7 +297,7 @@ impl HistoryRecorder {
                 names.push(format!("{}-{partition}", state.topic_name(topic)));
             }
         };
-        if let IntervalKind::Offline { partitions, names } =
+        if let IntervalKind::PartitionsOffline { partition_count: partitions, first_partition_names: names } =
             &mut self.intervals[state.outages[outage].interval_index].kind
         {
             add(partitions, names);
@@ -330,33 +333,35 @@ impl HistoryRecorder {
     }
 
     /// Opens the interval of the partitions that are out of sync where the log begins.
-    pub(super) fn open_initial_out_of_sync(&mut self) {
+    pub(super) fn open_preexisting_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync_count;
         self.partitions.preexisting_out_of_sync_count = peak;
-        self.partitions.initial_out_of_sync_interval =
-            (peak > 0).then(|| self.open_interval(IntervalKind::OutOfSync { peak }, self.history_start));
+        self.partitions.preexisting_out_of_sync_interval = (peak > 0)
+            .then(|| self.open_interval(IntervalKind::OutOfSync { peak_partition_count: peak }, self.history_start));
     }
 
     fn track_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
         let count =
             (self.partitions.out_of_sync_count + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync_count = count;
-        if was_out_of_sync == is_out_of_sync || self.is_before_history {
+        if was_out_of_sync == is_out_of_sync || self.is_loading_initial_state {
             return;
         }
         if count > self.partitions.preexisting_out_of_sync_count {
             let open = self.partitions.new_out_of_sync_interval;
-            let index = open
-                .unwrap_or_else(|| self.open_interval(IntervalKind::OutOfSync { peak: 0 }, self.log_point_of(record)));
+            let index = open.unwrap_or_else(|| {
+                self.open_interval(IntervalKind::OutOfSync { peak_partition_count: 0 }, self.log_point_of(record))
+            });
             self.partitions.new_out_of_sync_interval = Some(index);
-            if let IntervalKind::OutOfSync { peak } = &mut self.intervals[index].kind {
+            if let IntervalKind::OutOfSync { peak_partition_count: peak } = &mut self.intervals[index].kind {
                 *peak = count.max(*peak);
             }
             return;
         }
         let state = &mut self.partitions;
         state.preexisting_out_of_sync_count = count;
-        for index in [state.new_out_of_sync_interval.take(), state.initial_out_of_sync_interval.take_if(|_| count == 0)]
+        for index in
+            [state.new_out_of_sync_interval.take(), state.preexisting_out_of_sync_interval.take_if(|_| count == 0)]
         {
             index.into_iter().for_each(|index| self.close_interval(index, self.log_point_of(record)));
         }

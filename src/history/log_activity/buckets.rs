@@ -51,7 +51,7 @@ impl TimeBucket {
 }
 
 /// Round bucket lengths in seconds, up to 90 days.
-const ROUND_BUCKET_SECONDS: [i64; 18] = [
+const BUCKET_LENGTHS_SECONDS: [i64; 18] = [
     1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 172_800, 604_800, 1_209_600, 2_592_000,
     7_776_000,
 ];
@@ -61,7 +61,7 @@ const MAX_BUCKETS: i64 = 20;
 /// Empty buckets of equal length that cover a span, aligned to the Unix epoch, and their length in milliseconds.
 pub(super) fn empty_buckets(LogSpan { from, to, .. }: LogSpan) -> (Vec<TimeBucket>, i64) {
     let span_ms = to.millis_since(from);
-    let mut round_lengths = ROUND_BUCKET_SECONDS.iter().map(|seconds| seconds * 1000);
+    let mut round_lengths = BUCKET_LENGTHS_SECONDS.iter().map(|seconds| seconds * 1000);
     let length = round_lengths.find(|length| span_ms / length < MAX_BUCKETS).unwrap_or(span_ms / MAX_BUCKETS + 1);
     let first = from.0.saturating_sub(from.0.rem_euclid(length));
     let starts = std::iter::successors(Some(first), |start| start.checked_add(length)).map(Timestamp);

@@ -18,7 +18,7 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum gap between brokers leaving in one shutdown: 5 minutes.
-const MAX_DEPARTURE_GAP_MS: i64 = 300_000;
+const MAX_MS_BETWEEN_BROKER_STOPS: i64 = 300_000;
 /// Brokers that are killed together are fenced within a minute.
 const MAX_FENCING_SPREAD_MS: i64 = 60_000;
 /// A controller elects leaders at once when it fences a broker.
@@ -43,7 +43,7 @@ pub struct Shutdown {
     /// When that was written.
     pub last_event_time: Timestamp,
     /// The brokers that left, by id.
-    pub departures: BTreeMap<i32, BrokerDeparture>,
+    pub stopped_brokers: BTreeMap<i32, BrokerStop>,
     /// Milliseconds that the log continued after the last one had left.
     pub ms_after_last_departure: i64,
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
@@ -69,7 +69,7 @@ pub enum StopKind {
 
 /// How a broker leaves.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct BrokerDeparture {
+pub struct BrokerStop {
     /// Whether it had entered controlled shutdown.
     pub is_controlled: bool,
     /// It has registered again since, but does not serve clients yet.
@@ -87,7 +87,7 @@ enum BrokerEvent {
     Registered(i32),
     Unregistered(i32),
     /// Unregistered shortly after it had left.
-    UnregisteredAfterLeaving,
+    UnregisteredAfterStop,
     Unfenced,
     /// A partition got a leader.
     PartitionElection,
@@ -128,20 +128,18 @@ impl Shutdown {
                 {
                     id
                 }
-                E::Registered(_) | E::UnregisteredAfterLeaving
-                    if precedes(last_controlled) || precedes(last_killed) =>
-                {
+                E::Registered(_) | E::UnregisteredAfterStop if precedes(last_controlled) || precedes(last_killed) => {
                     break;
                 }
                 E::ShutdownStarted(id) | E::FencedUncleanly(id) | E::Stopped(id) | E::Registered(id) => id,
-                E::Unregistered(_) | E::UnregisteredAfterLeaving | E::Unfenced | E::PartitionElection => continue,
+                E::Unregistered(_) | E::UnregisteredAfterStop | E::Unfenced | E::PartitionElection => continue,
             };
             let run = run.get_or_insert_with(|| Self {
                 first_batch_index: entry.batch_index,
                 start_offset: entry.offset,
                 last_event_offset: entry.offset,
                 last_event_time: entry.time,
-                departures: BTreeMap::new(),
+                stopped_brokers: BTreeMap::new(),
                 ms_after_last_departure: entry.uptime_ms_to_log_end,
                 has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
@@ -153,7 +151,7 @@ impl Shutdown {
                 _ => entry.batch_index,
             };
             run.start_offset = log.batch(run.first_batch_index).map_or(entry.offset, |batch| batch.header.base_offset);
-            let departure = run.departures.entry(id).or_default();
+            let departure = run.stopped_brokers.entry(id).or_default();
             match entry.event {
                 E::ShutdownStarted(_) => {
                     departure.is_controlled = true;
@@ -194,7 +192,7 @@ impl Shutdown {
         if up.peek().is_none() {
             return false;
         }
-        if up.all(|broker| self.departures.contains_key(&broker.id)) {
+        if up.all(|broker| self.stopped_brokers.contains_key(&broker.id)) {
             return self.is_likely_deliberate(before);
         }
         // A registration or election implies an active controller.
@@ -208,11 +206,12 @@ impl Shutdown {
         // The last nodes cannot record their own stop, so only their files show whether they ran on.
         let is_stopped = match NodeExit::detect(before.log()) {
             NodeExit::CleanlyStopped => true,
-            NodeExit::RunningOrKilled => self.departed_local_broker(before.log()).is_some(),
+            NodeExit::RunningOrKilled => self.stopped_local_broker(before.log()).is_some(),
             NodeExit::Unknown => self.is_controlled(),
         };
         // A combined node also leaves as a voter, and one that was already down had no vote.
-        let has_left = |id| self.departures.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
+        let has_left =
+            |id| self.stopped_brokers.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
         is_stopped && departed_voters_if_no_quorum(before, has_left).is_some()
     }
 
@@ -220,7 +219,7 @@ impl Shutdown {
     /// before it or, if that is unknown, after it.
     pub(crate) fn is_likely_deliberate(&self, image: &Image) -> bool {
         self.is_controlled()
-            || self.ms_to_end_ignoring_cutoff <= MAX_DEPARTURE_GAP_MS && !self.has_crashed_broker(image)
+            || self.ms_to_end_ignoring_cutoff <= MAX_MS_BETWEEN_BROKER_STOPS && !self.has_crashed_broker(image)
     }
 
     /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
@@ -230,7 +229,7 @@ impl Shutdown {
         if self.has_reregistered_broker() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
             return false;
         }
-        let uncontrolled = self.departures.iter().filter(|(_, departure)| !departure.is_controlled);
+        let uncontrolled = self.stopped_brokers.iter().filter(|(_, departure)| !departure.is_controlled);
         let brokers = uncontrolled.filter_map(|(id, _)| image.cluster().brokers().get(id));
         let (fenced, up): (Vec<_>, Vec<_>) = brokers.filter(|b| !b.in_controlled_shutdown).partition(|b| b.fenced);
         let up: BTreeSet<i32> = up.iter().map(|broker| broker.id).collect();
@@ -240,18 +239,18 @@ impl Shutdown {
     }
 
     /// The id of this node, if its broker took part.
-    fn departed_local_broker(&self, log: &Log) -> Option<i32> {
+    fn stopped_local_broker(&self, log: &Log) -> Option<i32> {
         let local = log.side_files().meta_properties.as_ref()?.node_id?.0;
-        self.departures.contains_key(&local).then_some(local)
+        self.stopped_brokers.contains_key(&local).then_some(local)
     }
 
     /// How the brokers were stopped, according to the records and the files of this node.
     pub(crate) fn stop_kind(&self, log: &Log) -> StopKind {
-        let local = self.departed_local_broker(log);
+        let local = self.stopped_local_broker(log);
         let closed = local.filter(|_| has_clean_shutdown_file(log));
         if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::RunningOrKilled {
             StopKind::Unfinished
-        } else if self.departures.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
+        } else if self.stopped_brokers.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
             StopKind::Clean
         } else {
             StopKind::Unknown
@@ -260,7 +259,7 @@ impl Shutdown {
 
     /// Whether the controllers kept running long after the last broker left.
     pub(crate) fn controllers_kept_running(&self) -> bool {
-        self.ms_after_last_departure > MAX_DEPARTURE_GAP_MS
+        self.ms_after_last_departure > MAX_MS_BETWEEN_BROKER_STOPS
     }
 
     /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
@@ -270,18 +269,19 @@ impl Shutdown {
 
     /// Whether all brokers did a controlled shutdown.
     pub(crate) fn is_controlled(&self) -> bool {
-        self.departures.values().all(|broker| broker.is_controlled)
+        self.stopped_brokers.values().all(|broker| broker.is_controlled)
     }
 
     /// Whether any broker has registered again.
     pub(crate) fn has_reregistered_broker(&self) -> bool {
-        self.departures.values().any(|broker| broker.has_reregistered)
+        self.stopped_brokers.values().any(|broker| broker.has_reregistered)
     }
 }
 
 /// The end of a log.
 struct LogTail {
-    /// The broker events since the last unfencing, newest first, up to a gap of more than `MAX_DEPARTURE_GAP_MS`.
+    /// The broker events since the last unfencing, newest first, up to a gap of more than
+    /// `MAX_MS_BETWEEN_BROKER_STOPS`.
     events_newest_first: Vec<PositionedEvent>,
     /// When a partition got a leader after them.
     partition_election_time: Option<Timestamp>,
@@ -308,7 +308,8 @@ fn read_log_tail(log: &Log) -> LogTail {
             }
         }
         next_batch = Some(batch);
-        let is_before_shutdown = last_event_ms.is_some_and(|last| uptime_ms_to_log_end - last > MAX_DEPARTURE_GAP_MS);
+        let is_before_shutdown =
+            last_event_ms.is_some_and(|last| uptime_ms_to_log_end - last > MAX_MS_BETWEEN_BROKER_STOPS);
         if is_before_shutdown || events_newest_first.len() > MAX_SCANNED_BATCHES {
             break;
         }
@@ -334,7 +335,7 @@ fn read_log_tail(log: &Log) -> LogTail {
             E::FencedUncleanly(id) if shutting_down.contains(&id) => entry.event = E::Stopped(id),
             E::FencedUncleanly(id) => _ = fenced.insert(id),
             E::Unregistered(id) if shutting_down.contains(&id) || fenced.contains(&id) => {
-                entry.event = E::UnregisteredAfterLeaving
+                entry.event = E::UnregisteredAfterStop
             }
             _ => {}
         }
@@ -348,16 +349,16 @@ fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
     later.epoch > earlier.epoch && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
 }
 
-/// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_DEPARTURE_GAP_MS`.
+/// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_MS_BETWEEN_BROKER_STOPS`.
 fn uptime_ms_after_cutoff(log: &Log) -> i64 {
     let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else { return 0 };
-    let from = log.split_index_and_straddlers(until).0.saturating_sub(1);
+    let from = log.split_batches_at_offset(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
     let Some(mut last) = batches.next() else { return 0 };
     let (start, mut ahead) = (last.header.max_timestamp.0, 0);
     for batch in batches {
-        if ahead > MAX_DEPARTURE_GAP_MS || is_controller_restart(&last, &batch) {
+        if ahead > MAX_MS_BETWEEN_BROKER_STOPS || is_controller_restart(&last, &batch) {
             break;
         }
         ahead = batch.header.max_timestamp.0.saturating_sub(start).max(0);
@@ -382,20 +383,20 @@ fn departed_voters_if_no_quorum(image: &Image, has_left: impl Fn(i32) -> bool) -
 
 /// The index of the first batch of a fencing. The controller writes the partition changes first, in separate batches if
 /// there are many.
-fn first_fencing_batch(log: &Log, last: usize) -> usize {
+fn first_fencing_batch(log: &Log, last_batch_index: usize) -> usize {
     let time = |batch: &Batch<'_>| batch.header.max_timestamp.0;
-    let Some(fenced_at) = log.batch(last).as_ref().map(time) else { return last };
+    let Some(fenced_at) = log.batch(last_batch_index).as_ref().map(time) else { return last_batch_index };
     let is_fencing_batch = |batch: &Batch<'_>| {
         let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value);
         let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
         let is_recent = fenced_at.saturating_sub(time(batch)) <= 1000;
         !batch.in_snapshot() && batch.may_be_applied() && is_recent && values.all(is_change)
     };
-    let before = (0..last).rev().take(MAX_SCANNED_BATCHES);
+    let before = (0..last_batch_index).rev().take(MAX_SCANNED_BATCHES);
     before
         .take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_fencing_batch(&batch)))
         .last()
-        .unwrap_or(last)
+        .unwrap_or(last_batch_index)
 }
 
 /// Returns the broker events in a batch, plus partition elections if `include_elections` is set. Sets

@@ -14,8 +14,8 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use std::collections::{BTreeSet, HashMap};
 
-/// Runs all checks. `is_version_known` says that no record that could set metadata.version is missing.
-pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_version_known: bool, defects: &mut Defects) {
+/// Runs all checks. `has_all_version_records` says that no record that could set metadata.version is missing.
+pub(crate) fn check(image: &Image, open: Option<&Transaction>, has_all_version_records: bool, defects: &mut Defects) {
     let log = image.log();
     // An open transaction is normal if reading stopped before the end of the log.
     let unfinished = open.filter(|_| !log.has_records_past_cutoff());
@@ -24,7 +24,7 @@ pub(crate) fn check(image: &Image, open: Option<&Transaction>, is_version_known:
     }
     // Kafka: if the image is empty, a new leader writes the bootstrap records, whatever the log contains.
     let is_bootstrapped = !image.is_empty() || unfinished.is_some();
-    if image.features().metadata_version().is_none() && is_version_known && is_bootstrapped {
+    if image.features().metadata_version().is_none() && has_all_version_records && is_bootstrapped {
         defects.push(no_metadata_version_defect(image, open.is_some()));
     }
     unsupported_by_level::check(log, image, defects);

@@ -31,7 +31,7 @@ pub(crate) struct ReplayResult {
     /// The level of metadata.version last read, in a transaction or not.
     pub(super) last_metadata_version: Option<i16>,
     /// Whether a record that may set that level was not understood.
-    pub(super) may_lack_metadata_version: bool,
+    pub(super) may_have_missed_version_record: bool,
     /// The (type, version, level) combinations already reported as too new for the level.
     pub(super) reported_too_new_versions: HashSet<(i16, i16, i16)>,
     /// Decides whether a decoded record is applied.
@@ -48,15 +48,15 @@ impl ReplayResult {
             newer_kafka_records: NewerKafkaRecords::default(),
             history_missing_before: history_missing_before(log),
             last_metadata_version: None,
-            may_lack_metadata_version: damage_may_hide_metadata_version(log),
+            may_have_missed_version_record: damage_may_hide_metadata_version(log),
             reported_too_new_versions: HashSet::new(),
             record_filter: |_| true,
         }
     }
 
     /// Whether every record that could set metadata.version has been read.
-    pub(super) fn is_metadata_version_known(&self) -> bool {
-        self.history_missing_before.is_none() && !self.may_lack_metadata_version
+    pub(super) fn has_all_version_records(&self) -> bool {
+        self.history_missing_before.is_none() && !self.may_have_missed_version_record
     }
 }
 

@@ -50,23 +50,24 @@ const CHUNK_BYTES: u64 = 1 << 20;
 /// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
 
-/// Passes every item in `batches` to `consume`, in order. With `defers_changes`, partition changes come in runs.
+/// Passes every item in `batches` to `consume`, in order. With `groups_partition_changes`, partition changes come in
+/// runs.
 pub(crate) fn read<'a>(
     log: &'a Log,
     batches: Range<usize>,
-    defers_changes: bool,
+    groups_partition_changes: bool,
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     match split_chunks(log, batches.clone(), CHUNK_BYTES).as_slice() {
-        [] | [_] => read_sequential(log, batches, defers_changes, consume),
-        chunks => read_chunks(log, chunks, defers_changes, consume),
+        [] | [_] => read_sequential(log, batches, groups_partition_changes, consume),
+        chunks => read_chunks(log, chunks, groups_partition_changes, consume),
     }
 }
 
 fn read_chunks<'a>(
     log: &'a Log,
     chunks: &[Range<usize>],
-    defers_changes: bool,
+    groups_partition_changes: bool,
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
@@ -78,7 +79,7 @@ fn read_chunks<'a>(
             let work = move || {
                 for chunk in own {
                     let mut items = Vec::new();
-                    read_sequential(log, chunk, defers_changes, &mut |item| items.push(item));
+                    read_sequential(log, chunk, groups_partition_changes, &mut |item| items.push(item));
                     if send.send(items).is_err() {
                         return;
                     }
@@ -92,7 +93,7 @@ fn read_chunks<'a>(
         for (chunk, from) in chunks.iter().zip(received.iter().cycle()) {
             match from.recv() {
                 Ok(items) => items.into_iter().for_each(&mut *consume),
-                Err(_) => read_sequential(log, chunk.clone(), defers_changes, consume),
+                Err(_) => read_sequential(log, chunk.clone(), groups_partition_changes, consume),
             }
         }
     });
@@ -124,18 +125,23 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
 pub(crate) fn read_sequential<'a>(
     log: &'a Log,
     batches: Range<usize>,
-    defers_changes: bool,
+    groups_partition_changes: bool,
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     for batch in batches.filter_map(|index| log.batch(index)) {
         if batch.in_snapshot() || log.is_within_cutoff(batch.header.base_offset) {
-            read_batch(log, batch, defers_changes, consume);
+            read_batch(log, batch, groups_partition_changes, consume);
         }
     }
 }
 
 /// Hands every item of one batch to `consume`.
-fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, defers_changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+fn read_batch<'a>(
+    log: &'a Log,
+    batch: Batch<'a>,
+    groups_partition_changes: bool,
+    consume: &mut impl FnMut(ReplayItem<'a>),
+) {
     consume(ReplayItem::BatchStart(batch));
     if !batch.may_be_applied() {
         return;
@@ -144,7 +150,7 @@ fn read_batch<'a>(log: &'a Log, batch: Batch<'a>, defers_changes: bool, consume:
     // Topics in a cluster often have the same number of partitions.
     let mut expected_partitions = 0;
     loop {
-        if let Some(run) = RecordRun::read(&batch, &mut records, defers_changes, &mut expected_partitions) {
+        if let Some(run) = RecordRun::read(&batch, &mut records, groups_partition_changes, &mut expected_partitions) {
             consume(ReplayItem::RecordRun(run));
             continue;
         }
@@ -164,7 +170,7 @@ impl RecordRun {
     fn read(
         batch: &Batch<'_>,
         records: &mut Records<'_>,
-        defers_changes: bool,
+        groups_partition_changes: bool,
         expected_partitions: &mut usize,
     ) -> Option<Self> {
         let (log, in_snapshot) = (batch.log, batch.in_snapshot());
@@ -197,7 +203,7 @@ impl RecordRun {
                 all.shrink_to_fit();
                 RunRecords::Partitions(topic?, all, counts)
             }
-            PartitionChangeRecord::API_KEY if defers_changes && !in_snapshot => {
+            PartitionChangeRecord::API_KEY if groups_partition_changes && !in_snapshot => {
                 let mut all = Vec::new();
                 while let Some(record) = records.peek_fast()
                     && applies(record.offset)

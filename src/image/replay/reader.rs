@@ -4,7 +4,7 @@ use super::context::ReplayContext;
 use super::observer::EventFilter;
 use super::parallel::{self, RecordRun, ReplayItem, RunRecords};
 use super::tally::{Tally, TypeTally};
-use super::transactions::Replay;
+use super::transactions::ImageBuilder;
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
@@ -18,7 +18,7 @@ use crate::source::RecordRef;
 use std::ops::Range;
 
 impl<'a> ReplayContext<'a> {
-    pub(super) fn read_batches(&mut self, batches: Range<usize>, replay: &mut Replay) {
+    pub(super) fn read_batches(&mut self, batches: Range<usize>, replay: &mut ImageBuilder) {
         let (log, events) = (self.log, self.observer.event_filter());
         let mut consume = |item| self.read_item(item, replay);
         match events {
@@ -43,7 +43,7 @@ impl<'a> ReplayContext<'a> {
         }
     }
 
-    fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut Replay) {
+    fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut ImageBuilder) {
         if let ReplayItem::BatchStart(batch) = item {
             self.tally(&batch).batch_count += 1;
             self.observer.on_batch(&batch);
@@ -69,12 +69,12 @@ impl<'a> ReplayContext<'a> {
     }
 
     /// Adds a defect, after those of all earlier records.
-    fn report_defect(&mut self, defect: Defect, replay: &mut Replay) {
+    fn report_defect(&mut self, defect: Defect, replay: &mut ImageBuilder) {
         replay.flush_deferred(self);
         self.result.record_defects.push(defect);
     }
 
-    fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut Replay) {
+    fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut ImageBuilder) {
         let RecordRun { version, first_record: first, last_offset: last, tally, records } = run;
         match records {
             RunRecords::PartitionChanges(changes) => {
@@ -102,11 +102,11 @@ impl<'a> ReplayContext<'a> {
     }
 
     #[inline]
-    fn accepts_partition(&self, topic: Uuid, partition: i32, replay: &Replay) -> bool {
+    fn accepts_partition(&self, topic: Uuid, partition: i32, replay: &ImageBuilder) -> bool {
         replay.in_transaction() || self.observer.accepts_partition(topic, partition)
     }
 
-    fn read_control_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
+    fn read_control_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut ImageBuilder) {
         let key = record.key.unwrap_or_default();
         let read = record::read_control(key, record.value.unwrap_or_default());
         let kind = record::control_type(key).unwrap_or(-1);
@@ -141,7 +141,7 @@ impl<'a> ReplayContext<'a> {
         }
     }
 
-    fn read_metadata_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut Replay) {
+    fn read_metadata_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut ImageBuilder) {
         let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         if !in_snapshot && record.offset < self.log.first_applied_offset() {
@@ -185,11 +185,11 @@ impl<'a> ReplayContext<'a> {
                     &decoded,
                     self.result.last_metadata_version,
                 );
-                self.result.may_lack_metadata_version |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
+                self.result.may_have_missed_version_record |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
-            if decoded.is_data_loss() {
+            if decoded.leaves_image_incomplete() {
                 defect = defect.lost(single_record_loss(record, in_snapshot));
                 self.observer.on_undecodable(handle, &defect);
             }
@@ -201,7 +201,7 @@ impl<'a> ReplayContext<'a> {
     }
 
     /// Reports a record version that the level does not write, once for each type, version and level.
-    fn check_record_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut Replay) {
+    fn check_record_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut ImageBuilder) {
         if levels::is_draft_record(api_key, version)
             && version <= highest_version(api_key)
             && self.result.reported_too_new_versions.insert((api_key, version, i16::MAX))

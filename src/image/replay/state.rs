@@ -3,7 +3,7 @@
 use super::context::{ReplayContext, ReplayResult};
 use super::observer::{ChangeCallback, EventFilter, NoDeferralObserver, NoObserver, Observer};
 use super::tally::Tally;
-use super::transactions::Replay;
+use super::transactions::ImageBuilder;
 use super::unapplied::NewerKafkaRecords;
 use crate::base::problem::{Code, Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
@@ -108,20 +108,20 @@ pub(crate) struct ReplayPass<'a, O> {
     log: &'a Log,
     result: ReplayResult,
     observer: O,
-    replay: Replay,
+    replay: ImageBuilder,
 }
 
 /// A pass suspended between two records. It can resume when the log has grown.
 #[derive(Clone, Debug)]
 pub(crate) struct PausedPass {
     result: ReplayResult,
-    replay: Replay,
+    replay: ImageBuilder,
 }
 
 impl PausedPass {
     /// Creates a pass positioned before the first record.
     pub(crate) fn new(log: &Arc<Log>) -> Self {
-        let mut replay = Replay::new(Image::empty(log.clone()));
+        let mut replay = ImageBuilder::new(Image::empty(log.clone()));
         if let Some(provenance) = snapshot_provenance(log) {
             replay.set_provenance_if_committed(provenance);
         }
@@ -134,7 +134,7 @@ impl PausedPass {
         ReplayPass { log, result: self.result, observer, replay: self.replay }
     }
 
-    pub(crate) fn replay(&self) -> &Replay {
+    pub(crate) fn replay(&self) -> &ImageBuilder {
         &self.replay
     }
 }
@@ -182,7 +182,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// The image built so far, and the pending records of any open transaction.
-    pub(crate) fn replay(&self) -> &Replay {
+    pub(crate) fn replay(&self) -> &ImageBuilder {
         &self.replay
     }
 
@@ -192,7 +192,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Returns the state after also reading the batches from index `from_batch` on, filtered by `filter`.
-    pub(crate) fn finish_copy_filtered(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+    pub(crate) fn preview_filtered_state(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.result.clone();
         result.record_filter = filter;
@@ -209,7 +209,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     /// Returns the resulting state and the observer.
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
-        let is_version_known = self.result.is_metadata_version_known();
+        let is_version_known = self.result.has_all_version_records();
         let ReplayResult { record_defects: mut replayed, snapshot_tally, log_tally, mut newer_kafka_records, .. } =
             self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);

@@ -20,13 +20,13 @@ use std::sync::Arc;
 
 /// Builds an image from records, one at a time.
 #[derive(Clone, Debug)]
-pub(crate) struct Replay {
+pub(crate) struct ImageBuilder {
     image: Image,
     /// Deferred partition changes. Always empty between reads.
     deferred_changes: Vec<DeferredPartitionChange>,
     open_transaction: Option<OpenTransaction>,
     closed_transactions: Vec<Transaction>,
-    just_aborted_index: Option<usize>,
+    transaction_aborted_in_batch: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ struct OpenTransaction {
     pending_records: Vec<RecordRef>,
 }
 
-impl Replay {
+impl ImageBuilder {
     /// Starts a replay on top of `image`.
     pub(crate) fn new(image: Image) -> Self {
         Self {
@@ -44,7 +44,7 @@ impl Replay {
             deferred_changes: Vec::new(),
             open_transaction: None,
             closed_transactions: Vec::new(),
-            just_aborted_index: None,
+            transaction_aborted_in_batch: None,
         }
     }
 
@@ -78,7 +78,7 @@ impl Replay {
 
     /// Signals the start of a batch.
     pub(crate) fn begin_batch(&mut self) {
-        self.just_aborted_index = None;
+        self.transaction_aborted_in_batch = None;
     }
 
     /// Updates the image's provenance, unless a transaction is open.
@@ -126,7 +126,7 @@ impl Replay {
             R::AbortTransaction(abort) => match self.open_transaction.take() {
                 Some(open) => {
                     if !open.pending_records.is_empty() {
-                        self.just_aborted_index = Some(self.closed_transactions.len());
+                        self.transaction_aborted_in_batch = Some(self.closed_transactions.len());
                     }
                     let reason = abort.reason.value().map(|text| text.to_str().into_owned());
                     let end = TransactionEnd::Aborted { record: handle, reason };
@@ -194,7 +194,7 @@ impl Replay {
         context: &mut ReplayContext<'_>,
     ) -> Vec<Partition> {
         self.flush_deferred(context);
-        if self.open_transaction.is_some() || self.just_aborted_index.is_some() {
+        if self.open_transaction.is_some() || self.transaction_aborted_in_batch.is_some() {
             return partitions;
         }
         self.image
@@ -318,7 +318,7 @@ impl Replay {
     // follows before its next flush.
     #[inline(always)]
     fn report_records_after_abort(&mut self, handle: RecordRef, context: &mut ReplayContext<'_>) {
-        let Some(aborted) = self.just_aborted_index.take() else { return };
+        let Some(aborted) = self.transaction_aborted_in_batch.take() else { return };
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
         let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");

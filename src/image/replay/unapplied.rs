@@ -27,17 +27,17 @@ impl NewerKafkaRecords {
         level: Option<i16>,
     ) {
         let is_newer = match record {
-            DecodedRecord::SuppliedIncompatible(..) => true,
-            DecodedRecord::SuppliedNewType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
+            DecodedRecord::CustomSchemaIncompatible(..) => true,
+            DecodedRecord::CustomSchemaNewType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
             DecodedRecord::Undecodable(error) => match error {
                 ParseError::UnknownVersion(_) => true,
                 ParseError::UnknownType(frame) => describe_retired_type(frame.api_key).is_none(),
                 ParseError::Frame(_) | ParseError::MalformedBody(..) | ParseError::TrailingBytes(..) => false,
             },
             DecodedRecord::Builtin(_)
-            | DecodedRecord::SuppliedSchema(..)
+            | DecodedRecord::CustomSchema(..)
             | DecodedRecord::AssumedCompatible(..)
-            | DecodedRecord::SuppliedTrailingBytes(_) => false,
+            | DecodedRecord::CustomSchemaTrailingBytes(_) => false,
         };
         if !is_newer {
             return;

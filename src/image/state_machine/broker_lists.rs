@@ -76,7 +76,7 @@ impl BrokerBloomFilter {
 
 /// The list that a change sets, if it does.
 #[inline(always)]
-pub(crate) fn list_in_change<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
+pub(crate) fn list_set_by_change<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
     match list {
         BrokerList::Replicas => record.replicas.value(),
         BrokerList::Isr => record.isr.value(),

@@ -326,7 +326,7 @@ impl Partition {
         list: BrokerList,
         origins: &mut RecordRef,
     ) -> Array<'a, i32> {
-        let Some(brokers) = broker_lists::list_in_change(record, list) else {
+        let Some(brokers) = broker_lists::list_set_by_change(record, list) else {
             return read_list(self, list, records);
         };
         *origins = handle;
@@ -573,7 +573,7 @@ fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResol
             BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
             BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
         },
-        Some(MetadataRecord::PartitionChange(r)) => broker_lists::list_in_change(r, list).unwrap_or_default(),
+        Some(MetadataRecord::PartitionChange(r)) => broker_lists::list_set_by_change(r, list).unwrap_or_default(),
         // A ClearElrRecord.
         _ => Array::EMPTY,
     })

@@ -383,12 +383,12 @@ impl Topics {
         Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
     }
 
-    /// Creates the `n`th queue entry for [`Self::apply_deferred_changes`] from a decodable change. No topic may be created
-    /// or removed until it is applied.
+    /// Creates entry `queue_index` of the queue for [`Self::apply_deferred_changes`] from a decodable change. No topic
+    /// may be created or removed until it is applied.
     #[inline]
     pub(crate) fn new_deferred_change(
         &self,
-        n: usize,
+        queue_index: usize,
         topic: Uuid,
         partition: i32,
         handle: RecordRef,
@@ -396,7 +396,7 @@ impl Topics {
         DeferredPartitionChange {
             topic_slot: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
             partition,
-            queue_index: n as u32,
+            queue_index: queue_index as u32,
             handle,
         }
     }
@@ -472,11 +472,11 @@ impl Topics {
     }
 }
 
-/// Applies changes to the topics from slot `first` on, in parallel if there are many. Returns the delta of the counts,
-/// and the notable changes with their queue positions.
+/// Applies changes to the topics from slot `first_slot` on, in parallel if there are many. Returns the delta of the
+/// counts, and the notable changes with their queue positions.
 fn apply_to_slots(
     slots: &mut [Option<Arc<Topic>>],
-    first: usize,
+    first_slot: usize,
     deferred: &mut [DeferredPartitionChange],
     records: RecordResolver<'_>,
 ) -> (PartitionCounts, Vec<(u32, NonRoutineOutcome)>) {
@@ -484,7 +484,7 @@ fn apply_to_slots(
     const MAX_SEQUENTIAL_CHANGES: usize = 1 << 10;
     if deferred.len() > MAX_SEQUENTIAL_CHANGES && slots.len() > 1 {
         let (low, high) = slots.split_at_mut(slots.len() / 2);
-        let middle = first + low.len();
+        let middle = first_slot + low.len();
         let mut count = 0;
         for n in 0..deferred.len() {
             let is_low = deferred.get(n).is_some_and(|change| (change.topic_slot as usize) < middle);
@@ -493,7 +493,7 @@ fn apply_to_slots(
         }
         let (low_changes, high_changes) = deferred.split_at_mut(count);
         let ((mut counts, mut notable), others) = rayon::join(
-            || apply_to_slots(low, first, low_changes, records),
+            || apply_to_slots(low, first_slot, low_changes, records),
             || apply_to_slots(high, middle, high_changes, records),
         );
         counts.merge(others.0);
@@ -503,14 +503,14 @@ fn apply_to_slots(
     deferred.sort_unstable_by_key(|change| u64::from(change.topic_slot) << u32::BITS | u64::from(change.queue_index));
     // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
     let topic =
-        |change: &DeferredPartitionChange| slots.get((change.topic_slot as usize).checked_sub(first)?)?.as_ref();
+        |change: &DeferredPartitionChange| slots.get((change.topic_slot as usize).checked_sub(first_slot)?)?.as_ref();
     let partitions: Vec<_> = deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
     let created: Vec<_> = partitions.into_iter().map(|p| (p.creation_record(), p.has_preferred_leader())).collect();
     let needed = created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
     records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
     let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
     for changes in deferred.chunk_by(|one, next| one.topic_slot == next.topic_slot) {
-        let slot = changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first));
+        let slot = changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first_slot));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
         for &DeferredPartitionChange { queue_index, handle, .. } in changes {
             let Some((_, record)) = record::read_partition_change_fast(records.value(handle).unwrap_or_default())

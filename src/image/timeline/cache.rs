@@ -28,7 +28,7 @@ pub(super) struct ReplayCache {
     /// The last offset before any missing records; `None` for the end of the log.
     last_offset: Option<Offset>,
     /// By the index of the batch that comes next.
-    by_next_batch: BTreeMap<usize, PausedPass>,
+    paused_passes: BTreeMap<usize, PausedPass>,
 }
 
 impl ReplayCache {
@@ -48,7 +48,7 @@ impl ReplayCache {
             let ranges = log.available_offsets();
             ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
         });
-        Self { log, base_state_offset: base, first_offset: first, last_offset: last, by_next_batch: BTreeMap::new() }
+        Self { log, base_state_offset: base, first_offset: first, last_offset: last, paused_passes: BTreeMap::new() }
     }
 
     /// Whether the state at `offset` is available from this cache.
@@ -65,7 +65,7 @@ impl ReplayCache {
     ) -> Option<(State, ChangeList)> {
         let log = Arc::clone(&self.log);
         let since = since.max(self.base_state_offset);
-        let (first_batch, straddling) = log.split_index_and_straddlers(since);
+        let (first_batch, straddling) = log.split_batches_at_offset(since);
         let paused = self.replay_up_to_batch(first_batch, progress)?;
         // If `since` is inside a batch, the records up to it are not part of the step.
         let before = straddling.iter().filter_map(|index| log.batch(*index));
@@ -82,7 +82,7 @@ impl ReplayCache {
         };
         let mut end = cut.batch_count();
         if let Some(until) = until {
-            let (beyond, straddling) = cut.split_index_and_straddlers(until);
+            let (beyond, straddling) = cut.split_batches_at_offset(until);
             end = straddling.last().map_or(beyond, |last| last + 1);
         }
         let mut pass = paused.resume(&cut, collector);
@@ -93,12 +93,12 @@ impl ReplayCache {
 
     /// Replays up to batch `to` from the nearest cached image, caching more images along the way.
     fn replay_up_to_batch(&mut self, to: usize, progress: &dyn Progress) -> Option<PausedPass> {
-        let (mut position, mut paused) = match self.by_next_batch.range(..=to).next_back() {
+        let (mut position, mut paused) = match self.paused_passes.range(..=to).next_back() {
             Some((&next, paused)) => (next, paused.clone()),
             None => (0, PausedPass::new(&self.log)),
         };
         // Always cache the base image, to avoid reading the snapshot again.
-        let (base, _) = self.log.split_index_and_straddlers(self.base_state_offset);
+        let (base, _) = self.log.split_batches_at_offset(self.base_state_offset);
         let before = CACHE_BATCH_DISTANCES.map(|distance| to.saturating_sub(distance));
         let stops = [base].into_iter().chain(before).chain([to]);
         let mut stops: Vec<usize> = stops.filter(|stop| position < *stop && *stop <= to).collect();
@@ -123,17 +123,17 @@ impl ReplayCache {
 
     /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense near the last
     /// requested moment and get sparser with distance.
-    fn insert_pass(&mut self, next: usize, paused: &PausedPass, requested: usize) {
-        self.by_next_batch.entry(next).or_insert_with(|| paused.clone());
-        if self.by_next_batch.len() <= MAX_CACHED_PASSES {
+    fn insert_pass(&mut self, next_batch: usize, paused: &PausedPass, requested_batch: usize) {
+        self.paused_passes.entry(next_batch).or_insert_with(|| paused.clone());
+        if self.paused_passes.len() <= MAX_CACHED_PASSES {
             return;
         }
         let usefulness = |&(before, own, after): &(usize, usize, usize)| {
-            after.saturating_sub(before) * 16 / (own.abs_diff(requested) + 1)
+            after.saturating_sub(before) * 16 / (own.abs_diff(requested_batch) + 1)
         };
-        let positions = self.by_next_batch.keys().copied().chain([self.log.batch_count()]);
+        let positions = self.paused_passes.keys().copied().chain([self.log.batch_count()]);
         if let Some((_, least, _)) = positions.tuple_windows::<(_, _, _)>().min_by_key(usefulness) {
-            self.by_next_batch.remove(&least);
+            self.paused_passes.remove(&least);
         }
     }
 }

@@ -20,7 +20,7 @@ impl Timeline {
     pub fn step(&self, from: Offset, step_size: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
         let log = self.log();
         let (start, end) = (log.segments().first().map(|file| file.batch_indexes.start), log.batch_count());
-        let (beyond, _) = log.split_index_and_straddlers(from);
+        let (beyond, _) = log.split_batches_at_offset(from);
         let indexes = if forward {
             Either::Left(beyond..end)
         } else {

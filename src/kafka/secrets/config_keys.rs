@@ -1,6 +1,6 @@
 //! Which config keys are secret, whatever their values.
 
-use super::name_heuristics::{ends_in_key, is_sensitive_name};
+use super::name_heuristics::{is_sensitive_name, last_word_is_key};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope, Type};
 
@@ -9,7 +9,7 @@ pub(super) fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
         || is_prefixed_password_key(key)
         || match resource {
             ConfigResourceType::CLUSTER_MIRROR => !configs::is_non_secret_mirror_key(key),
-            _ => configs::definition(resource, key).is_none() && (is_sensitive_name(key) || ends_in_key(key)),
+            _ => configs::definition(resource, key).is_none() && (is_sensitive_name(key) || last_word_is_key(key)),
         }
 }
 

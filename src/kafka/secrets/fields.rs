@@ -36,7 +36,7 @@ fn is_hidden(data: &Struct<'_>, index: usize, hides_config: fn(ConfigResourceTyp
                 Type::Bool | Type::Float64 | Type::Uuid => false,
             };
             let key = text("Name").or_else(|| text("Key"));
-            can_hold_secret && secrets::is_secret_user_schema_field(record, name, key.as_deref(), Some(&own()))
+            can_hold_secret && secrets::is_secret_custom_schema_field(record, name, key.as_deref(), Some(&own()))
         }
     }
 }

@@ -90,14 +90,14 @@ pub(crate) fn carries_secrets(api_key: i16) -> bool {
 
 /// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
 /// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
-pub(crate) fn reuses_secret_api_key(api_key: i16, name: &str) -> bool {
+pub(crate) fn redefines_secret_record_type(api_key: i16, name: &str) -> bool {
     let built_in = Schemas::builtin().metadata(api_key);
     carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
 }
 
 /// Whether a field known only to a user-supplied schema is secret. Checks the struct and field names, the key of a
 /// key-value pair, and the text content. Numbers, booleans and ids are not secret.
-pub(crate) fn is_secret_user_schema_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
+pub(crate) fn is_secret_custom_schema_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
     let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
     is_secret_record
@@ -252,19 +252,19 @@ mod tests {
             ("ConfigRecord", "OldValue", None),
             ("Setting", "Value", Some("sasl.jaas.config")),
         ] {
-            assert!(is_secret_user_schema_field(record, field, key, None), "{record}.{field}");
+            assert!(is_secret_custom_schema_field(record, field, key, None), "{record}.{field}");
         }
         for (record, field, key) in [
             ("RegisterBrokerRecord", "Zone", None),
             ("VaultRecord", "Key", None),
             ("Setting", "Value", Some("num.io.threads")),
         ] {
-            assert!(!is_secret_user_schema_field(record, field, key, None), "{record}.{field}");
+            assert!(!is_secret_custom_schema_field(record, field, key, None), "{record}.{field}");
         }
         assert!(is_builtin_field("BrokerEndpoint", "Host"));
         assert!(!is_builtin_field("BrokerEndpoint", "Zone"));
-        assert!(reuses_secret_api_key(4, "SettingRecord") && !reuses_secret_api_key(4, "ConfigRecord"));
-        assert!(!reuses_secret_api_key(1000, "VaultRecord"));
+        assert!(redefines_secret_record_type(4, "SettingRecord") && !redefines_secret_record_type(4, "ConfigRecord"));
+        assert!(!redefines_secret_record_type(1000, "VaultRecord"));
     }
 
     #[test]

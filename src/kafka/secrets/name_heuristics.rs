@@ -20,7 +20,7 @@ const SENSITIVE_SUBSTRINGS: [&str; 14] = [
 ];
 
 /// Matched only as a whole word: `db.pass`, not `bypass`.
-const SENSITIVE_TOKENS: [&str; 10] =
+const SENSITIVE_EXACT_WORDS: [&str; 10] =
     ["pass", "storepass", "keypass", "pin", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
 /// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
@@ -31,11 +31,12 @@ pub(super) fn is_sensitive_name(name: &str) -> bool {
     name.contains(char::REPLACEMENT_CHARACTER)
         || SENSITIVE_SUBSTRINGS.iter().any(|token| joined.contains(token))
         || split_name(name).any(|token| (7..=9).contains(&token.len()) && strsim::osa_distance(token, "password") == 1)
-        || split_name(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
+        || split_name(name)
+            .any(|token| SENSITIVE_EXACT_WORDS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
 }
 
 /// Whether the last of several words is "key": `tls.key`, `accountKey`, not `monkey` or `key`.
-pub(super) fn ends_in_key(name: &str) -> bool {
+pub(super) fn last_word_is_key(name: &str) -> bool {
     let mut last = split_name(name).filter(|token| !token.is_empty());
     last.next().is_some() && last.last().is_some_and(|token| token.eq_ignore_ascii_case("key"))
 }
@@ -84,7 +85,7 @@ mod tests {
         for name in ["bypass", "compass.x", "passive", "num.threads", "key", ""] {
             assert!(!is_sensitive_name(name), "{name}");
         }
-        assert!(ends_in_key("tls.key") && ends_in_key("accountKey") && ends_in_key("A_KEY"));
-        assert!(!ends_in_key("monkey") && !ends_in_key("key") && !ends_in_key("key.x"));
+        assert!(last_word_is_key("tls.key") && last_word_is_key("accountKey") && last_word_is_key("A_KEY"));
+        assert!(!last_word_is_key("monkey") && !last_word_is_key("key") && !last_word_is_key("key.x"));
     }
 }

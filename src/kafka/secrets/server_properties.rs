@@ -37,7 +37,7 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     }
     let is_harmless = |text: &str| {
         let is_known = text.is_empty() || definition.is_none_or(|config| configs::is_known_word(config, text));
-        is_token(text) && (is_known || NAMING_KEY.is_match(key) || HARMLESS_TEXT.is_match(text))
+        is_single_word(text) && (is_known || NAMING_KEY.is_match(key) || HARMLESS_TEXT.is_match(text))
     };
     let text = value.trim();
     let is_list = kind == Some(Type::List) || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
@@ -72,23 +72,24 @@ fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
 
 /// Redacts everything after the name, address or path with which a text begins.
 pub(crate) fn redact_free_text(text: &str) -> String {
-    text.split_once(|c| !is_token_char(c)).map_or_else(|| text.to_owned(), |(token, _)| format!("{token}{REDACTED}"))
+    text.split_once(|c| !is_word_char(c)).map_or_else(|| text.to_owned(), |(token, _)| format!("{token}{REDACTED}"))
 }
 
-fn is_token(text: &str) -> bool {
-    text.chars().all(is_token_char)
+fn is_single_word(text: &str) -> bool {
+    text.chars().all(is_word_char)
 }
 
-fn is_token_char(c: char) -> bool {
+fn is_word_char(c: char) -> bool {
     c.is_alphanumeric() || "._-+*%/\\:@[]${}".contains(c)
 }
 
 /// `User:admin` or `User:CN=admin,O=shop`.
 fn is_principal(text: &str) -> bool {
-    let is_attribute = |(name, value): (&str, &str)| name.chars().all(|c| c.is_ascii_uppercase()) && is_token(value);
+    let is_attribute =
+        |(name, value): (&str, &str)| name.chars().all(|c| c.is_ascii_uppercase()) && is_single_word(value);
     let is_name =
-        |name: &str| is_token(name) || name.split(',').all(|part| part.split_once('=').is_some_and(is_attribute));
-    text.split_once(':').is_some_and(|(kind, name)| is_token(kind) && is_name(name))
+        |name: &str| is_single_word(name) || name.split(',').all(|part| part.split_once('=').is_some_and(is_attribute));
+    text.split_once(':').is_some_and(|(kind, name)| is_single_word(kind) && is_name(name))
 }
 
 fn has_config_key_syntax(key: &str) -> bool {

@@ -11,7 +11,7 @@ pub(super) fn has_secret(value: &str) -> bool {
         || has_url_userinfo(value)
         || has_address_userinfo(value)
         || has_authorization(value)
-        || has_sensitive_pair(value)
+        || has_secret_assignment(value)
 }
 
 /// `https://user:password@host`. Nothing else that Kafka knows has an `@` in an address.
@@ -44,7 +44,7 @@ fn has_authorization(value: &str) -> bool {
 
 /// `password=...` as in options of a JVM, a login module or an address; `"password": ...` as in JSON and
 /// headers; `--password ...`.
-fn has_sensitive_pair(value: &str) -> bool {
+fn has_secret_assignment(value: &str) -> bool {
     let is_name_char = |c: char| c.is_alphanumeric() || "._-".contains(c);
     value.match_indices(['=', ':', ' ']).any(|(index, separator)| {
         let (before, after) = value.split_at(index);
@@ -65,7 +65,7 @@ fn has_sensitive_pair(value: &str) -> bool {
         is_assignment
             && !after.trim().is_empty()
             && (name_heuristics::is_sensitive_name(name)
-                || name_heuristics::ends_in_key(name)
+                || name_heuristics::last_word_is_key(name)
                 || ["authorization", "auth"].iter().any(|header| name.eq_ignore_ascii_case(header))
                 || prefix.ends_with(['?', '&']) && ["sig", "signature", "key", "code"].contains(&name))
     })

@@ -26,7 +26,7 @@ pub(crate) struct DecompressionLimits {
     rejected_batch_count: u32,
 }
 
-/// The compressed bytes that [`LogOptions::decompression_budget`] covers: 1 MiB.
+/// The compressed bytes that [`LogOptions::base_decompression_budget`] covers: 1 MiB.
 const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
 const BUDGET_PER_INPUT_BYTE: u64 = 128;
@@ -48,7 +48,7 @@ impl DecompressionLimits {
     pub(crate) fn new(storage: &Storage, options: &LogOptions) -> Self {
         Self {
             max_batch_bytes: options.max_batch_bytes,
-            lease: Arc::new(storage.lease_budget(options.decompression_budget)),
+            lease: Arc::new(storage.lease_budget(options.base_decompression_budget)),
             is_budget_fixed: storage.archive().is_some(),
             is_file_compressed: false,
             compressed_bytes_seen: 0,
@@ -56,9 +56,9 @@ impl DecompressionLimits {
         }
     }
 
-    /// Limits for probing a file: no batch may expand beyond `bytes`.
-    pub(crate) fn for_probe(bytes: u64) -> Self {
-        Self { max_batch_bytes: bytes, ..Self::new(&Storage::Disk, &LogOptions::default()) }
+    /// Limits for probing a file: no batch may expand beyond `max_batch_bytes`.
+    pub(crate) fn for_probe(max_batch_bytes: u64) -> Self {
+        Self { max_batch_bytes, ..Self::new(&Storage::Disk, &LogOptions::default()) }
     }
 
     /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
@@ -68,7 +68,7 @@ impl DecompressionLimits {
 
     /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget. `records` gives the
     /// count and bytes of the records that add to the image.
-    pub(crate) fn try_charge_plain_batch(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
+    pub(crate) fn try_charge_uncompressed_batch(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
         if !self.is_file_compressed {
             return true;
         }
@@ -76,10 +76,10 @@ impl DecompressionLimits {
         self.lease.try_take(BATCH_COST.saturating_add(estimate_image_bytes(count, bytes)))
     }
 
-    /// Returns the decompression limit for a batch with `bytes` of compressed records.
-    fn next_batch_limit(&mut self, bytes: u64) -> u64 {
+    /// Returns the decompression limit for a batch with `compressed_bytes` of compressed records.
+    fn next_batch_limit(&mut self, compressed_bytes: u64) -> u64 {
         let before = self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET);
-        self.compressed_bytes_seen = self.compressed_bytes_seen.saturating_add(bytes);
+        self.compressed_bytes_seen = self.compressed_bytes_seen.saturating_add(compressed_bytes);
         let more = self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET).saturating_sub(before);
         if !self.is_budget_fixed {
             self.lease.budget().add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
@@ -88,7 +88,7 @@ impl DecompressionLimits {
         if self.rejected_batch_count < REJECTIONS_BEFORE_RATIO_LIMIT {
             return limit;
         }
-        limit.min(bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))
+        limit.min(compressed_bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))
     }
 
     /// Decompresses the records of a batch and charges for them. The error is the code and reason of a defect.

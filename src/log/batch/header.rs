@@ -20,7 +20,7 @@ pub(crate) const MIN_SIZE_FIELD: i32 = 14;
 pub(crate) const MIN_SIZE_FIELD_V2: i32 = 49;
 
 /// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the lower byte.
-pub(crate) const MASKED_ATTRIBUTE: i16 = 0x4000;
+pub(crate) const MASKED_SECRETS_FLAG: i16 = 0x4000;
 
 /// How the records of a batch are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -196,8 +196,8 @@ impl BatchHeader {
     }
 
     /// Whether some of its bytes were replaced for a masked bundle.
-    pub(crate) fn is_masked(&self) -> bool {
-        self.magic == 2 && self.attributes & MASKED_ATTRIBUTE != 0
+    pub(crate) fn has_masked_secrets(&self) -> bool {
+        self.magic == 2 && self.attributes & MASKED_SECRETS_FLAG != 0
     }
 
     /// Whether it belongs to a producer's transaction; never in metadata logs.

@@ -17,7 +17,7 @@ pub(crate) struct LastLookup {
     position: usize,
     record_index: u32,
     /// How many records all lookups have scanned.
-    scanned_count: u32,
+    total_scanned_records: u32,
 }
 
 /// Bounds the work when decreasing offsets force repeated scans.
@@ -48,8 +48,8 @@ impl Log {
         if last.batch_index == Some(batch.index) && last.offset <= offset {
             records = records.resume_at(last.position, last.record_index);
         }
-        while last.scanned_count < MAX_SCANNED_RECORDS {
-            last.scanned_count = last.scanned_count.saturating_add(1);
+        while last.total_scanned_records < MAX_SCANNED_RECORDS {
+            last.total_scanned_records = last.total_scanned_records.saturating_add(1);
             let (position, index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {

@@ -18,20 +18,20 @@ impl Log {
     /// The record's substitute value, if any.
     #[inline]
     pub(crate) fn reencoded_value(&self, reference: RecordRef) -> Option<&[u8]> {
-        if !self.reencoded.has_values.load(Ordering::Acquire) {
+        if !self.reencoded_values.has_values.load(Ordering::Acquire) {
             return None;
         }
-        let by_record = self.reencoded.by_record.read();
+        let by_record = self.reencoded_values.by_record.read();
         let buffer = *by_record.unwrap_or_else(PoisonError::into_inner).get(&reference)?;
         Some(self.buffers.bytes(buffer))
     }
 
     /// Sets the record's substitute value unless it has one, and returns the value in effect.
     pub(crate) fn get_or_set_reencoded(&self, reference: RecordRef, value: Vec<u8>) -> &[u8] {
-        let by_record = self.reencoded.by_record.write();
+        let by_record = self.reencoded_values.by_record.write();
         let mut by_record = by_record.unwrap_or_else(PoisonError::into_inner);
         let buffer = *by_record.entry(reference).or_insert_with(|| self.buffers.add(value));
-        self.reencoded.has_values.store(true, Ordering::Release);
+        self.reencoded_values.has_values.store(true, Ordering::Release);
         self.buffers.bytes(buffer)
     }
 }

@@ -74,7 +74,7 @@ impl ScannedFile {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.try_charge_plain_batch(|| image_record_count_and_bytes(batch, buffer)) {
+            if !limits.try_charge_uncompressed_batch(|| image_record_count_and_bytes(batch, buffer)) {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
@@ -87,10 +87,11 @@ impl ScannedFile {
         file
     }
 
-    /// Scans bytes that are not part of a log, such as the start of a file. No batch may expand beyond `max_batch`.
-    pub(crate) fn probe(path: &Path, bytes: Vec<u8>, max_batch: u64) -> Self {
+    /// Scans bytes that are not part of a log, such as the start of a file. No batch may expand beyond
+    /// `max_batch_bytes`.
+    pub(crate) fn probe(path: &Path, bytes: Vec<u8>, max_batch_bytes: u64) -> Self {
         let source = Arc::<SourceBuffers>::default();
-        let limits = &mut DecompressionLimits::for_probe(max_batch);
+        let limits = &mut DecompressionLimits::for_probe(max_batch_bytes);
         Self::scan(&source, source.add(bytes), path, limits, (Position(0), None))
     }
 

@@ -31,17 +31,17 @@ struct ContinuityChecker<'a> {
     /// A pending defect that explains missing offsets. The next batch determines their range.
     pending_tail_defect: Option<Defect>,
     /// A batch at an unexpected offset. The next batch shows whether only its base offset is wrong.
-    pending_misplaced: Option<MisplacedBatch<'a>>,
+    pending_unexpected_offset: Option<UnexpectedOffsetBatch<'a>>,
     /// An untrusted batch at the expected offset. The next batch shows which offsets it contained.
-    pending_untrusted: Option<FileBatch<'a>>,
+    pending_damaged_batch: Option<FileBatch<'a>>,
     /// The inferred offset ranges of untrusted batches, by file and position.
-    untrusted_batch_ranges: HashMap<(&'a Path, Position), (Offset, Offset)>,
+    damaged_batch_offsets: HashMap<(&'a Path, Position), (Offset, Offset)>,
     /// Files whose first batch has a wrong base offset.
     bad_first_offset_files: HashSet<&'a Path>,
 }
 
 /// A batch at an unexpected offset.
-struct MisplacedBatch<'a> {
+struct UnexpectedOffsetBatch<'a> {
     batch: FileBatch<'a>,
     expected_offset: Offset,
     /// The defect to report, unless its neighbors show that only its base offset is wrong.
@@ -90,9 +90,9 @@ pub(crate) fn check_continuity<'a>(
             None => {}
         }
     }
-    defects.push_all(checker.pending_misplaced.take().and_then(|misplaced| misplaced.defect));
+    defects.push_all(checker.pending_unexpected_offset.take().and_then(|misplaced| misplaced.defect));
     defects.push_all(checker.pending_tail_defect.take());
-    if !checker.untrusted_batch_ranges.is_empty() {
+    if !checker.damaged_batch_offsets.is_empty() {
         defects.update_each(|defect| checker.set_inferred_loss(defect));
     }
     checker.bad_first_offset_files
@@ -103,29 +103,30 @@ pub(crate) fn check_continuity<'a>(
 pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str = "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
-    /// Maximum number of entries in `untrusted_batch_ranges`.
+    /// Maximum number of entries in `damaged_batch_offsets`.
     const MAX_INFERRED_RANGES: usize = Defects::MAX_STORED_PER_CODE as usize;
 
     fn check_batch(&mut self, (file, entry): FileBatch<'a>, defects: &mut Defects) {
-        self.resolve_misplaced(entry, defects);
-        self.infer_untrusted_range(entry);
-        let misplaced = self.detect_misplaced((file, entry));
+        self.resolve_unexpected_offset(entry, defects);
+        self.infer_damaged_batch_offsets(entry);
+        let misplaced = self.detect_unexpected_offset((file, entry));
         defects.push_all(self.pending_tail_defect.take());
         if !entry.is_valid_v2() {
-            self.pending_untrusted = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
+            self.pending_damaged_batch = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
             defects.push_all(misplaced.and_then(|misplaced| misplaced.defect));
             // Its own last offset is as doubtful as the rest of it.
             self.next_offset = None;
             return;
         }
-        self.pending_misplaced = misplaced;
+        self.pending_unexpected_offset = misplaced;
         self.next_offset = Some(entry.next_offset());
         self.check_epoch((file, entry), defects);
     }
 
     /// Resolves a pending misplaced batch: only its base offset is wrong if `entry` starts where it should have ended.
-    fn resolve_misplaced(&mut self, entry: &BatchEntry, defects: &mut Defects) {
-        let Some(MisplacedBatch { batch, expected_offset, defect }) = self.pending_misplaced.take() else {
+    fn resolve_unexpected_offset(&mut self, entry: &BatchEntry, defects: &mut Defects) {
+        let Some(UnexpectedOffsetBatch { batch, expected_offset, defect }) = self.pending_unexpected_offset.take()
+        else {
             return;
         };
         let (file, before) = batch;
@@ -150,14 +151,14 @@ impl<'a> ContinuityChecker<'a> {
     }
 
     /// Records the offset range of the preceding untrusted batch.
-    fn infer_untrusted_range(&mut self, entry: &BatchEntry) {
-        let Some((file, untrusted)) = self.pending_untrusted.take() else {
+    fn infer_damaged_batch_offsets(&mut self, entry: &BatchEntry) {
+        let Some((file, untrusted)) = self.pending_damaged_batch.take() else {
             return;
         };
         let (first, end) = (untrusted.base_offset, entry.base_offset);
-        if entry.is_valid_v2() && end > first && self.untrusted_batch_ranges.len() < Self::MAX_INFERRED_RANGES {
+        if entry.is_valid_v2() && end > first && self.damaged_batch_offsets.len() < Self::MAX_INFERRED_RANGES {
             let key = (&*file.path, untrusted.position);
-            self.untrusted_batch_ranges.insert(key, (first, end));
+            self.damaged_batch_offsets.insert(key, (first, end));
         }
     }
 
@@ -167,21 +168,21 @@ impl<'a> ContinuityChecker<'a> {
             return;
         }
         let key = defect.location.file.as_deref().zip(defect.location.position);
-        if let Some(&(first, end)) = key.and_then(|key| self.untrusted_batch_ranges.get(&key)) {
+        if let Some(&(first, end)) = key.and_then(|key| self.damaged_batch_offsets.get(&key)) {
             let bytes = defect.lost.take().and_then(|lost| lost.bytes);
             defect.lost = Some(DataLoss { bytes, ..DataLoss::from_offsets(first..end) });
         }
     }
 
     /// Detects a batch at an unexpected offset. Missing offsets are attributed to preceding damage, if any.
-    fn detect_misplaced(&mut self, batch: FileBatch<'a>) -> Option<MisplacedBatch<'a>> {
+    fn detect_unexpected_offset(&mut self, batch: FileBatch<'a>) -> Option<UnexpectedOffsetBatch<'a>> {
         let (file, entry) = batch;
         let base = entry.base_offset;
         let Some(next) = self.next_offset else {
             // Only the file name gives an expected offset, and a name mismatch is reported separately.
             let is_first = entry.position == Position(0) && self.pending_tail_defect.is_none();
             let expected_offset = file.kind.base_offset().filter(|named| is_first && *named != base)?;
-            return Some(MisplacedBatch { batch, expected_offset, defect: None });
+            return Some(UnexpectedOffsetBatch { batch, expected_offset, defect: None });
         };
         if let Some(gap) = &mut self.pending_tail_defect {
             if base > next {
@@ -215,7 +216,7 @@ impl<'a> ContinuityChecker<'a> {
                 }
             }
         };
-        Some(MisplacedBatch { batch, expected_offset: next, defect: Some(defect.expected_found(next, base)) })
+        Some(UnexpectedOffsetBatch { batch, expected_offset: next, defect: Some(defect.expected_found(next, base)) })
     }
 
     /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.

@@ -69,7 +69,7 @@ fn read_base_and_correct_name(storage: &Storage, path: &Path) -> Option<(Offset,
 }
 
 /// A misnamed segment that continues the log past `end`, and its right name.
-pub(super) fn find_misnamed_continuation<'a>(
+pub(super) fn find_misnamed_next_segment<'a>(
     storage: &Storage,
     paths: &'a [PathBuf],
     end: Offset,

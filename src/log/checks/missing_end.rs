@@ -1,6 +1,6 @@
 //! Detects a missing log end from the other files in the directory.
 
-use super::file_names::find_misnamed_continuation;
+use super::file_names::find_misnamed_next_segment;
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
@@ -69,7 +69,7 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     if defect.lost.is_none() && !is_log_missing {
         defect.severity = Severity::Warning;
     }
-    Some(match find_misnamed_continuation(log.storage(), paths, end) {
+    Some(match find_misnamed_next_segment(log.storage(), paths, end) {
         Some((path, correct_name)) => defect.suggest_rename(path, &correct_name),
         None => defect,
     })

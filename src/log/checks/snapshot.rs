@@ -4,7 +4,7 @@ use super::continuity::check_continuity;
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, Defects, Severity, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, DefectSpecialCase, Defects, Severity, StartupEffect};
 use crate::base::text::Rfc3339;
 use crate::log::FileKind;
 use crate::log::batch::entry::BatchEntry;
@@ -182,15 +182,19 @@ pub(crate) fn check_and_find_replay_start(
     if is_ahead { end.max(log_end) } else { end }
 }
 
-/// The defect for a snapshot because of which Kafka drops the log. `dropped` runs from its end to that of the log.
-pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped: Range<Offset>) -> Defect {
+/// The defect for a snapshot because of which Kafka drops the log. `dropped_offsets` runs from its end to that of the
+/// log.
+pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped_offsets: Range<Offset>) -> Defect {
     let defect = Defect::new(Code::SnapshotAhead, Location::file(path), message)
-        .kafka_behavior(format!("drops the whole log at start and begins a new segment at {}", dropped.start));
+        .kafka_behavior(format!("drops the whole log at start and begins a new segment at {}", dropped_offsets.start));
     // This is briefly normal on a follower that has just fetched a snapshot.
-    if dropped.is_empty() {
+    if dropped_offsets.is_empty() {
         return defect;
     }
-    defect.severity(Severity::Warning).lost(DataLoss::from_offsets(dropped)).detail(DefectDetail::LogDroppedForSnapshot)
+    defect
+        .severity(Severity::Warning)
+        .lost(DataLoss::from_offsets(dropped_offsets))
+        .special_case(DefectSpecialCase::LogDroppedForSnapshot)
 }
 
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
@@ -214,5 +218,5 @@ fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> O
         .severity(Severity::Warning)
         .lost(DataLoss { first_and_last_offset: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
         .kafka_behavior("uses the name, and drops the whole log at start");
-    Some(defect.detail(DefectDetail::RenamedSnapshot))
+    Some(defect.special_case(DefectSpecialCase::RenamedSnapshot))
 }

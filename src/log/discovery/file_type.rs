@@ -29,7 +29,7 @@ pub(crate) enum FileContent {
     /// Batches whose records are not metadata.
     DataTopicLog,
     /// Another recognized file type.
-    Other(&'static str),
+    OtherKnownType(&'static str),
     Archive(&'static str),
     Unknown,
 }
@@ -42,7 +42,7 @@ impl FileContent {
             Self::Snapshot => "a metadata checkpoint",
             Self::Empty => "an empty file",
             Self::DataTopicLog => "the log of a data topic",
-            Self::Other(what) | Self::Archive(what) => what,
+            Self::OtherKnownType(what) | Self::Archive(what) => what,
             Self::Unknown => "not a Kafka file",
         }
     }
@@ -74,7 +74,7 @@ pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
         .or_else(|| classify_text(bytes))
         .or_else(|| if may_be_batch { Some(by_name) } else { classify_index(bytes) })
         .or(is_named.then_some(by_name))
-        .unwrap_or_else(|| describe_extension(&name).map_or(FileContent::Unknown, FileContent::Other))
+        .unwrap_or_else(|| describe_extension(&name).map_or(FileContent::Unknown, FileContent::OtherKnownType))
 }
 
 /// Classifies a file by its first bytes.
@@ -141,14 +141,14 @@ fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
 }
 
 fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
-    use FileContent::{Archive, Other};
+    use FileContent::{Archive, OtherKnownType};
     const SIGNATURES: &[(&[u8], FileContent)] = &[
-        (b"\x89PNG\r\n\x1a\n", Other("a PNG picture")),
-        (b"\xff\xd8\xff", Other("a JPEG picture")),
-        (b"GIF8", Other("a GIF picture")),
-        (b"%PDF-", Other("a PDF document")),
-        (b"\x7fELF", Other("a program")),
-        (b"SQLite format 3\0", Other("an SQLite database")),
+        (b"\x89PNG\r\n\x1a\n", OtherKnownType("a PNG picture")),
+        (b"\xff\xd8\xff", OtherKnownType("a JPEG picture")),
+        (b"GIF8", OtherKnownType("a GIF picture")),
+        (b"%PDF-", OtherKnownType("a PDF document")),
+        (b"\x7fELF", OtherKnownType("a program")),
+        (b"SQLite format 3\0", OtherKnownType("an SQLite database")),
         (b"\x1f\x8b", Archive("a gzip archive")),
         (b"PK\x03\x04", Archive(ZIP_DESCRIPTION)),
         (b"\xfd7zXZ\0", Archive(XZ_DESCRIPTION)),
@@ -161,7 +161,7 @@ fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
     if bytes.get(257..262) == Some(b"ustar") {
         return Some(FileContent::Archive("a tar archive"));
     }
-    is_producer_snapshot(bytes).then_some(FileContent::Other("a producer state snapshot"))
+    is_producer_snapshot(bytes).then_some(FileContent::OtherKnownType("a producer state snapshot"))
 }
 
 // Kafka: ProducerStateManager.
@@ -183,7 +183,7 @@ fn classify_text(bytes: &[u8]) -> Option<FileContent> {
         fields.len() == 2 && fields.iter().all(|f| f.parse::<i64>().is_ok())
     };
     let mut lines = text.lines();
-    Some(FileContent::Other(if has("\"leaderEpoch\"") && has("\"data_version\"") {
+    Some(FileContent::OtherKnownType(if has("\"leaderEpoch\"") && has("\"data_version\"") {
         "a quorum-state file"
     } else if has("topic_id:") && has("version:") {
         "a partition.metadata file"
@@ -201,10 +201,10 @@ fn classify_text(bytes: &[u8]) -> Option<FileContent> {
 
 fn classify_index(bytes: &[u8]) -> Option<FileContent> {
     if has_increasing_entries(bytes, 12, |cursor| Some((cursor.i64().ok()?, cursor.i32().ok()?))) {
-        return Some(FileContent::Other("a time index"));
+        return Some(FileContent::OtherKnownType("a time index"));
     }
     if has_increasing_entries(bytes, 8, |cursor| Some((i64::from(cursor.i32().ok()?), cursor.i32().ok()?))) {
-        return Some(FileContent::Other("an offset index"));
+        return Some(FileContent::OtherKnownType("an offset index"));
     }
     None
 }

@@ -35,10 +35,10 @@ impl IgnoredFile {
     }
 
     /// Updates the reason for a new last offset of the state.
-    pub(crate) fn update_cutoff_reason(&mut self, until: Option<Offset>) {
+    pub(crate) fn update_cutoff_reason(&mut self, cutoff: Option<Offset>) {
         if self.reason == Self::REASON_AFTER_CUTOFF || self.reason == Self::REASON_REDUNDANT {
             let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
-            let is_later = until.is_some_and(|until| end > Some(until.plus(1)));
+            let is_later = cutoff.is_some_and(|until| end > Some(until.plus(1)));
             self.reason = if is_later { Self::REASON_AFTER_CUTOFF } else { Self::REASON_REDUNDANT }.to_owned();
         }
     }

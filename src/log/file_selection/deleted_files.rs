@@ -91,7 +91,7 @@ impl Log {
     }
 
     /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
-    pub(crate) fn may_have_older_history(&self) -> bool {
+    pub(crate) fn may_have_unread_history(&self) -> bool {
         !self.starts_from_earliest_base() || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
     }
 

@@ -8,13 +8,13 @@ use crate::log::discovery::file_type::{
 };
 use crate::log::discovery::search::contains_metadata;
 use crate::log::file::METADATA_DIR;
-use crate::source::{Archive, Storage, TOPIC_DATA_REASON, default_to_current_dir};
+use crate::source::{Archive, Storage, TOPIC_DATA_SKIPPED_MESSAGE, default_to_current_dir};
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
 pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileContent) -> Error {
     let (what, hint) = (content.description().to_owned(), suggest_path_to_open(storage, path, content));
-    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
+    Error::new(ErrorKind::NotMetadata { actual_content: what, hint }, Location::file(path))
 }
 
 /// The error for a directory whose segments and snapshots were all rejected.
@@ -22,7 +22,7 @@ pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[I
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
-    if rejected.iter().all(|file| file.reason == TOPIC_DATA_REASON) {
+    if rejected.iter().all(|file| file.reason == TOPIC_DATA_SKIPPED_MESSAGE) {
         return not_metadata_error(storage, dir, FileContent::DataTopicLog);
     }
     let hint = if !first.is_snapshot() && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot)) {
@@ -31,7 +31,7 @@ pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[I
         suggest_path_to_open(storage, dir, FileContent::Unknown)
     };
     let what = format!("a directory without a usable segment or snapshot ({})", first.reason);
-    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(dir))
+    Error::new(ErrorKind::NotMetadata { actual_content: what, hint }, Location::file(dir))
 }
 
 /// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
@@ -57,7 +57,7 @@ pub(super) fn no_metadata_dir_error(
         format!("the archive must contain a metadata directory ({METADATA_DIR}), a segment or a snapshot")
     };
     let what = format!("{} without a metadata directory in it", archive.description());
-    Error::new(ErrorKind::NotMetadata { what, hint }, Location::file(path))
+    Error::new(ErrorKind::NotMetadata { actual_content: what, hint }, Location::file(path))
 }
 
 fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) -> String {

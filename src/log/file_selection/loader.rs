@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Code, DataLoss, Defect, DefectDetail, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, DefectSpecialCase, StartupEffect};
 use crate::base::sort::sort_by_key;
 use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::decompression_limits::DecompressionLimits;
@@ -18,7 +18,7 @@ use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
-use crate::source::{BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_REASON};
+use crate::source::{BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_SKIPPED_MESSAGE};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -46,7 +46,7 @@ impl LogLoader {
             dir: dir.map(Into::into),
             storage: storage.clone(),
             buffers: Arc::default(),
-            _lease: Arc::clone(&limits.lease),
+            _budget_lease: Arc::clone(&limits.lease),
             files: Vec::new(),
             batch_entries: ChunkedList::new(),
             buffer_owners: ChunkedList::new(),
@@ -56,7 +56,7 @@ impl LogLoader {
             options: options.clone(),
             startup_truncation: None,
             snapshot_damage_note: None,
-            reencoded: Arc::default(),
+            reencoded_values: Arc::default(),
             last_record_lookup: Arc::default(),
             unreadable_dirs: Vec::new(),
             defects: storage.archive_defects(dir.unwrap_or(path)),
@@ -116,7 +116,7 @@ impl LogLoader {
         if content == FileContent::DataTopicLog
             || is_empty && path.parent().is_some_and(|dir| is_data_partition(&self.log.storage, dir))
         {
-            self.ignore(path, TOPIC_DATA_REASON);
+            self.ignore(path, TOPIC_DATA_SKIPPED_MESSAGE);
             return Ok(LoadOutcome::Ignored);
         }
         if content == wanted || is_empty {
@@ -154,7 +154,7 @@ impl LogLoader {
     }
 
     /// The name of the newest `.deleted` snapshot that ends at or after `start`.
-    pub(super) fn find_deleted_snapshot(&self, start: Offset) -> Option<&str> {
+    pub(super) fn deleted_snapshot_covering(&self, start: Offset) -> Option<&str> {
         let deleted = self.log.ignored_files.iter().filter_map(|ignored| {
             let name = ignored.path.file_name()?.to_str()?;
             let kind = FileKind::from_name(name.strip_suffix(".deleted")?).filter(|kind| !kind.is_bootstrap())?;
@@ -170,10 +170,11 @@ impl LogLoader {
         };
         if self.log.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
-            return Defect { kafka_behavior: None, ..defect.detail(DefectDetail::HistoricalStateOnly) };
+            return Defect { kafka_behavior: None, ..defect.special_case(DefectSpecialCase::AffectsOnlyPastState) };
         }
-        defect.detail =
-            self.find_deleted_snapshot(start).map(|name| DefectDetail::MayBeInDeletedSnapshot(name.to_owned()));
+        defect.special_case = self
+            .deleted_snapshot_covering(start)
+            .map(|name| DefectSpecialCase::MayBeInDeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
         let ignored = self.log.ignored_files.iter();
         let mut ends = ignored.filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
@@ -256,7 +257,7 @@ impl Log {
             let start = self.batch_entries.len() + entries.len();
             let batch_indexes = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.tail_start, file.batch_indexes.end) = (size, tail_start, batch_indexes.end);
+                (file.size, file.last_batch_end, file.batch_indexes.end) = (size, tail_start, batch_indexes.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
                 let bytes = self.buffers.share(buffer);
@@ -267,7 +268,7 @@ impl Log {
                     buffer,
                     bytes,
                     batch_indexes,
-                    tail_start,
+                    last_batch_end: tail_start,
                     last_contained_time,
                     has_footer,
                 };

@@ -138,7 +138,7 @@ fn fall_back_to_incomplete(
         let footerless = incomplete.iter().position(|file| !file.entries.is_empty() && file.tail == Tail::None);
         let file = incomplete.remove(footerless.filter(|_| incomplete[newest].tail != Tail::None).unwrap_or(newest));
         if let Some(start) = start {
-            let hint = match loader.find_deleted_snapshot(start) {
+            let hint = match loader.deleted_snapshot_covering(start) {
                 Some(name) => format!("{name} may have it: in a copy of the directory remove .deleted from its name"),
                 None => "another node may have a complete copy".to_owned(),
             };

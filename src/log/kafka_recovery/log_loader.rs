@@ -46,7 +46,7 @@ pub enum RecoveryFailure {
     /// No snapshot covers the log start.
     NoSnapshotAtLogStart,
     /// There is a snapshot, but the log's epoch is unknown.
-    UnknownEpoch,
+    UnknownLogEpoch,
 }
 
 /// Log bytes between two index entries.
@@ -224,7 +224,7 @@ impl RecoveredLog {
             (self.start, self.end, self.epoch) = (end, end, epoch);
         } else if self.epoch < Epoch(0) {
             if (self.start, self.end) != (end, end) {
-                return Err(RecoveryFailure::UnknownEpoch);
+                return Err(RecoveryFailure::UnknownLogEpoch);
             }
             self.epoch = epoch;
         }

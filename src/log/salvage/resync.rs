@@ -4,7 +4,7 @@
 use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
 use crate::log::batch::header::{
-    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_ATTRIBUTE, MIN_SIZE_FIELD_V2, total_length,
+    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_SECRETS_FLAG, MIN_SIZE_FIELD_V2, total_length,
 };
 
 /// Finds the intact batches of a file from position `from` on. The search resumes after an intact batch, and otherwise
@@ -51,7 +51,7 @@ fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
         && last >= 0
         // Compaction leaves fewer records than offsets.
         && i64::from(header.record_count) <= last.saturating_add(1)
-        && header.attributes & !(0x7f | MASKED_ATTRIBUTE) == 0
+        && header.attributes & !(0x7f | MASKED_SECRETS_FLAG) == 0
         && !matches!(header.codec(), Codec::Unknown(_))
         && (header.codec() != Codec::None || count.saturating_mul(MIN_RECORD_SIZE) <= body);
     is_plausible.then_some(header)

@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 /// Block size in bytes.
 const BLOCK_SIZE: usize = 1 << 10;
 /// Shorter ranges are checksummed directly.
-const MAX_DIRECT_BYTES: usize = 4 * BLOCK_SIZE;
+const MIN_BYTES_FOR_PREFIX_CRCS: usize = 4 * BLOCK_SIZE;
 
 /// Computes CRCs of ranges of one slice.
 pub(crate) struct SpanCrc<'a> {
@@ -28,7 +28,7 @@ impl<'a> SpanCrc<'a> {
     /// The CRC of a range; `None` if it is out of bounds.
     pub(crate) fn checksum(&mut self, range: Range<usize>) -> Option<u32> {
         let span = self.bytes.get(range.clone())?;
-        if span.len() < MAX_DIRECT_BYTES {
+        if span.len() < MIN_BYTES_FOR_PREFIX_CRCS {
             return Some(crc32c(span));
         }
         let (first, last) = (range.start.div_ceil(BLOCK_SIZE), range.end / BLOCK_SIZE);

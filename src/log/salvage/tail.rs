@@ -16,8 +16,8 @@ use std::sync::Arc;
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
 const MAX_STORED_SALVAGEABLE: usize = 1000;
 
-/// Searches the tail for intact batches. With `apply`, they are added to the file's batches, and so are the complete
-/// records of a truncated batch.
+/// Searches the tail for intact batches. With `should_apply`, they are added to the file's batches, and so are the
+/// complete records of a truncated batch.
 pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &mut DecompressionLimits) {
     if matches!(file.tail, Tail::None | Tail::Zeros) {
         return;
@@ -69,8 +69,9 @@ fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>)
     }
 }
 
-/// Reports the tail of a file. `is_last` means that no segment follows; `next_offset` is the offset expected next.
-pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option<Offset>) -> Option<Defect> {
+/// Reports the tail of a file. `is_last_segment` means that no segment follows; `next_offset` is the offset expected
+/// next.
+pub(crate) fn tail_defect(file: &ScannedFile, is_last_segment: bool, next_offset: Option<Offset>) -> Option<Defect> {
     let bytes = file.tail_bytes().len() as u64;
     let location = Location { offset: next_offset, ..file.location().with_position(file.tail_start) };
     let is_applied = file.entries.last().is_some_and(|entry| entry.has_flag(BatchEntry::SALVAGED));
@@ -85,12 +86,12 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last: bool, next_offset: Option
         Tail::Zeros => {
             Defect::new(Code::ZeroTail, location, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
         }
-        Tail::Truncated => truncated_batch_defect(file, location, applied, is_last && !file.kind.is_snapshot()),
+        Tail::Truncated => truncated_batch_defect(file, location, applied, is_last_segment && !file.kind.is_snapshot()),
         Tail::Garbage(reason) => garbage_defect(file, location, applied, reason),
     };
     defect.lost.get_or_insert_default().bytes = Some(bytes);
-    defect.salvageable_batches = file.first_salvageable.iter().take(Defect::MAX_SALVAGEABLE).copied().collect();
-    Some(if is_last {
+    defect.salvageable_batches = file.first_salvageable.iter().take(Defect::MAX_SALVAGEABLE_BATCHES).copied().collect();
+    Some(if is_last_segment {
         defect.kafka_behavior("truncates the segment here at start")
     } else {
         defect

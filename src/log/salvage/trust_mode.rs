@@ -23,39 +23,39 @@ pub enum TrustMode {
     AsKafka,
 }
 
-/// Marks the batches of a file that may be applied. `has_stopped` means that Kafka does not get this far; the result
-/// means that it gets no further.
-pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, mut has_stopped: bool) -> bool {
+/// Marks the batches of a file that may be applied. `is_past_truncation` means that Kafka does not get this far; the
+/// result means that it gets no further.
+pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, mut is_past_truncation: bool) -> bool {
     for entry in &mut file.entries {
         let is_reached = !entry.has_flag(BatchEntry::SALVAGED);
         // Kafka: RecordsIterator, which checks every CRC, and throws.
-        has_stopped |= !entry.is_readable_by_kafka();
+        is_past_truncation |= !entry.is_readable_by_kafka();
         let may_be_applied = match trust {
             TrustMode::VerifiedOnly => entry.is_valid_v2() && is_reached,
             TrustMode::AllReadable => {
                 entry.is_valid_v2() || !entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED)
             }
-            TrustMode::AsKafka => is_reached && !has_stopped,
+            TrustMode::AsKafka => is_reached && !is_past_truncation,
         };
         entry.flags = entry.flags & !BatchEntry::APPLICABLE | if may_be_applied { BatchEntry::APPLICABLE } else { 0 };
     }
-    has_stopped || file.tail != Tail::None
+    is_past_truncation || file.tail != Tail::None
 }
 
-/// Marks the log batches that may be applied, and returns where Kafka would truncate. `first_invalid` is the first
-/// file that is named like a segment but is not one, with the number of segments before it.
+/// Marks the log batches that may be applied, and returns where Kafka would truncate. `first_invalid_segment` is the
+/// first file that is named like a segment but is not one, with the number of segments before it.
 pub(crate) fn mark_applicable_and_find_truncation(
     segments: &mut [ScannedFile],
-    first_invalid: Option<(usize, Location)>,
+    first_invalid_segment: Option<(usize, Location)>,
     trust: TrustMode,
 ) -> Option<Truncation> {
     let mut has_stopped = false;
     for (index, file) in segments.iter_mut().enumerate() {
-        has_stopped |= first_invalid.as_ref().is_some_and(|(before, _)| *before == index);
+        has_stopped |= first_invalid_segment.as_ref().is_some_and(|(before, _)| *before == index);
         has_stopped = mark_applicable_in_file(file, trust, has_stopped);
     }
     let (kept, location) =
-        find_first_damage(segments).into_iter().chain(first_invalid).min_by_key(|(kept, _)| *kept)?;
+        find_first_damage(segments).into_iter().chain(first_invalid_segment).min_by_key(|(kept, _)| *kept)?;
     Some(Truncation { location, deleted_segment_count: segments.len().saturating_sub(kept) })
 }
 

@@ -188,7 +188,7 @@ fn read_checked_partition_metadata(storage: &Storage, dir: &Path, defects: &mut 
 }
 
 /// The side files inside a metadata directory.
-pub(crate) const SIDE_FILE_NAMES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
+pub(crate) const METADATA_DIR_SIDE_FILES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;

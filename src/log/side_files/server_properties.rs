@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
-pub(crate) const BUNDLED_USER_CONFIG_FILE: &str = "given-server.properties";
+pub(crate) const BUNDLED_SERVER_PROPERTIES: &str = "given-server.properties";
 
 /// A `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]

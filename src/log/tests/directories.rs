@@ -123,7 +123,7 @@ fn deleted_snapshot_is_suggested() {
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::NoBaseSnapshot);
     let name = "00000000000000000006-0000000001.checkpoint.deleted".to_owned();
-    assert_eq!(defect.detail, Some(crate::base::problem::DefectDetail::MayBeInDeletedSnapshot(name)));
+    assert_eq!(defect.special_case, Some(crate::base::problem::DefectSpecialCase::MayBeInDeletedSnapshot(name)));
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn standalone_snapshots_open() {
 /// Opens a file that is not metadata, and returns its description from the error.
 fn describe_rejected_file(dir: &TestDir, name: &str) -> String {
     match Log::open(&dir.path().join(name), &LogOptions::default()).unwrap_err().kind() {
-        ErrorKind::NotMetadata { what, .. } => what.clone(),
+        ErrorKind::NotMetadata { actual_content: what, .. } => what.clone(),
         other => panic!("{name}: {other:?}"),
     }
 }

@@ -448,7 +448,7 @@ fn every_truncation_and_bit_flip_is_reported() {
                 let _ = log.origin(record.reference);
             }
         }
-        (log.files()[0].tail_start, all)
+        (log.files()[0].last_batch_end, all)
     };
     for cut in 0..intact {
         let (scanned_to, defects) = read(&bytes[..cut]);

@@ -13,14 +13,14 @@ pub(crate) const MIN_ISR_KEY: &str = "min.insync.replicas";
 /// The effective min.insync.replicas of each partition, as far as the log shows.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
 #[derive(Debug)]
-pub struct MinIsr<'a> {
+pub struct MinIsrResolver<'a> {
     image: &'a Image,
     has_topic_overrides: bool,
     broker_overrides: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
     cluster_fallback: (i32, ConfigSource),
 }
 
-impl<'a> MinIsr<'a> {
+impl<'a> MinIsrResolver<'a> {
     /// Reads the per-broker values and the cluster default.
     pub fn new(image: &'a Image) -> Self {
         Self::from_configs(EffectiveConfigs::new(image, None))
@@ -105,7 +105,7 @@ pub struct AvailabilityCounts {
 impl AvailabilityCounts {
     /// Counts all partitions of an image in one pass over them, without reading their records.
     pub fn new(image: &Image) -> Self {
-        let min_isr = MinIsr::new(image);
+        let min_isr = MinIsrResolver::new(image);
         let topics: Vec<_> = image.topics().iter().collect();
         let count = |mut counts: Self, topic: &Arc<Topic>| {
             let topic_override = min_isr.topic_override(topic);

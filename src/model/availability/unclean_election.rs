@@ -8,14 +8,14 @@ use crate::model::nodes::max_metadata_version;
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
-const KAFKA_3_9_MAX_LEVEL: i16 = 21;
+const KAFKA_3_9_MAX_METADATA_VERSION: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
 // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
 #[derive(Debug)]
 pub struct UncleanElectionPolicy<'a> {
     image: &'a Image,
-    is_config_honored: bool,
+    controller_honors_config: bool,
     enabled_by_default: bool,
     is_default_known: bool,
 }
@@ -34,9 +34,9 @@ impl<'a> UncleanElectionPolicy<'a> {
             .and_then(|node| image.records().controller_record(node.registration));
         Self {
             image,
-            is_config_honored: record
+            controller_honors_config: record
                 .and_then(|record| max_metadata_version(&record))
-                .is_none_or(|level| level >= KAFKA_3_9_MAX_LEVEL),
+                .is_none_or(|level| level >= KAFKA_3_9_MAX_METADATA_VERSION),
             enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
         }
@@ -44,13 +44,13 @@ impl<'a> UncleanElectionPolicy<'a> {
 
     /// Whether unclean elections are enabled for a topic.
     pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
-        self.is_config_honored && self.topic_override(topic).unwrap_or(self.enabled_by_default)
+        self.controller_honors_config && self.topic_override(topic).unwrap_or(self.enabled_by_default)
     }
 
     /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
     /// which is not in the log.
     pub(crate) fn is_setting_known(&self, topic: &Topic) -> bool {
-        !self.is_config_honored || self.is_default_known || self.topic_override(topic).is_some()
+        !self.controller_honors_config || self.is_default_known || self.topic_override(topic).is_some()
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {

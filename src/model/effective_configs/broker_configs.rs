@@ -55,7 +55,7 @@ pub(crate) enum ConfigValue {
 
 /// The brokers that share a value, by ascending id.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ValueGroup {
+pub(crate) struct BrokersWithValue {
     pub value: ConfigValue,
     pub brokers: Vec<i32>,
 }
@@ -80,9 +80,9 @@ pub(crate) struct KeyComparison {
     pub key: Arc<str>,
     pub agreement: ConfigAgreement,
     /// The static values, the most common first. Brokers whose static configs are all unknown are left out.
-    pub static_groups: Vec<ValueGroup>,
+    pub static_groups: Vec<BrokersWithValue>,
     /// The values in force, the most common first.
-    pub effective_groups: Vec<ValueGroup>,
+    pub effective_groups: Vec<BrokersWithValue>,
     /// The brokers on which a dynamic config is in force, by its source.
     pub dynamic_overrides: BTreeMap<ConfigSource, Vec<i32>>,
     /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for `log.retention.hours`.
@@ -221,7 +221,8 @@ impl<'a> BrokerConfigs<'a> {
         }
         let (static_groups, effective_groups) = (group_by_value(&key, statics), group_by_value(&key, effective));
         let overriding_synonym = self.overriding_synonym(&key);
-        let known = |groups: &[ValueGroup]| groups.iter().filter(|group| group.value != ConfigValue::Unknown).count();
+        let known =
+            |groups: &[BrokersWithValue]| groups.iter().filter(|group| group.value != ConfigValue::Unknown).count();
         // An unknown value proves no difference, unless another broker was singled out with a dynamic config.
         let differs = known(&effective_groups) > 1
             || (effective_groups.len() > 1 && dynamic_overrides.contains_key(&ConfigSource::Broker));
@@ -251,10 +252,10 @@ fn definition(key: &str) -> Option<&'static ConfigKey> {
 }
 
 /// Groups brokers by value: known values first, then the largest group, then Kafka's default.
-fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup> {
+fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<BrokersWithValue> {
     let by_value = values.into_iter().map(|(broker, value)| (value, broker)).into_group_map();
-    let groups = by_value.into_iter().map(|(value, brokers)| ValueGroup { value, brokers });
-    sorted_by_key(groups, |ValueGroup { value, brokers }| {
+    let groups = by_value.into_iter().map(|(value, brokers)| BrokersWithValue { value, brokers });
+    sorted_by_key(groups, |BrokersWithValue { value, brokers }| {
         let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
         (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
     })
@@ -262,7 +263,7 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<ValueGroup>
 
 impl KeyComparison {
     /// The values to show side by side: the static ones, or those in force if the static ones explain nothing.
-    pub(crate) fn displayed_groups(&self) -> &[ValueGroup] {
+    pub(crate) fn displayed_groups(&self) -> &[BrokersWithValue] {
         if self.static_groups.len() > 1 { &self.static_groups } else { &self.effective_groups }
     }
 
@@ -280,7 +281,7 @@ impl KeyComparison {
             (ConfigAgreement::Differs, groups) if !own.is_empty() => {
                 let dynamic = groups.iter().filter_map(|group| {
                     let brokers: Vec<_> = group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
-                    (!brokers.is_empty()).then(|| ValueGroup { value: group.value.clone(), brokers })
+                    (!brokers.is_empty()).then(|| BrokersWithValue { value: group.value.clone(), brokers })
                 });
                 format!("differs: dynamic {}", join_and(dynamic))
             }
@@ -315,7 +316,7 @@ impl fmt::Display for ConfigValue {
 }
 
 /// `8 (1, 2)`, or `8 (998 brokers)`.
-impl fmt::Display for ValueGroup {
+impl fmt::Display for BrokersWithValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const MAX_LISTED: usize = 6;
         if self.brokers.len() > MAX_LISTED {

@@ -4,6 +4,8 @@ mod broker_configs;
 mod invalid_topic_configs;
 mod resolution;
 
-pub(crate) use broker_configs::{BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison, ValueGroup};
+pub(crate) use broker_configs::{
+    BrokerConfigs, BrokersWithValue, ConfigAgreement, ConfigLayer, ConfigValue, KeyComparison,
+};
 pub(super) use resolution::topic_config_override;
 pub use resolution::{ConfigSource, EffectiveConfigs, Setting};

@@ -83,7 +83,7 @@ pub struct EffectiveConfigs<'a> {
 }
 
 impl<'a> EffectiveConfigs<'a> {
-    /// `file` substitutes for the configuration file of brokers that report none.
+    /// `fallback_properties` substitutes for the configuration file of brokers that report none.
     pub fn new(image: &'a Image, fallback_properties: Option<&'a ServerProperties>) -> Self {
         Self { image, fallback_properties }
     }
@@ -130,12 +130,18 @@ impl<'a> EffectiveConfigs<'a> {
         [own, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
     }
 
-    pub(crate) fn dynamic_setting(&self, source: ConfigSource, name: &str, key: &str, factor: i64) -> Option<Setting> {
+    pub(crate) fn dynamic_setting(
+        &self,
+        source: ConfigSource,
+        name: &str,
+        key: &str,
+        multiplier: i64,
+    ) -> Option<Setting> {
         let kind = if source == ConfigSource::Topic { ConfigResourceType::TOPIC } else { ConfigResourceType::BROKER };
         let resource = ConfigResource { kind: kind.0, name: name.into() };
         let record = *self.image.configs().get(&resource)?.get(key)?;
         let value = self.image.config_value(record)?;
-        Some(Setting::new(source, key, Some(scale(&value, factor)), Some(record)))
+        Some(Setting::new(source, key, Some(scale(&value, multiplier)), Some(record)))
     }
 
     /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.

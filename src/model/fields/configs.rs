@@ -5,7 +5,9 @@ use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets;
-use crate::model::effective_configs::{ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting, ValueGroup};
+use crate::model::effective_configs::{
+    BrokersWithValue, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting,
+};
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity_name};
 use crate::record::MetadataRecord;
 use std::borrow::Cow;
@@ -230,7 +232,7 @@ fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComp
 }
 
 /// The values of a key other than the most common one.
-fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ValueGroup> {
+fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<BrokersWithValue> {
     comparison(object, derived).iter().flat_map(|key| key.displayed_groups().iter().skip(1)).cloned().collect()
 }
 

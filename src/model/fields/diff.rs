@@ -28,7 +28,7 @@ impl FieldChange {
 /// The fields that differ between two states of an object; all of them when it is in one state only.
 pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
     let mut changes = Vec::new();
-    for field in kind.compared_fields() {
+    for field in kind.diffed_fields() {
         if before.zip(after).is_some_and(|(before, after)| field.is_known_equal(before, after)) {
             continue;
         }

@@ -99,7 +99,7 @@ pub struct Field {
     /// Whether all partitions of a topic have the same value.
     pub same_per_topic: bool,
     /// Whether all objects last set by the same snapshot have the same value.
-    pub same_per_snapshot: bool,
+    pub same_for_snapshot_objects: bool,
     /// Whether it follows from other fields of the object, which excludes it from diffs.
     is_derived_from_own_fields: bool,
     allowed_values: fn() -> Vec<&'static str>,
@@ -148,7 +148,7 @@ impl Field {
             is_volatile: false,
             is_identity: false,
             same_per_topic: false,
-            same_per_snapshot: false,
+            same_for_snapshot_objects: false,
             is_derived_from_own_fields: false,
             allowed_values: Vec::new,
             getter: Getter::FromObject(|_, sink| sink.null()),
@@ -191,8 +191,8 @@ impl Field {
         Self { same_per_topic: true, ..self }
     }
 
-    const fn same_per_snapshot(self) -> Self {
-        Self { same_per_snapshot: true, ..self }
+    const fn same_for_snapshot_objects(self) -> Self {
+        Self { same_for_snapshot_objects: true, ..self }
     }
 
     /// Lists all values that a text field can have.
@@ -356,7 +356,7 @@ impl Kind {
     }
 
     /// The fields that diffs compare: those that are neither derived nor part of the object's name.
-    pub(crate) fn compared_fields(self) -> impl Iterator<Item = &'static Field> {
+    pub(crate) fn diffed_fields(self) -> impl Iterator<Item = &'static Field> {
         self.fields().filter(|field| !field.is_derived() && !field.is_identity)
     }
 

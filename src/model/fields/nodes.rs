@@ -6,7 +6,7 @@ use crate::base::text::ByteSize;
 use crate::image::{Broker, Controller, METADATA_VERSION};
 use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, MARKER_VERSION_RANGE};
 use crate::kafka::levels;
-use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeForm};
+use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeRewrite};
 use crate::model::value::DirectoryId;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
@@ -107,7 +107,7 @@ pub(super) static CONTROLLER: &[Field] = &[
         .derive_from_state(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
     Field::time("since", "when it entered that state; null in JSON if that was before the log begins")
         .default_column()
-        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.since))),
+        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.state_since))),
     RELEASE.default_column(),
     Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
         .default_column()
@@ -124,12 +124,12 @@ pub(super) static CONTROLLER: &[Field] = &[
     Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
         .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
     Field::number("decommissionedBy", "controller id", "the leader that wrote it").derive_from_state(|o, d, to| {
-        to.put(decommissioned_at(o, d).and_then(|since| d.node_history().leader_at(since)))
+        to.put(decommissioned_at(o, d).and_then(|since| d.node_history().quorum_leader_at(since)))
     }),
     Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
-        .one_of(|| FeatureRangeForm::ALL.map(FeatureRangeForm::name).into())
+        .one_of(|| FeatureRangeRewrite::ALL.map(FeatureRangeRewrite::name).into())
         .derive(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission_record.is_some())) {
-            Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeForm::from_registration(r).name()),
+            Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeRewrite::from_registration(r).name()),
             _ => to.null(),
         }),
     Field::flag("voter", "it is a voter; null if the files do not name the voters").derive_from_state(|o, d, to| {
@@ -161,7 +161,7 @@ fn lifecycle<'d>(object: &Object<'_>, derived: &'d DerivedState<'_>) -> Option<&
 }
 
 fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<EventTime> {
-    controller(object)?.decommission_record.and_then(|_| lifecycle(object, derived)?.since)
+    controller(object)?.decommission_record.and_then(|_| lifecycle(object, derived)?.state_since)
 }
 
 /// Leaves out the decommission entry with its usual range, which is shown as a separate field.

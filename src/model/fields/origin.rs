@@ -10,31 +10,31 @@ use crate::source::RecordRef;
 /// The record that last set an object.
 pub(super) static ORIGIN: &[Field] = &[
     Field::text("originFile", "file of the record that last set it")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.file.to_string_lossy()))),
     Field::number("originPosition", "byte", "where the record, or its compressed batch, begins")
         .derive(|o, to| to.put(o.origin().map(|origin| origin.position))),
     Field::number("originOffset", "offset", "its offset; for a snapshot, the last offset it contains")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
     Field::number("originEpoch", "epoch", "its leader epoch")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
     Field::time("originTime", "when the leader appended it (an upper bound if from a snapshot)")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.time))),
     Field::number("originLeader", "controller id", "the leader of that epoch; null for a snapshot")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive_from_state(|o, d, to| {
             let epoch = o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.epoch);
             let leader = epoch.and_then(|epoch| d.state().image().quorum().leader_of(epoch));
             to.put(leader.map(|leader| leader.leader));
         }),
     Field::flag("originInSnapshot", "that record is in a snapshot, so originTime is only an upper bound")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.in_snapshot))),
     Field::flag("afterSnapshot", "only in the log after the newest snapshot")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| o.log().snapshot().is_some() && !origin.in_snapshot))),
 ];
 
@@ -74,7 +74,8 @@ impl<'a> DerivedState<'a> {
             Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
             None => diff_fields(object.id().kind(), Some(object), Some(other)).is_empty(),
         };
-        let same = self.full_replay().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
+        let same =
+            self.fully_replayed_state().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
         Some(same.as_ref().and_then(time_of).unwrap_or(time))
     }
 }

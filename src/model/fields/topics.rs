@@ -82,7 +82,7 @@ pub(super) static PARTITION: &[Field] = &[
         .volatile()
         .number_from_partition(|p| Some(p.partition_epoch().0.into())),
     Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
-        .same_per_snapshot()
+        .same_for_snapshot_objects()
         .derive_from_state(|o, d, to| to.put(d.time_of_record(o, |o| Some(o.partition()?.leader_record())))),
     Field::number("replicaCount", "replicas", "how many replicas it has")
         .count_from_partition(Partition::replica_count),

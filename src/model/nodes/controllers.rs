@@ -29,14 +29,14 @@ named! {
         /// Its registration has the entry `__decommissioned_controller` (KAFKA-20295).
         Decommissioned = "decommissioned",
         /// A former voter or controller without a registration.
-        Removed = "removed",
+        Unregistered = "removed",
     }
 }
 
 named! {
     /// The feature ranges with which patched Kafka rewrote a registration (KAFKA-20295).
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum FeatureRangeForm {
+    pub enum FeatureRangeRewrite {
         /// The ranges that the controller registered.
         Original = "kept",
         /// Ranges up to 32767, which block nothing, not even on stock Kafka.
@@ -46,7 +46,7 @@ named! {
     }
 }
 
-impl FeatureRangeForm {
+impl FeatureRangeRewrite {
     pub(crate) fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
         let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED_FEATURE);
         match features.map(|feature| feature.max_supported_version).max() {
@@ -65,11 +65,11 @@ pub struct ControllerLifecycle {
     /// Its role at the end of the log.
     pub state: ControllerState,
     /// When it entered that state, if the files show it.
-    pub since: Option<EventTime>,
+    pub state_since: Option<EventTime>,
     /// What happened to it, in log order; at most the last 64 events.
     pub events: Vec<(ControllerEvent, EventTime)>,
     /// `None` if it has no registration.
-    pub range_form: Option<FeatureRangeForm>,
+    pub feature_range_rewrite: Option<FeatureRangeRewrite>,
     /// The highest metadata.version that its software supports, if a registration of its own shows that.
     pub max_metadata_version: Option<i16>,
     /// Whether the cluster's metadata.version lets Kafka delete a registration (KIP-1312).
@@ -95,7 +95,7 @@ impl ControllerLifecycle {
                     (_, true) => ControllerState::Voter,
                     (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
                     (Some(false), false) => ControllerState::NotAVoter,
-                    (None, false) => ControllerState::Removed,
+                    (None, false) => ControllerState::Unregistered,
                 };
             let mut events: Vec<_> = history.controller_events.get(&id).into_iter().flatten().copied().collect();
             // A snapshot has the voters before the registrations, which is not the order in which they happened.
@@ -108,9 +108,9 @@ impl ControllerLifecycle {
             Self {
                 id,
                 state,
-                since,
+                state_since: since,
                 events,
-                range_form: registration.as_ref().map(FeatureRangeForm::from_registration),
+                feature_range_rewrite: registration.as_ref().map(FeatureRangeRewrite::from_registration),
                 max_metadata_version: registered_max.or_else(|| history.self_reported_max_metadata_version(id)),
                 can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
             }
@@ -128,18 +128,18 @@ impl ControllerLifecycle {
         let next = self.max_metadata_version.and_then(|max| levels::level(max.checked_add(1)?));
         let levels = next.map(|level| format!("{} and later", level.name));
         let blocked = levels.as_deref().unwrap_or("levels that it does not know");
-        Some(match (self.state, self.range_form?) {
-            (ControllerState::Leader | ControllerState::Voter | ControllerState::Removed, _) => return None,
+        Some(match (self.state, self.feature_range_rewrite?) {
+            (ControllerState::Leader | ControllerState::Voter | ControllerState::Unregistered, _) => return None,
             (ControllerState::RoleUnknown | ControllerState::NotAVoter, form) => match form {
-                FeatureRangeForm::Original => format!("blocks {blocked}"),
-                FeatureRangeForm::Permissive => "blocks nothing: it claims every level".to_owned(),
-                FeatureRangeForm::Missing => "blocks every upgrade".to_owned(),
+                FeatureRangeRewrite::Original => format!("blocks {blocked}"),
+                FeatureRangeRewrite::Permissive => "blocks nothing: it claims every level".to_owned(),
+                FeatureRangeRewrite::Missing => "blocks every upgrade".to_owned(),
             },
             (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => match (form, &levels) {
-                (FeatureRangeForm::Original, _) => format!("blocked {blocked}; on stock Kafka it still does"),
-                (FeatureRangeForm::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
-                (FeatureRangeForm::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
-                (FeatureRangeForm::Missing, _) => {
+                (FeatureRangeRewrite::Original, _) => format!("blocked {blocked}; on stock Kafka it still does"),
+                (FeatureRangeRewrite::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
+                (FeatureRangeRewrite::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
+                (FeatureRangeRewrite::Missing, _) => {
                     "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned()
                 }
             },
@@ -164,7 +164,7 @@ impl ControllerState {
         match self {
             Self::Leader | Self::Voter => event == ControllerEvent::AddedAsVoter,
             Self::Decommissioned | Self::DecommissionedVoter => event == ControllerEvent::Decommissioned,
-            Self::RoleUnknown | Self::NotAVoter | Self::Removed => true,
+            Self::RoleUnknown | Self::NotAVoter | Self::Unregistered => true,
         }
     }
 }

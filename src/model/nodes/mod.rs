@@ -5,6 +5,6 @@ mod controllers;
 mod node_history;
 
 pub(crate) use admin_endpoints::admin_endpoints;
-pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeForm};
+pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::{ControllerEvent, NodeHistory};
 pub(crate) use node_history::{EventTime, max_metadata_version};

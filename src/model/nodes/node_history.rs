@@ -71,7 +71,7 @@ pub struct NodeHistory {
     log: Arc<Log>,
     pub(crate) controller_events: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
     /// The last registration that each controller wrote itself.
-    last_own_registrations: BTreeMap<i32, RecordRef>,
+    last_self_registrations: BTreeMap<i32, RecordRef>,
     voters: BTreeSet<NodeId>,
     has_dynamic_quorum: bool,
     /// Each leader, with the start of the first of its consecutive epochs.
@@ -86,13 +86,13 @@ impl NodeHistory {
     pub fn read(image: &Image) -> Self {
         let own = image.log();
         let earlier = own
-            .may_have_older_history()
+            .may_have_unread_history()
             .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),
             controller_events: BTreeMap::new(),
-            last_own_registrations: BTreeMap::new(),
+            last_self_registrations: BTreeMap::new(),
             voters: BTreeSet::new(),
             has_dynamic_quorum: false,
             leader_changes: Vec::new(),
@@ -129,14 +129,14 @@ impl NodeHistory {
     }
 
     /// The leader that wrote the record at a point, if the log has both.
-    pub(crate) fn leader_at(&self, point: EventTime) -> Option<NodeId> {
+    pub(crate) fn quorum_leader_at(&self, point: EventTime) -> Option<NodeId> {
         let elected = self.leader_changes.iter().rfind(|(_, since)| since.offset <= point.offset);
         elected.filter(|_| point.is_exact).map(|(leader, _)| *leader)
     }
 
     /// The highest metadata.version that a controller supported when it last registered by itself.
     pub(crate) fn self_reported_max_metadata_version(&self, controller: i32) -> Option<i16> {
-        let registration = *self.last_own_registrations.get(&controller)?;
+        let registration = *self.last_self_registrations.get(&controller)?;
         max_metadata_version(&RecordResolver::from_log(&self.log).controller_record(registration)?)
     }
 
@@ -199,7 +199,7 @@ impl Observer for &mut NodeHistory {
                 let [before, after] =
                     [before, after].map(|side| side.as_ref().map(|known| known.decommission_record.is_some()));
                 if after == Some(false) {
-                    self.last_own_registrations.insert(*id, record);
+                    self.last_self_registrations.insert(*id, record);
                 }
                 let event = match (before, after) {
                     (None, Some(false)) => ControllerEvent::Registered,

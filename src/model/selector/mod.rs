@@ -127,7 +127,7 @@ const OBJECT_TREE_DIRS: &[(&[&str], Kind)] = &[
     (&["static-configs"], Kind::StaticConfig),
 ];
 
-fn dirs_above_or_below(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+fn object_dirs_along_path(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
     OBJECT_TREE_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
@@ -326,20 +326,20 @@ impl Selector {
             ),
             Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
             Self::Client(_) => kind == Kind::Quota,
-            Self::Path(path) => dirs_above_or_below(path).any(|(_, own)| *own == kind),
+            Self::Path(path) => object_dirs_along_path(path).any(|(_, own)| *own == kind),
             _ => self.targets_directly(kind),
         }
     }
 
     /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
-    pub(crate) fn is_exact(&self) -> bool {
+    pub(crate) fn names_specific_objects(&self) -> bool {
         match self {
             Self::All | Self::Kind(_) => false,
             Self::Named(_, name) | Self::Partition(name, _) | Self::AclsForResource(_, name) => name.glob.is_none(),
             Self::User(name) | Self::Client(name) => name.glob.is_none(),
             Self::Path(path) => {
                 path.iter().all(|part| part.glob.is_none())
-                    && dirs_above_or_below(path).all(|(dir, _)| dir.len() < path.len())
+                    && object_dirs_along_path(path).all(|(dir, _)| dir.len() < path.len())
             }
         }
     }
@@ -359,10 +359,10 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
     let image = state.image();
     let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
     let kinds: &[Kind] = match selector {
-        Selector::Named(Kind::Topic, name) if selector.is_exact() => {
+        Selector::Named(Kind::Topic, name) if selector.names_specific_objects() => {
             return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
         }
-        Selector::Partition(name, number) if selector.is_exact() => {
+        Selector::Partition(name, number) if selector.names_specific_objects() => {
             let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
             let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
             return path.into_iter().collect();
@@ -375,7 +375,7 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
     };
     let objects = kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
     let found = objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
-    found.map(|object| object.id().path(object.id().reachable_topic_name(image))).collect()
+    found.map(|object| object.id().path(object.id().topic_name_unless_taken(image))).collect()
 }
 
 /// Suggests up to three similar objects for a selector with no match, in unescaped selector syntax.

@@ -85,7 +85,7 @@ pub(crate) trait ValueSink {
 
     /// Begins a group of named values. Call `name` before each value.
     fn begin_fields(&mut self);
-    fn name(&mut self, name: &str);
+    fn write_field_name(&mut self, name: &str);
     fn end_collection(&mut self);
 }
 
@@ -110,7 +110,7 @@ impl dyn ValueSink + '_ {
     pub(crate) fn put_named(&mut self, values: impl Iterator<Item = (impl AsRef<str>, impl Borrow<Value>)>) {
         self.begin_fields();
         for (name, value) in values {
-            self.name(name.as_ref());
+            self.write_field_name(name.as_ref());
             self.put(value.borrow());
         }
         self.end_collection();
@@ -241,7 +241,7 @@ impl ValueSink for ValueBuilder {
         self.open_collections.push(Value::Fields(Fields::default()));
     }
 
-    fn name(&mut self, name: &str) {
+    fn write_field_name(&mut self, name: &str) {
         self.pending_names.push(name.to_owned());
     }
 

@@ -109,16 +109,16 @@ impl ValueSink for ValueWriter<'_> {
         let is_machine_readable = matches!(format, ValueFormat::MachineReadable | ValueFormat::Json);
         let out = &mut *self.out;
         match value {
-            Value::Int(number) => out.number(*number),
+            Value::Int(number) => out.add_number(*number),
             Value::Bool(flag) => write_bool(*flag, is_machine_readable, out),
-            Value::Count(number) | Value::Size(number) if is_machine_readable => out.number(*number),
-            Value::Time(time) if time.0 >= 0 => quote_if_json(format, out, |out| out.time(*time)),
-            Value::Uuid(id) => quote_if_json(format, out, |out| out.id(*id)),
+            Value::Count(number) | Value::Size(number) if is_machine_readable => out.add_number(*number),
+            Value::Time(time) if time.0 >= 0 => quote_if_json(format, out, |out| out.add_rfc3339(*time)),
+            Value::Uuid(id) => quote_if_json(format, out, |out| out.add_uuid(*id)),
             Value::Directory(id) => match reserved_directory_name(*id) {
                 Some(name) if !is_machine_readable => out.add(name),
-                _ => quote_if_json(format, out, |out| out.id(*id)),
+                _ => quote_if_json(format, out, |out| out.add_uuid(*id)),
             },
-            Value::TimeAtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").time(*time),
+            Value::TimeAtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").add_rfc3339(*time),
             Value::Null | Value::Time(_) | Value::TimeAtOrBefore(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {
                 self.push_json(value);
@@ -135,7 +135,7 @@ impl ValueSink for ValueWriter<'_> {
                 let (open, close) = if host.contains(':') { ("[", "]:") } else { ("", ":") };
                 out.push_str(open);
                 self.push_text(host);
-                let out = self.out.add(close).number(*port);
+                let out = self.out.add(close).add_number(*port);
                 match protocol {
                     Some(code) => out.add(&format!(" {}", codes::SecurityProtocol(*code).display_name())),
                     None => out,
@@ -157,7 +157,7 @@ impl ValueSink for ValueWriter<'_> {
 
     fn int(&mut self, number: i64) {
         self.write_separator();
-        self.out.number(number);
+        self.out.add_number(number);
     }
 
     fn ints(&mut self, numbers: Array<'_, i32>) {
@@ -177,7 +177,7 @@ impl ValueSink for ValueWriter<'_> {
             if n > 0 && self.format == ValueFormat::Inline {
                 self.out.push(' ');
             }
-            self.out.number(number);
+            self.out.add_number(number);
         }
         if is_json {
             self.out.push(']');
@@ -201,7 +201,7 @@ impl ValueSink for ValueWriter<'_> {
         self.open_collection(true);
     }
 
-    fn name(&mut self, name: &str) {
+    fn write_field_name(&mut self, name: &str) {
         self.write_separator();
         self.push_text(name);
         self.out.push(if self.format == ValueFormat::Json { ':' } else { ' ' });

@@ -29,7 +29,7 @@ pub(super) struct TopicChanges {
 #[derive(Debug, Default)]
 struct TopicChange {
     /// Whether the topic itself differs.
-    topic_differs: bool,
+    has_topic_level_change: bool,
     /// Whether any partitions were removed.
     has_removed_partitions: bool,
     added_partition_count: usize,
@@ -51,7 +51,7 @@ impl TopicChanges {
 
     pub(super) fn add_topic(&mut self, difference: &Difference, id: Uuid) {
         if let Some(change) = self.entry(difference, id) {
-            change.topic_differs = true;
+            change.has_topic_level_change = true;
         }
     }
 
@@ -116,7 +116,7 @@ impl RevertPlanner<'_> {
                         self.restore_leaders(&path, old, current, &change, &mut elections);
                     }
                 }
-                None if !change.topic_differs => {}
+                None if !change.has_topic_level_change => {}
                 None if INTERNAL_TOPICS.contains(&&*name) => self.add_unrestorable_note(
                     &path,
                     "the brokers have created this internal topic since: it stays with its configs, as clients need it",
@@ -151,7 +151,7 @@ impl RevertPlanner<'_> {
         moves: &mut PartitionsFile,
     ) {
         let mut to_reassign = change.moved_partitions.clone();
-        if current.is_none_or(|current| change.topic_differs && current.id() != old.id()) {
+        if current.is_none_or(|current| change.has_topic_level_change && current.id() != old.id()) {
             self.add_unrestorable_note(path, &format!("its id {} and its data", old.id()));
         }
         if current.is_none() || change.has_removed_partitions {
@@ -223,6 +223,6 @@ fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut B
         let layout = assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);
         AdminCommand::CreateTopic(topic, layout)
     } else {
-        AdminCommand::AddPartitions { topic, partitions, assignment }
+        AdminCommand::AddPartitions { topic, total_partitions: partitions, assignment }
     }))
 }

@@ -28,9 +28,9 @@ enum NodeTask {
 
 impl FeatureVerdict {
     /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
-    pub(crate) fn describe_request_refusal(&self) -> Option<String> {
+    pub(crate) fn describe_non_node_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
-        let (from, to) = (format_level(feature, self.from), format_level(feature, self.change.level));
+        let (from, to) = (format_level(feature, self.current_level), format_level(feature, self.change.level));
         let draft = features::feature(feature).is_some_and(|known| !known.is_released());
         if draft && self.refusals.iter().any(Refusal::is_about_node) {
             return Some(format!("no release of Kafka supports {feature} {to} yet"));
@@ -46,11 +46,11 @@ impl FeatureVerdict {
             Refusal::CrossesMetadataChange { .. } => format!(
                 "{feature} cannot be downgraded from {from} to {to}. Metadata records changed at {}, and no release \
                  can downgrade past that",
-                DowngradeLoss::lowest_downgrade_target(self.from)?
+                DowngradeLoss::lowest_downgrade_target(self.current_level)?
             ),
             Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
-            Refusal::Requires { feature: other, level, has } => format!(
+            Refusal::Requires { feature: other, required_level: level, level_after_request: has } => format!(
                 "{feature} {to} needs {other} {} or later, which is at {}",
                 format_level(other, *level),
                 format_level(other, *has)
@@ -75,7 +75,7 @@ impl Adviser<'_> {
             None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
             None => self.request.changes.clone(),
             // The operator has not seen yet what a downgrade loses.
-            Some(remedy) if remedy.actions.is_empty() || remedy.turns_into_downgrade() => return Vec::new(),
+            Some(remedy) if remedy.actions.is_empty() || remedy.changes_request_to_downgrade() => return Vec::new(),
             Some(remedy) => simulate_actions(&remedy.actions, self.cluster, &self.request.changes).1,
         };
         let metadata_only = self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
@@ -84,7 +84,9 @@ impl Adviser<'_> {
             let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
             let command = match self.request.release_as_typed.clone().filter(|_| changes == self.request.changes) {
                 _ if levels.is_empty() => return None,
-                Some(version) => AdminCommand::UpdateFeaturesToRelease { update, version, metadata_only },
+                Some(version) => {
+                    AdminCommand::UpdateFeaturesToRelease { update, version, only_metadata_version: metadata_only }
+                }
                 None => AdminCommand::UpdateFeatures(update, levels),
             };
             Some(command.command(self.endpoints))
@@ -95,7 +97,7 @@ impl Adviser<'_> {
 
     /// The remedy's actions in order, with one fix for those that differ only in the node.
     pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[FeatureVerdict]) -> Vec<Fix> {
-        if remedy.turns_into_downgrade() {
+        if remedy.changes_request_to_downgrade() {
             return vec![Fix::new("add --downgrade to see whether that is possible, and what would be lost")];
         }
         let cluster = self.cluster;
@@ -136,7 +138,7 @@ impl Adviser<'_> {
                         Fix::new(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
                     }))
                 }
-                RemedyAction::IntermediateUpgrade { release, is_newer } => {
+                RemedyAction::IntermediateUpgrade { release, needs_node_upgrade: is_newer } => {
                     if *is_newer {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
@@ -153,7 +155,7 @@ impl Adviser<'_> {
                 RemedyAction::DropFeature { feature } => {
                     let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
                     let reason =
-                        verdict.and_then(FeatureVerdict::describe_request_refusal).map(|reason| format!(": {reason}"));
+                        verdict.and_then(FeatureVerdict::describe_non_node_refusal).map(|reason| format!(": {reason}"));
                     fixes.push(Fix::new(format!("leave out {feature}{}", reason.unwrap_or_default())));
                 }
             }

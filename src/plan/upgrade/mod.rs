@@ -14,9 +14,9 @@ use crate::kafka::features::KRAFT_VERSION;
 use crate::log::ServerProperties;
 use crate::model::nodes::admin_endpoints;
 use crate::predict::upgrade::{
-    Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange,
-    FeatureVerdict, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes,
-    decide_updates, find_blockers, find_downgrade_losses,
+    Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange, FeatureVerdict,
+    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType,
+    collect_notes, decide_updates, find_blockers, find_downgrade_losses,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy};
@@ -30,14 +30,16 @@ pub(crate) struct Preflight {
     /// applied may change a yes.
     pub accepted: Option<bool>,
     /// False if a voter would be retired, or a node would not start on the target release.
-    pub safe: bool,
+    #[serde(rename = "safe")]
+    pub keeps_nodes_running: bool,
     #[serde(skip)]
     pub request: Request,
     /// The cluster after the retirements.
     pub cluster: ClusterFeatures,
     pub retirements: Vec<Retirement>,
     /// One per requested variant of Kafka.
-    pub variants: Vec<VariantVerdict>,
+    #[serde(rename = "variants")]
+    pub variant_verdicts: Vec<VariantVerdict>,
     pub configs: StaticConfigCheck,
     /// One per downgraded feature.
     pub losses: Vec<DowngradeLoss>,
@@ -59,7 +61,8 @@ pub(crate) struct VariantVerdict {
     pub verdicts: Vec<FeatureVerdict>,
     pub blockers: Vec<Blocker>,
     /// The decommissioned controllers that were ignored, by ascending id.
-    pub skipped: Vec<i32>,
+    #[serde(rename = "skipped")]
+    pub ignored_decommissioned_ids: Vec<i32>,
     /// How to get the request accepted; null if it already is.
     pub remedy: Option<Remedy>,
     /// The remedy as instructions.
@@ -71,14 +74,14 @@ pub(crate) struct VariantVerdict {
 impl Preflight {
     /// Whether the operator can go ahead.
     pub(crate) fn can_proceed(&self) -> bool {
-        self.accepted == Some(true) && self.safe
+        self.accepted == Some(true) && self.keeps_nodes_running
     }
 
     /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
-    pub(crate) fn is_kraft_upgrade_ignored(&self) -> bool {
+    pub(crate) fn is_kraft_version_ignored(&self) -> bool {
         self.request.release_metadata_version.is_none()
             && self.raises_kraft_version()
-            && self.cluster.ignores_kraft_upgrade()
+            && self.cluster.ignores_kraft_version_raise()
     }
 
     /// Whether the request turns a static quorum into a dynamic one.
@@ -89,14 +92,14 @@ impl Preflight {
 
     /// The steps that prepare and send the feature changes.
     fn feature_update_steps(&self) -> Vec<Fix> {
-        let Some(first) = self.variants.first() else { return Vec::new() };
+        let Some(first) = self.variant_verdicts.first() else { return Vec::new() };
         let mut steps = Vec::new();
-        if self.is_kraft_upgrade_ignored() {
-            steps.push(Fix::new(format!("upgrade every node to Kafka {FIRST_KRAFT_UPGRADE_RELEASE} or later")));
+        if self.is_kraft_version_ignored() {
+            steps.push(Fix::new(format!("upgrade every node to Kafka {KRAFT_VERSION_UPGRADE_SINCE} or later")));
         }
-        let is_shared = |fix: &&Fix| self.variants.iter().all(|answer| answer.fixes.contains(fix));
+        let is_shared = |fix: &&Fix| self.variant_verdicts.iter().all(|answer| answer.fixes.contains(fix));
         steps.extend(first.fixes.iter().filter(is_shared).cloned());
-        for answer in &self.variants {
+        for answer in &self.variant_verdicts {
             let own = answer.fixes.iter().filter(|fix| !is_shared(fix));
             steps.extend(own.map(|fix| fix.clone().when(answer.variant.label())));
         }
@@ -131,11 +134,21 @@ pub(crate) fn preflight(
     let configs = StaticConfigCheck::new(image, &cluster, &request, files);
 
     let accepted = retirements.iter().all(Retirement::is_accepted) && variants.first().is_none_or(|a| a.accepted);
-    let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::is_unsafe);
+    let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::retires_voter);
     let losses = find_downgrade_losses(image, &cluster, &request);
-    let mut preflight =
-        Preflight { accepted: None, safe, request, cluster, retirements, variants, configs, losses, notes, steps };
-    let accepted = accepted && !preflight.is_kraft_upgrade_ignored();
+    let mut preflight = Preflight {
+        accepted: None,
+        keeps_nodes_running: safe,
+        request,
+        cluster,
+        retirements,
+        variant_verdicts: variants,
+        configs,
+        losses,
+        notes,
+        steps,
+    };
+    let accepted = accepted && !preflight.is_kraft_version_ignored();
     preflight.accepted = (!accepted || state.newer_kafka_records().count == 0).then_some(accepted);
     if !preflight.retirements.iter().any(Retirement::is_impossible) {
         preflight.steps.extend(preflight.feature_update_steps());
@@ -155,7 +168,7 @@ fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVe
         variant,
         accepted,
         blockers: find_blockers(image, cluster, variant, &verdicts),
-        skipped: skipped.map(|controller| controller.id).collect(),
+        ignored_decommissioned_ids: skipped.map(|controller| controller.id).collect(),
         fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &verdicts)).unwrap_or_default(),
         commands: adviser.feature_commands(remedy.as_ref(), &verdicts),
         verdicts,

@@ -7,8 +7,8 @@ use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::{
-    BlockingNode, ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE, FeatureChange, FeatureVerdict, KafkaVariant, Refusal,
-    RegisteredNode, Request, UpgradeType, decide_updates, release_ranges,
+    BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, Refusal,
+    RegisteredNode, Request, UpgradeType, decide_updates, supported_ranges_of_release,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +33,8 @@ pub(crate) enum RemedyAction {
         /// The newest release that starts at the current level.
         release: Release,
         /// Whether nodes must be upgraded to it first.
-        is_newer: bool,
+        #[serde(rename = "isNewer")]
+        needs_node_upgrade: bool,
     },
     /// Remove the registration of a broker.
     UnregisterBroker { id: i32 },
@@ -110,9 +111,10 @@ pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: K
 fn find_intermediate_upgrade(cluster: &ClusterFeatures, needed_release: Option<Release>) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
     let (release, level) = levels::latest_level_by_release().filter(|(release, _)| release.major < 4).last()?;
-    let lacks = |node: &RegisteredNode| node.range(METADATA_VERSION).1 < level;
+    let lacks = |node: &RegisteredNode| node.supported_range(METADATA_VERSION).1 < level;
     let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
-    (is_old && needed_release > Some(release)).then_some(RemedyAction::IntermediateUpgrade { release, is_newer })
+    (is_old && needed_release > Some(release))
+        .then_some(RemedyAction::IntermediateUpgrade { release, needs_node_upgrade: is_newer })
 }
 
 /// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
@@ -187,7 +189,7 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
             continue;
         }
         for refusal in &verdict.refusals {
-            if let Refusal::Requires { feature, level, .. } = refusal {
+            if let Refusal::Requires { feature, required_level: level, .. } = refusal {
                 let highest = required.entry(*feature).or_insert(*level);
                 *highest = (*highest).max(*level);
             }
@@ -255,10 +257,10 @@ fn min_required_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) ->
     let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
     // A leader before 4.1 ignores kraft.version, which is fine if a release merely implies it.
     let raises_kraft = changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
-        && (cluster.active_controller.release >= Some(FIRST_KRAFT_UPGRADE_RELEASE)
+        && (cluster.active_controller.release >= Some(KRAFT_VERSION_UPGRADE_SINCE)
             || changes.iter().all(|c| c.feature != METADATA_VERSION));
     let releases = levels::latest_levels_with_upcoming().map(|(release, _)| release);
-    releases.filter(|release| !raises_kraft || *release >= FIRST_KRAFT_UPGRADE_RELEASE).find(|&release| {
+    releases.filter(|release| !raises_kraft || *release >= KRAFT_VERSION_UPGRADE_SINCE).find(|&release| {
         let supports = |&(name, level): &(&str, i16)| {
             let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));
             (min..=max).contains(&level)
@@ -269,7 +271,7 @@ fn min_required_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) ->
 
 impl Remedy {
     /// Whether an upgrade was requested that is in fact a downgrade.
-    pub(crate) fn turns_into_downgrade(&self) -> bool {
+    pub(crate) fn changes_request_to_downgrade(&self) -> bool {
         self.actions.iter().any(
             |action| matches!(action, RemedyAction::ChangeUpgradeType { kind, .. } if *kind != UpgradeType::Upgrade),
         )
@@ -281,7 +283,7 @@ impl RemedyAction {
     pub(super) fn apply(&self, cluster: &mut ClusterFeatures, changes: &mut Vec<FeatureChange>) {
         match self {
             Self::RunRelease { node, release } => {
-                let ranges = release_ranges(*release);
+                let ranges = supported_ranges_of_release(*release);
                 match *node {
                     BlockingNode::ActiveController => {
                         cluster.active_controller.supported_ranges = ranges;
@@ -295,13 +297,13 @@ impl RemedyAction {
                     }
                 }
             }
-            Self::IntermediateUpgrade { release, is_newer } => {
+            Self::IntermediateUpgrade { release, needs_node_upgrade: is_newer } => {
                 cluster.metadata_version = levels::latest_production_level(*release);
                 if *is_newer {
-                    cluster.active_controller.supported_ranges = release_ranges(*release);
+                    cluster.active_controller.supported_ranges = supported_ranges_of_release(*release);
                     cluster.active_controller.release = Some(*release);
                     for broker in cluster.brokers.values_mut() {
-                        broker.supported_ranges = release_ranges(*release);
+                        broker.supported_ranges = supported_ranges_of_release(*release);
                     }
                 }
             }

@@ -14,7 +14,7 @@ fn remedy_for(cluster: &ClusterFeatures, changes: Vec<FeatureChange>, variant: K
 /// from controller.quorum.voters first. Brokers: unregister.
 #[test]
 fn remedy_depends_on_level_and_variant() {
-    let stale = |level| with_controller(level, node_with_ranges(9, release_ranges(R43)));
+    let stale = |level| with_controller(level, node_with_ranges(9, supported_ranges_of_release(R43)));
     let asked = || upgrade("share.version", 2);
     let run = |who| RemedyAction::RunRelease { node: who, release: R44 };
     let actions = |cluster: &ClusterFeatures, variant| remedy_for(cluster, asked(), variant).actions;
@@ -28,11 +28,11 @@ fn remedy_depends_on_level_and_variant() {
     let mut voter = stale(33);
     voter.live_voters = Some(vec![1, 2, 3, 9]);
     assert_eq!(actions(&voter, KafkaVariant::Patched), [run(ninth)]);
-    let mut listed = with_controller(33, decommissioned(9, release_ranges(R44)));
+    let mut listed = with_controller(33, decommissioned(9, supported_ranges_of_release(R44)));
     listed.static_voters.ids = vec![9];
     assert_eq!(actions(&listed, KafkaVariant::Patched), [RemedyAction::LeaveStaticVoters { id: 9 }]);
     let mut gone = cluster(33);
-    let broker = RegisteredNode { fenced: true, ..node_with_ranges(5, release_ranges(R43)) };
+    let broker = RegisteredNode { fenced: true, ..node_with_ranges(5, supported_ranges_of_release(R43)) };
     gone.brokers.insert(5, broker);
     assert_eq!(actions(&gone, KafkaVariant::Stock), [RemedyAction::UnregisterBroker { id: 5 }]);
     gone.brokers.get_mut(&5).unwrap().fenced = false;
@@ -91,7 +91,7 @@ impl Random {
         for id in 4..8 {
             let release = self.pick(&releases);
             let fenced = self.below(2) == 0;
-            let broker = RegisteredNode { fenced, ..node_with_ranges(id, release_ranges(release)) };
+            let broker = RegisteredNode { fenced, ..node_with_ranges(id, supported_ranges_of_release(release)) };
             cluster.brokers.insert(id, broker);
         }
         for id in 2..10 {
@@ -99,7 +99,7 @@ impl Random {
             let ranges = match self.below(4) {
                 0 => permissive_ranges(release),
                 1 => Arc::default(),
-                _ => release_ranges(release),
+                _ => supported_ranges_of_release(release),
             };
             let controller = RegisteredNode { decommissioned: self.below(3) == 0, ..node_with_ranges(id, ranges) };
             cluster.controllers.insert(id, controller);
@@ -115,7 +115,7 @@ impl Random {
         }
         if self.below(3) == 0 {
             cluster.active_controller.release = Some(R40);
-            cluster.active_controller.supported_ranges = release_ranges(R40);
+            cluster.active_controller.supported_ranges = supported_ranges_of_release(R40);
         }
         if self.below(2) == 0 {
             cluster.other_feature_levels.insert("group.version".into(), 1);

@@ -59,7 +59,8 @@ impl fmt::Display for Component {
 #[serde(rename_all = "camelCase")]
 pub struct FailedComponents {
     /// What was asked for, such as `rack a`.
-    pub components: Vec<String>,
+    #[serde(rename = "components")]
+    pub requested_names: Vec<String>,
     /// Brokers that stop.
     #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub brokers: BTreeSet<i32>,
@@ -71,7 +72,8 @@ pub struct FailedComponents {
     pub controllers: BTreeSet<i32>,
     /// Voters that may or may not be in a failed rack: the metadata has racks only for brokers.
     #[cfg_attr(test, schemars(with = "Vec<i32>"))]
-    pub unknown_rack: BTreeSet<i32>,
+    #[serde(rename = "unknownRack")]
+    pub voters_with_unknown_rack: BTreeSet<i32>,
 }
 
 impl FailedComponents {
@@ -80,7 +82,8 @@ impl FailedComponents {
     /// # Errors
     /// If a part does not exist. The message lists those that do.
     pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, String> {
-        let mut failed = Self { components: components.iter().map(ToString::to_string).collect(), ..Self::default() };
+        let mut failed =
+            Self { requested_names: components.iter().map(ToString::to_string).collect(), ..Self::default() };
         let voters: BTreeSet<i32> = voter_ids(image).into_iter().collect();
         let cluster = image.cluster();
         let is_broker = |id: &i32| cluster.brokers().contains_key(id);
@@ -139,7 +142,7 @@ impl FailedComponents {
         let is_rack = |component: &Component| matches!(component, Component::Rack(_));
         if components.iter().any(is_rack) && !components.iter().any(names_controllers) {
             let has_known_rack = |id: &i32| is_broker(id) || failed.controllers.contains(id);
-            failed.unknown_rack = voters.into_iter().filter(|id| !has_known_rack(id)).collect();
+            failed.voters_with_unknown_rack = voters.into_iter().filter(|id| !has_known_rack(id)).collect();
         }
         Ok(failed)
     }

@@ -10,7 +10,7 @@ pub use component::{Component, FailedComponents};
 
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::availability::{LeaderCandidates, MinIsr, ReplicaSet, UncleanElectionPolicy};
+use crate::model::availability::{LeaderCandidates, MinIsrResolver, ReplicaSet, UncleanElectionPolicy};
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use serde::Serialize;
 use std::cmp::Ordering;
@@ -72,7 +72,8 @@ pub struct QuorumOutcome {
     /// The voters not known to be gone.
     pub remaining: Vec<i32>,
     /// Remaining voters that may be in a failed rack: the metadata has no racks for controllers.
-    pub unknown_rack: Vec<i32>,
+    #[serde(rename = "unknownRack")]
+    pub voters_with_unknown_rack: Vec<i32>,
     /// The size of a majority.
     pub majority: usize,
     /// Whether the leader is gone; `None` if unknown.
@@ -89,7 +90,7 @@ pub struct Outage<'a> {
     #[serde(skip)]
     image: &'a Image,
     #[serde(skip)]
-    min_isr: MinIsr<'a>,
+    min_isr: MinIsrResolver<'a>,
     /// Which topics allow unclean leader election.
     #[serde(skip)]
     pub unclean_policy: UncleanElectionPolicy<'a>,
@@ -98,11 +99,13 @@ pub struct Outage<'a> {
     /// What fails.
     pub failed: FailedComponents,
     /// How many partitions lose a replica.
-    pub touched: u64,
+    #[serde(rename = "touched")]
+    pub partitions_losing_replica: u64,
     /// How many of these were already offline.
     pub already_offline: u64,
     /// How many partitions are affected in each way. An impact without partitions is left out.
-    pub impacts: BTreeMap<Impact, u64>,
+    #[serde(rename = "impacts")]
+    pub counts_by_impact: BTreeMap<Impact, u64>,
     /// How many partitions each broker takes over.
     #[cfg_attr(test, schemars(with = "BTreeMap<String, u64>"))]
     pub new_leaders_by_broker: BTreeMap<i32, u64>,
@@ -110,7 +113,8 @@ pub struct Outage<'a> {
     #[serde(skip)]
     pub affected_partitions: Vec<AffectedPartition<'a>>,
     /// What becomes of the quorum.
-    pub voters: QuorumOutcome,
+    #[serde(rename = "voters")]
+    pub quorum: QuorumOutcome,
 }
 
 impl<'a> Outage<'a> {
@@ -157,15 +161,15 @@ impl<'a> Outage<'a> {
         let image = configs.image;
         Self {
             image,
-            min_isr: MinIsr::from_configs(configs),
+            min_isr: MinIsrResolver::from_configs(configs),
             unclean_policy: UncleanElectionPolicy::new(configs),
             elr_enabled: image.features().level(ELR_VERSION) > 0,
-            touched: 0,
+            partitions_losing_replica: 0,
             already_offline: 0,
-            impacts: BTreeMap::new(),
+            counts_by_impact: BTreeMap::new(),
             new_leaders_by_broker: BTreeMap::new(),
             affected_partitions: Vec::new(),
-            voters: predict_quorum(image, &failed),
+            quorum: predict_quorum(image, &failed),
             failed,
         }
     }
@@ -175,7 +179,7 @@ impl<'a> Outage<'a> {
         if !self.replica_failures(view).any(|(_, lost)| lost) {
             return;
         }
-        self.touched += 1;
+        self.partitions_losing_replica += 1;
         let outcome = self.elect_leader(topic, view);
         let min_isr = self.min_isr.for_partition(topic, partition);
         let is_under_min_isr = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < min_isr.0;
@@ -200,7 +204,7 @@ impl<'a> Outage<'a> {
                 Some(_) => return,
             }
         };
-        *self.impacts.entry(impact).or_default() += 1;
+        *self.counts_by_impact.entry(impact).or_default() += 1;
         self.affected_partitions.push(AffectedPartition { topic, partition, impact, leader_after, min_isr });
     }
 
@@ -255,16 +259,20 @@ impl<'a> Outage<'a> {
         ElectionOutcome { leader: clean.or(unclean), is_unclean: unclean.is_some(), isr, candidates }
     }
 
-    /// How many of `awaited` complete replicas that failed together are electable when they return. Brokers are fenced
+    /// How many of the failed complete replicas that failed together are electable when they return. Brokers are fenced
     /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
-    pub(crate) fn count_electable_on_return(&self, affected: &AffectedPartition<'_>, awaited: usize) -> usize {
+    pub(crate) fn count_electable_on_return(
+        &self,
+        affected: &AffectedPartition<'_>,
+        failed_complete_replicas: usize,
+    ) -> usize {
         let wanted = usize::try_from(affected.min_isr.0).unwrap_or(1).max(1);
-        awaited.min(if self.elr_enabled { wanted } else { 1 })
+        failed_complete_replicas.min(if self.elr_enabled { wanted } else { 1 })
     }
 
     /// Whether partitions are harmed, or the quorum is lost.
     pub fn is_harmful(&self) -> bool {
-        !self.affected_partitions.is_empty() || self.voters.has_majority == Some(false)
+        !self.affected_partitions.is_empty() || self.quorum.has_majority == Some(false)
     }
 
     /// Whether a failed broker is fenced already.
@@ -287,7 +295,8 @@ fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> 
 fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
     let all = component::voter_ids(image);
     let remaining: Vec<i32> = all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
-    let unknown_rack: Vec<i32> = remaining.iter().copied().filter(|id| failed.unknown_rack.contains(id)).collect();
+    let unknown_rack: Vec<i32> =
+        remaining.iter().copied().filter(|id| failed.voters_with_unknown_rack.contains(id)).collect();
     let majority = if all.is_empty() { 0 } else { all.len() / 2 + 1 };
     let has_majority = match remaining.len() {
         _ if all.is_empty() => None,
@@ -295,8 +304,8 @@ fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
         count => (count - unknown_rack.len() >= majority).then_some(true),
     };
     let leader_gone = match image.quorum().leader_history().last().map(|last| last.leader.0) {
-        Some(id) if failed.unknown_rack.contains(&id) => None,
+        Some(id) if failed.voters_with_unknown_rack.contains(&id) => None,
         leader => Some(leader.is_some_and(|id| failed.controllers.contains(&id))),
     };
-    QuorumOutcome { all, remaining, unknown_rack, majority, leader_gone, has_majority }
+    QuorumOutcome { all, remaining, voters_with_unknown_rack: unknown_rack, majority, leader_gone, has_majority }
 }

@@ -30,7 +30,7 @@ named! {
         /// Its name and its topic id refer to different topics.
         Misnamed = "misnamed" => "misnamed",
         /// Belongs to an older topic of the same name, which was deleted and recreated.
-        Recreated = "recreated" => "of an older topic with the same name",
+        OfRecreatedTopic = "recreated" => "of an older topic with the same name",
         /// The topic is not in the metadata.
         UnknownTopic = "unknown-topic" => "of an unknown topic",
         /// The topic has no such partition.
@@ -71,7 +71,7 @@ named! {
         /// Continues copying into it.
         ContinuesCopying = "continues-copying",
         /// Marks the whole log directory as failed.
-        FailsDirectory = "fails-directory",
+        FailsLogDir = "fails-directory",
         /// Does not start.
         RefusesToStart = "refuses",
         /// Cannot be predicted.
@@ -115,12 +115,12 @@ pub struct MissingReplica {
     pub is_in_offset_checkpoints: bool,
     /// A `-stray` or `-delete` directory that still has its data.
     #[serde(skip)]
-    pub renamed_dir: Option<(PathBuf, DirSuffix)>,
+    pub stray_or_delete_dir: Option<(PathBuf, DirSuffix)>,
 }
 
 /// Replicas assigned to a registered directory that is not among those given.
 #[derive(Debug, Default)]
-pub(crate) struct AbsentDirReplicas {
+pub(crate) struct AbsentLogDirReplicas {
     pub count: u64,
     /// The first few partitions with no other complete replica.
     pub first_lost_partitions: Vec<String>,
@@ -134,7 +134,7 @@ pub struct ReplicaInventory {
     /// Sorted by topic and partition.
     pub missing: Vec<MissingReplica>,
     /// By directory id.
-    pub(crate) replicas_by_absent_dir: BTreeMap<Uuid, AbsentDirReplicas>,
+    pub(crate) replicas_by_absent_log_dir: BTreeMap<Uuid, AbsentLogDirReplicas>,
     /// Partitions, as topic id and index, whose only complete replica should be on this node and is not, while other
     /// brokers have incomplete ones.
     pub lost_last_replicas: Vec<(Uuid, i32)>,
@@ -153,7 +153,7 @@ fn classify_without_metadata(partition_dir: &PartitionDir) -> DirClassification 
         (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
             (DirClass::BadTopicId, DirStartupAction::RefusesToStart)
         }
-        (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirStartupAction::FailsDirectory),
+        (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirStartupAction::FailsLogDir),
         (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirStartupAction::Ignores),
         (_, Some(DirSuffix::Delete)) => (DirClass::Delete, DirStartupAction::Deletes),
         // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a stray.
@@ -180,7 +180,7 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     };
     let Some(topic) = image.topics().by_id(id) else {
         return match named() {
-            Some(now) => stray(DirClass::Recreated, Some(now)),
+            Some(now) => stray(DirClass::OfRecreatedTopic, Some(now)),
             None => stray(DirClass::UnknownTopic, None),
         };
     };
@@ -271,9 +271,9 @@ impl ReplicaInventory {
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn mark_failed_log_dirs(&mut self) {
         for all in &mut self.classifications {
-            let fails = |classified: &DirClassification| classified.action == DirStartupAction::FailsDirectory;
+            let fails = |classified: &DirClassification| classified.action == DirStartupAction::FailsLogDir;
             if all.iter().any(fails) {
-                all.iter_mut().for_each(|classified| classified.action = DirStartupAction::FailsDirectory);
+                all.iter_mut().for_each(|classified| classified.action = DirStartupAction::FailsLogDir);
             }
         }
     }
@@ -353,7 +353,7 @@ impl ReplicaInventory {
                     self.lost_last_replicas.push(key);
                 }
                 if !incomplete.contains(&key) && !here.contains(&directory) && registered_dirs.contains(&directory) {
-                    let absent_dir = self.replicas_by_absent_dir.entry(directory).or_default();
+                    let absent_dir = self.replicas_by_absent_log_dir.entry(directory).or_default();
                     absent_dir.count += 1;
                     if absent_dir.first_lost_partitions.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
                         absent_dir.first_lost_partitions.push(format!("{}-{}", topic.name(), partition.id()));
@@ -370,7 +370,7 @@ impl ReplicaInventory {
                     recovery,
                     has_future_replica: futures.contains(&key),
                     has_incomplete_dir: incomplete.contains(&key),
-                    renamed_dir: renamed_dirs.get(&key).cloned(),
+                    stray_or_delete_dir: renamed_dirs.get(&key).cloned(),
                 });
             }
         }

@@ -80,7 +80,7 @@ impl StartupPrediction {
     }
 
     /// The offset after the last record that the node gets to apply.
-    pub(crate) fn applied_end(&self) -> Offset {
+    pub(crate) fn applied_end_offset(&self) -> Offset {
         let is_at_record = |event: &&StartupEvent| {
             event.makes_log_unusable()
                 && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch)

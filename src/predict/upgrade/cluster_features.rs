@@ -1,7 +1,7 @@
 //! The input of a feature update: finalized levels, each registration's supported ranges, the active controller, and
 //! the static voters that must be registered.
 
-use super::node::{BlockingNode, RegisteredNode, SupportedRanges, parse_registration, release_ranges};
+use super::node::{BlockingNode, RegisteredNode, SupportedRanges, parse_registration, supported_ranges_of_release};
 use crate::base::ids::{Epoch, NodeId};
 use crate::image::Image;
 use crate::kafka::codes::ZkMigrationState;
@@ -14,7 +14,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The first release that can upgrade kraft.version on a running cluster.
-pub(crate) const FIRST_KRAFT_UPGRADE_RELEASE: Release = Release::new(4, 1);
+pub(crate) const KRAFT_VERSION_UPGRADE_SINCE: Release = Release::new(4, 1);
 
 /// User-supplied facts that the log does not contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -213,7 +213,7 @@ impl ClusterFeatures {
     }
 
     /// The voters that must be registered before a feature changes.
-    pub(crate) fn required_voters(&self) -> &[i32] {
+    pub(crate) fn voters_that_must_register(&self) -> &[i32] {
         match &self.live_voters {
             Some(live) if self.checks_dynamic_voters() => live,
             _ => &self.static_voters.ids,
@@ -227,8 +227,8 @@ impl ClusterFeatures {
 
     /// Whether the active controller accepts kraft.version 1 and then ignores it.
     // Kafka: KAFKA-18979, and later releases skip the record.
-    pub(crate) fn ignores_kraft_upgrade(&self) -> bool {
-        self.active_controller.release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE)
+    pub(crate) fn ignores_kraft_version_raise(&self) -> bool {
+        self.active_controller.release.is_some_and(|release| release < KRAFT_VERSION_UPGRADE_SINCE)
     }
 
     /// The union of live and static voters.
@@ -292,12 +292,16 @@ fn find_active_controller(
     let leader = find_leader(image, overrides);
     let has_real_ranges = |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.supported_ranges.is_empty();
     let from_node = |node: &RegisteredNode, source| (node.inferred_release(), node.supported_ranges.clone(), source);
-    let from_release =
-        |release: Option<Release>, source| (release, release.map_or_else(Arc::default, release_ranges), source);
+    let from_release = |release: Option<Release>, source| {
+        (release, release.map_or_else(Arc::default, supported_ranges_of_release), source)
+    };
     let voters = image.quorum().voter_ids();
     let may_lead = |node: &&RegisteredNode| voters.is_empty() || voters.contains(&NodeId(node.id));
-    let newest =
-        controllers.values().filter(has_real_ranges).filter(may_lead).max_by_key(|c| c.range(METADATA_VERSION).1);
+    let newest = controllers
+        .values()
+        .filter(has_real_ranges)
+        .filter(may_lead)
+        .max_by_key(|c| c.supported_range(METADATA_VERSION).1);
     let (release, ranges, source) = if overrides.active_controller_release.is_some() {
         from_release(overrides.active_controller_release, RangeSource::Given)
     } else if let Some(own) = leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges) {

@@ -34,7 +34,8 @@ pub(crate) struct Retirement {
     pub id: i32,
     pub outcome: RetirementOutcome,
     /// Whether it is a voter, which makes an accepted request unsafe; null if the files do not name the voters.
-    pub voter: Option<bool>,
+    #[serde(rename = "voter")]
+    pub is_voter: Option<bool>,
     /// Why it is refused or unsafe, or else what is written, as a clause.
     pub message: String,
 }
@@ -79,7 +80,7 @@ impl Retirement {
             (Outcome::Unregisters, _) => drop(cluster.controllers.remove(&id)),
             _ => {}
         }
-        Self { kind, id, outcome, voter, message }
+        Self { kind, id, outcome, is_voter: voter, message }
     }
 
     /// Whether Kafka accepts the request.
@@ -94,7 +95,7 @@ impl Retirement {
     }
 
     /// Whether Kafka accepts the request although the controller is a voter.
-    pub(crate) fn is_unsafe(&self) -> bool {
-        self.is_accepted() && self.voter == Some(true)
+    pub(crate) fn retires_voter(&self) -> bool {
+        self.is_accepted() && self.is_voter == Some(true)
     }
 }

@@ -1,6 +1,6 @@
 //! Decides whether Kafka accepts a feature update.
 
-use super::cluster_features::{ClusterFeatures, FIRST_KRAFT_UPGRADE_RELEASE};
+use super::cluster_features::{ClusterFeatures, KRAFT_VERSION_UPGRADE_SINCE};
 use super::node::{BlockingNode, supported_range};
 use super::request::FeatureChange;
 use crate::base::text::named;
@@ -76,9 +76,11 @@ pub enum Refusal {
         /// Its name.
         feature: &'static str,
         /// The level that it must have.
-        level: i16,
+        #[serde(rename = "level")]
+        required_level: i16,
         /// The level that it would have.
-        has: i16,
+        #[serde(rename = "has")]
+        level_after_request: i16,
     },
 }
 
@@ -86,7 +88,7 @@ pub enum Refusal {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Condition {
+pub enum Caveat {
     /// In the current epoch, every static voter must have sent the leader its directory id and its support for
     /// kraft.version 1.
     EveryVoterUp,
@@ -103,12 +105,13 @@ pub struct FeatureVerdict {
     #[serde(flatten)]
     pub change: FeatureChange,
     /// The finalized level.
-    pub from: i16,
+    #[serde(rename = "from")]
+    pub current_level: i16,
     /// All reasons for refusal, in the order Kafka checks them. Kafka stops at the first, and visits brokers and
     /// controllers in hash map order.
     pub refusals: Vec<Refusal>,
     /// Caveats, if the change is accepted.
-    pub conditions: Vec<Condition>,
+    pub conditions: Vec<Caveat>,
 }
 
 /// Decides each change, treating all as one request.
@@ -138,7 +141,7 @@ pub fn decide_updates(
         if !refusals.is_empty() {
             conditions.clear();
         }
-        FeatureVerdict { change: change.clone(), from: cluster.level(&change.feature), refusals, conditions }
+        FeatureVerdict { change: change.clone(), current_level: cluster.level(&change.feature), refusals, conditions }
     };
     changes.iter().map(decide_one).collect()
 }
@@ -153,7 +156,7 @@ fn check_support(cluster: &ClusterFeatures, change: &FeatureChange, kafka: Kafka
     };
     check_range(BlockingNode::ActiveController, supported_range(&cluster.active_controller.supported_ranges, feature));
     for (id, broker) in &cluster.brokers {
-        check_range(BlockingNode::Broker(*id), broker.range(feature));
+        check_range(BlockingNode::Broker(*id), broker.supported_range(feature));
     }
     if !cluster.checks_controller_ranges() {
         return;
@@ -161,10 +164,10 @@ fn check_support(cluster: &ClusterFeatures, change: &FeatureChange, kafka: Kafka
     let is_checked = |decommissioned: bool| kafka == KafkaVariant::Stock || !decommissioned;
     for (id, controller) in &cluster.controllers {
         if Some(*id) != cluster.active_controller.id() && is_checked(controller.decommissioned) {
-            check_range(BlockingNode::Controller(*id), controller.range(feature));
+            check_range(BlockingNode::Controller(*id), controller.supported_range(feature));
         }
     }
-    for id in cluster.required_voters() {
+    for id in cluster.voters_that_must_register() {
         let registered = cluster.controllers.get(id);
         let found = registered.is_some_and(|c| is_checked(c.decommissioned));
         if Some(*id) != cluster.active_controller.id() && !found {
@@ -203,7 +206,7 @@ fn check_kraft_version(
     cluster: &ClusterFeatures,
     change: &FeatureChange,
     refusals: &mut Vec<Refusal>,
-    conditions: &mut Vec<Condition>,
+    conditions: &mut Vec<Caveat>,
 ) {
     let from = cluster.kraft_version;
     if change.level > 1 && change.kind == UpgradeType::Upgrade {
@@ -211,17 +214,17 @@ fn check_kraft_version(
     } else if change.level < from && change.level >= 0 {
         refusals.push(Refusal::DowngradeUnsupported);
     } else if change.level > from && change.kind == UpgradeType::Upgrade {
-        if cluster.ignores_kraft_upgrade() {
-            conditions.push(Condition::NoEffect);
+        if cluster.ignores_kraft_version_raise() {
+            conditions.push(Caveat::NoEffect);
         } else {
             // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
             let is_too_old = |id: &&i32| {
                 let release = cluster.controllers.get(id).and_then(|voter| voter.inferred_release());
                 Some(**id) != cluster.active_controller.id()
-                    && release.is_some_and(|release| release < FIRST_KRAFT_UPGRADE_RELEASE)
+                    && release.is_some_and(|release| release < KRAFT_VERSION_UPGRADE_SINCE)
             };
             refusals.extend(cluster.static_voters.ids.iter().filter(is_too_old).map(|&id| Refusal::VoterTooOld { id }));
-            conditions.push(Condition::EveryVoterUp);
+            conditions.push(Caveat::EveryVoterUp);
         }
     }
 }
@@ -253,7 +256,7 @@ fn check_other_feature(
     for &(feature, needed) in requires {
         let has = proposed(feature);
         if has < needed {
-            refusals.push(Refusal::Requires { feature, level: needed, has });
+            refusals.push(Refusal::Requires { feature, required_level: needed, level_after_request: has });
         }
     }
 }
@@ -273,6 +276,6 @@ impl FeatureVerdict {
 
     /// Whether the level stays as it is, even if Kafka accepts the change.
     pub(crate) fn changes_nothing(&self) -> bool {
-        self.from == self.change.level || self.conditions.contains(&Condition::NoEffect)
+        self.current_level == self.change.level || self.conditions.contains(&Caveat::NoEffect)
     }
 }

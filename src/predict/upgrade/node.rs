@@ -38,13 +38,13 @@ impl RegisteredNode {
     }
 
     /// The range of a feature.
-    pub(crate) fn range(&self, feature: &str) -> (i16, i16) {
+    pub(crate) fn supported_range(&self, feature: &str) -> (i16, i16) {
         supported_range(&self.supported_ranges, feature)
     }
 
     /// The oldest release that registers these levels of metadata.version.
     pub(crate) fn inferred_release(&self) -> Option<Release> {
-        let (_, max) = self.range(METADATA_VERSION);
+        let (_, max) = self.supported_range(METADATA_VERSION);
         // The upcoming release shares its first levels with the previous one, where they are unstable.
         levels::first_production_release(max)
             .filter(|&release| release != levels::NEXT_RELEASE || levels::first_release_knowing(max) == Some(release))
@@ -90,7 +90,7 @@ pub(super) fn parse_registration<'a>(
 }
 
 /// The ranges that a release registers.
-pub(crate) fn release_ranges(release: Release) -> Arc<SupportedRanges> {
+pub(crate) fn supported_ranges_of_release(release: Release) -> Arc<SupportedRanges> {
     let ranges = features::supported_ranges(release);
     Arc::new(ranges.map(|(name, min, max)| (name.into(), (min, max))).collect())
 }

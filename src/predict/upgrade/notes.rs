@@ -156,7 +156,7 @@ fn describe_min_isr_changes(image: &Image) -> String {
 fn candidate_levels_note(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
     let requested = request.release_metadata_version?;
     let kind = request.changes.first()?.kind;
-    let candidates = request.candidate_levels.iter().filter_map(|&n| levels::level(n));
+    let candidates = request.upcoming_release_levels.iter().filter_map(|&n| levels::level(n));
     let others = candidates.filter(|level| level.level != requested.level);
     let others = others.map(|level| {
         let changes =

@@ -57,7 +57,7 @@ pub struct Request {
     /// That release as it was spelled: `4.4` or `4.4-IV2`.
     pub release_as_typed: Option<String>,
     /// The candidate levels of an upcoming release whose level is not final.
-    pub candidate_levels: &'static [i16],
+    pub upcoming_release_levels: &'static [i16],
 }
 
 impl Request {
@@ -75,7 +75,7 @@ impl Request {
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
             if arg.parse() == Ok(levels::NEXT_RELEASE) && levels::level_by_name(arg).is_none() {
-                request.candidate_levels = levels::NEXT_MAX_LEVEL_CANDIDATES;
+                request.upcoming_release_levels = levels::NEXT_RELEASE_MAX_LEVELS;
             }
             return Ok(request);
         }

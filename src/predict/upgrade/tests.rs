@@ -23,14 +23,14 @@ pub(crate) fn decommissioned(id: i32, ranges: Arc<SupportedRanges>) -> Registere
 
 /// The ranges of a release, each extended to 32767.
 pub(crate) fn permissive_ranges(release: Release) -> Arc<SupportedRanges> {
-    let ranges = release_ranges(release);
+    let ranges = supported_ranges_of_release(release);
     let open = ranges.iter().map(|(name, (min, _))| (name.clone(), (*min, i16::MAX)));
     Arc::new(open.collect())
 }
 
 /// Controllers 1 to 3 and broker 4 on 4.4, finalized at a level; controller 1 leads.
 pub(crate) fn cluster(level: i16) -> ClusterFeatures {
-    let on_44 = |id| (id, node_with_ranges(id, release_ranges(R44)));
+    let on_44 = |id| (id, node_with_ranges(id, supported_ranges_of_release(R44)));
     ClusterFeatures {
         metadata_version: Some(level),
         kraft_version: 1,
@@ -40,7 +40,7 @@ pub(crate) fn cluster(level: i16) -> ClusterFeatures {
         active_controller: ActiveController {
             leader: Some(Leader { id: 1, epoch: Epoch(1) }),
             release: Some(R44),
-            supported_ranges: release_ranges(R44),
+            supported_ranges: supported_ranges_of_release(R44),
             source: RangeSource::Given,
         },
         static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Unknown },
@@ -80,7 +80,7 @@ pub(crate) const MV: &str = "metadata.version";
 /// A decommissioned controller that keeps its ranges blocks stock Kafka only for levels outside them.
 #[test]
 fn decommissioned_with_ranges_blocks_stock_outside_them() {
-    let a = with_controller(25, decommissioned(9, release_ranges(R40)));
+    let a = with_controller(25, decommissioned(9, supported_ranges_of_release(R40)));
     let asked = upgrade(MV, 26);
     assert_eq!(refusals(&a, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (7, 25))]);
     assert_eq!(refusals(&a, &asked, KafkaVariant::Patched), NO_REFUSALS);
@@ -129,7 +129,7 @@ fn decommissioned_static_voter_blocks_patched_kafka() {
     let missing = Refusal::NotRegistered { id: 9, decommissioned: true };
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Patched), [missing]);
     // With kept ranges both refuse, each for its own reason.
-    cluster.controllers.insert(9, decommissioned(9, release_ranges(R40)));
+    cluster.controllers.insert(9, decommissioned(9, supported_ranges_of_release(R40)));
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (7, 25))]);
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Patched).len(), 1);
 }
@@ -154,7 +154,7 @@ fn active_controller_is_checked_by_release() {
     let mut cluster = cluster(25);
     cluster.controllers.insert(1, decommissioned(1, Arc::default()));
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Stock), NO_REFUSALS);
-    cluster.active_controller.supported_ranges = release_ranges(R40);
+    cluster.active_controller.supported_ranges = supported_ranges_of_release(R40);
     let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 25) };
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Patched), [own]);
 }
@@ -162,9 +162,9 @@ fn active_controller_is_checked_by_release() {
 /// The level before the change determines whether controllers are checked.
 #[test]
 fn controllers_are_unchecked_below_level_15() {
-    let stale = with_controller(14, node_with_ranges(9, release_ranges(R37)));
+    let stale = with_controller(14, node_with_ranges(9, supported_ranges_of_release(R37)));
     assert_eq!(refusals(&stale, &upgrade(MV, 33), KafkaVariant::Stock), NO_REFUSALS);
-    let counted = with_controller(15, node_with_ranges(9, release_ranges(R37)));
+    let counted = with_controller(15, node_with_ranges(9, supported_ranges_of_release(R37)));
     assert_eq!(refusals(&counted, &upgrade(MV, 33), KafkaVariant::Stock), [unsupported_by_controller(9, (1, 19))]);
 }
 
@@ -172,7 +172,7 @@ fn controllers_are_unchecked_below_level_15() {
 #[test]
 fn every_registered_broker_counts() {
     let mut cluster = cluster(14);
-    let gone = RegisteredNode { fenced: true, ..node_with_ranges(5, release_ranges(R37)) };
+    let gone = RegisteredNode { fenced: true, ..node_with_ranges(5, supported_ranges_of_release(R37)) };
     cluster.brokers.insert(5, gone);
     let blocked = Refusal::Unsupported { node: BlockingNode::Broker(5), range: (1, 19) };
     for variant in [KafkaVariant::Stock, KafkaVariant::Patched] {
@@ -204,7 +204,7 @@ fn other_features_check_levels_and_dependencies() {
     let at = |level| cluster(level);
     let stock = |cluster: &ClusterFeatures, changes: &[FeatureChange]| refusals(cluster, changes, KafkaVariant::Stock);
     let elr = upgrade("eligible.leader.replicas.version", 1);
-    let needs = Refusal::Requires { feature: MV, level: 23, has: 22 };
+    let needs = Refusal::Requires { feature: MV, required_level: 23, level_after_request: 22 };
     assert_eq!(stock(&at(22), &elr), [needs]);
     assert_eq!(stock(&at(23), &elr), NO_REFUSALS);
     // A change in the same request satisfies the dependency.
@@ -229,10 +229,10 @@ fn kraft_version_cannot_be_downgraded() {
     assert_eq!(ask(&cluster, 0, K::UnsafeDowngrade).0, [Refusal::DowngradeUnsupported]);
     cluster.kraft_version = 0;
     let upgrade = ask(&cluster, 1, K::Upgrade);
-    assert_eq!(upgrade, (vec![], vec![Condition::EveryVoterUp]));
+    assert_eq!(upgrade, (vec![], vec![Caveat::EveryVoterUp]));
     assert_eq!(ask(&cluster, 1, K::SafeDowngrade).0, [Refusal::IsUpgrade]);
     cluster.active_controller.release = Some(R40);
-    assert_eq!(ask(&cluster, 1, K::Upgrade), (vec![], vec![Condition::NoEffect]));
+    assert_eq!(ask(&cluster, 1, K::Upgrade), (vec![], vec![Caveat::NoEffect]));
 }
 
 /// From 4.5 on each live voter must be registered, and no longer each id of controller.quorum.voters.

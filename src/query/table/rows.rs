@@ -125,7 +125,7 @@ impl<'a> RowCursor<'_, 'a> {
     }
 
     /// The leading run of `rows`, which must not be empty, that are partitions of the same topic; a single row for other kinds.
-    pub(super) fn same_topic_run(&mut self, rows: &Range<RowIndex>) -> Range<RowIndex> {
+    pub(super) fn leading_rows_of_same_topic(&mut self, rows: &Range<RowIndex>) -> Range<RowIndex> {
         self.seek(rows.start);
         rows.start..self.topic_rows.end.clamp(rows.start + 1, rows.end)
     }

@@ -40,7 +40,7 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
     let mut selected = Vec::new();
     let mut cursor = table.cursor();
     while !rows.is_empty() {
-        let run = cursor.same_topic_run(&rows);
+        let run = cursor.leading_rows_of_same_topic(&rows);
         rows.start = run.end;
         // Test topic-level conditions once for all partitions of the topic.
         match cursor.seek(run.start).and_then(|first| Filter::eval_all_for_topic(filters, table, first)) {

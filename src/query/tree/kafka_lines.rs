@@ -52,14 +52,14 @@ impl Tree<'_> {
             return line(KafkaTreeLine { path: shown, text: Some(text) });
         }
         line(KafkaTreeLine { path: shown, text: None })?;
-        for (name, child) in self.kafka_children(node) {
+        for (name, child) in self.children_listed_by_kafka(node) {
             child.map_or(Ok(()), |child| self.visit_kafka_lines(&format!("{path}/{name}"), &child, line))?;
         }
         Ok(())
     }
 
     /// The children that Kafka lists, under Kafka's names. The node is `None` if Kafka cannot look the name up.
-    pub(super) fn kafka_children(&self, node: &Node) -> Vec<(String, Option<Node>)> {
+    pub(super) fn children_listed_by_kafka(&self, node: &Node) -> Vec<(String, Option<Node>)> {
         if *node != Node::Quotas {
             let children = self.children(node).into_iter().filter(|child| is_known_to_kafka(&child.node));
             return children.map(|child| (child.name.into(), Some(child.node))).collect();
@@ -71,7 +71,7 @@ impl Tree<'_> {
             // Kafka: ClientQuotasImageNode omits default parts, so the name may be empty or ambiguous.
             let plain = entity.without_defaults();
             let exists = !plain.is_empty() && quotas.get(&plain).is_some();
-            (entity_names::quota_dir_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
+            (entity_names::quota_shell_name(&plain), exists.then_some(Node::QuotaEntity(plain)))
         });
         listed.sorted_by(|a, b| java_cmp(&a.0, &b.0)).collect()
     }

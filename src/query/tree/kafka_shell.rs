@@ -91,7 +91,7 @@ fn shell_provenance(log: &Log) -> Provenance {
         }
         let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
             DecodedRecord::Builtin(parsed) if log.uses_only_builtin_schemas() => is_readable_by_shell(&parsed),
-            DecodedRecord::SuppliedNewType(_) => true,
+            DecodedRecord::CustomSchemaNewType(_) => true,
             other => other.parsed().is_some(),
         });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
@@ -122,7 +122,7 @@ impl<'a> KafkaShellTree<'a> {
             Node::Root => vec![known("image", Node::Image), known("local", Node::Local)],
             Node::Local => vec![("commitId".to_owned(), ShellNode::CommitId), known("version", Node::ProgramVersion)],
             _ => {
-                let children = self.tree.kafka_children(node).into_iter();
+                let children = self.tree.children_listed_by_kafka(node).into_iter();
                 children.map(|(name, child)| (name, child.map_or(ShellNode::Unresolvable, ShellNode::Node))).collect()
             }
         }

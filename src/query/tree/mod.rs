@@ -21,7 +21,7 @@ pub use kafka_shell::{KafkaShellTree, read_as_kafka_shell};
 pub(crate) use kafka_shell::{ShellEntry, ShellNode};
 pub use node::{Node, TopicsBy};
 
-use crate::base::text::{decimal_sort_key, java_cmp};
+use crate::base::text::{java_cmp, lexicographic_sort_key};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
 use crate::model::{DerivedState, Fields, Id, Kind, NamedValue, Object, ids, mechanism_dir_name, static_config_ids};
 use crate::source::RecordRef;
@@ -219,8 +219,8 @@ impl<'a> Tree<'a> {
             Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
                 id.to_string()
             }
-            Node::ConfigResource(resource) => entity_names::resource_dir_name(resource),
-            Node::QuotaEntity(entity) => entity_names::quota_dir_name(entity),
+            Node::ConfigResource(resource) => entity_names::resource_shell_name(resource),
+            Node::QuotaEntity(entity) => entity_names::quota_shell_name(entity),
             Node::ScramMechanism(mechanism) => mechanism_dir_name(*mechanism),
             Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
             Node::Object(Id::IgnoredFile(n)) => {
@@ -265,7 +265,7 @@ impl<'a> Tree<'a> {
 
     /// The node of an object. Topics are addressed by name if the name resolves to them.
     pub fn node_for_object(&self, id: Id) -> Node {
-        let by = if id.reachable_topic_name(self.state.image()).is_some() { TopicsBy::Name } else { TopicsBy::Id };
+        let by = if id.topic_name_unless_taken(self.state.image()).is_some() { TopicsBy::Name } else { TopicsBy::Id };
         match id {
             Id::Topic(id) => Node::Topic(by, id),
             Id::Partition(id, number) => Node::Partition(by, id, number),
@@ -341,6 +341,6 @@ pub(crate) fn topic_field_names(topic: &Topic) -> &'static [&'static str] {
 /// The partitions of a topic in the order of their names: 10 comes before 2.
 pub(crate) fn partitions_in_text_order(topic: &Topic) -> Vec<&Partition> {
     let mut all: Vec<&Partition> = topic.partitions().iter().collect();
-    all.sort_by_cached_key(|partition| decimal_sort_key(partition.id()));
+    all.sort_by_cached_key(|partition| lexicographic_sort_key(partition.id()));
     all
 }

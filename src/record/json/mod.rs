@@ -55,11 +55,11 @@ impl JsonWriter {
         match value {
             Value::Null => out.push_str("null"),
             Value::Bool(b) => out.push_str(if b { "true" } else { "false" }),
-            Value::Int(n) => _ = out.number(n),
-            Value::Uint16(n) => _ = out.number(n),
+            Value::Int(n) => _ = out.add_number(n),
+            Value::Uint16(n) => _ = out.add_number(n),
             Value::Float(n) if n.is_finite() => out.push_str(&JavaDouble(n).to_string()),
             Value::Float(n) => out.push_str(&format!("\"{}\"", JavaDouble(n))),
-            Value::Uuid(id) => _ = out.add("\"").id(id).add("\""),
+            Value::Uuid(id) => _ = out.add("\"").add_uuid(id).add("\""),
             Value::Text(text) if self.is_lossless && !text.is_valid_utf8() => {
                 out.push_str(&format!("{{\"bytes\":\"{}\"}}", Base64(text.bytes())));
             }
@@ -81,7 +81,7 @@ impl JsonWriter {
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
 pub(crate) fn write_record_prefix(schema: &RecordSchema, version: i16, out: &mut String) {
-    out.add("{\"type\":\"").add(schema.upper_snake_name()).add("\",\"version\":").number(version).add(",\"data\":");
+    out.add("{\"type\":\"").add(schema.upper_snake_name()).add("\",\"version\":").add_number(version).add(",\"data\":");
 }
 
 /// Appends a field's key, preceded by a comma unless it is the first.

@@ -68,7 +68,7 @@ impl JsonTemplate {
 
     /// Appends the fields in the body of a record as [`JsonWriter::write_fields`] does, and returns a bit for each tag that it has.
     /// Appends nothing and returns `None` for a body that is damaged, long, or not as Kafka writes it.
-    pub fn try_write_with_tag_mask(&self, body: &[u8], out: &mut String) -> Option<u32> {
+    pub fn try_write_returning_tags(&self, body: &[u8], out: &mut String) -> Option<u32> {
         let mut text = [0; 640];
         let (mut length, mut rest) = self.write_fields(body, &mut None, &mut text)?;
         let mut tags = 0u32;

@@ -47,8 +47,8 @@ impl SuppliedSchemas {
         let path = jar.as_deref().unwrap_or(path);
         let options = ArchiveOptions {
             mmap: false,
-            decompression_budget: JAR_DECOMPRESSION_BUDGET,
-            retain_policy: retain_if_json,
+            initial_memory_budget: JAR_DECOMPRESSION_BUDGET,
+            keep_member_policy: retain_if_json,
         };
         let files = Storage::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);

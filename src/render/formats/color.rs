@@ -5,11 +5,11 @@ use std::io::{self, Write};
 
 /// Colors text, if colors are enabled.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Paint {
+pub(crate) struct Colorizer {
     is_enabled: bool,
 }
 
-impl Paint {
+impl Colorizer {
     pub(crate) fn new(is_enabled: bool) -> Self {
         Self { is_enabled }
     }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::io::{self, Write};
 
 /// Incremented when a change could break a reader.
-pub(crate) const SCHEMA_VERSION: u32 = 1;
+pub(crate) const JSON_OUTPUT_VERSION: u32 = 1;
 
 #[derive(Serialize)]
 pub(super) struct Document<'a, T> {
@@ -19,7 +19,7 @@ pub(super) struct Document<'a, T> {
 
 /// Prints an answer as one document.
 pub(crate) fn print(answer: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-    serde_json::to_writer_pretty(&mut *out, &Document { version: SCHEMA_VERSION, body: answer })?;
+    serde_json::to_writer_pretty(&mut *out, &Document { version: JSON_OUTPUT_VERSION, body: answer })?;
     writeln!(out)
 }
 

@@ -1,7 +1,7 @@
 //! Streams rows in the format that `-o` names.
 
 use super::csv::CsvWriter;
-use super::json::{Document, SCHEMA_VERSION};
+use super::json::{Document, JSON_OUTPUT_VERSION};
 use serde::Serialize;
 use std::io::{self, Write};
 
@@ -44,7 +44,7 @@ impl RowWriter {
     ) -> io::Result<Self> {
         match format {
             RowFormat::Json => {
-                let head = serde_json::to_string(&Document { version: SCHEMA_VERSION, body: head })?;
+                let head = serde_json::to_string(&Document { version: JSON_OUTPUT_VERSION, body: head })?;
                 write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
                 Ok(Self::Json("\n"))
             }

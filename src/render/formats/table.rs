@@ -1,8 +1,8 @@
 //! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
-use super::color::Paint;
+use super::color::Colorizer;
 use super::csv::quote_csv_cell;
-use super::json::SCHEMA_VERSION;
+use super::json::JSON_OUTPUT_VERSION;
 use super::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use super::rows::RowFormat;
 use crate::base::text::{Append as _, display_width, truncate_end};
@@ -24,7 +24,7 @@ const COLUMN_GAP: usize = 2;
 pub(crate) struct TableWriter<'s> {
     /// What text is truncated to; `None` for a file or a pipe.
     pub(crate) screen_width: Option<usize>,
-    pub(crate) paint: Paint,
+    pub(crate) paint: Colorizer,
     pub(crate) format: RowFormat,
     /// For a JSON document, the value of `kind` and the key of the row array.
     pub(crate) json_kind_and_key: [&'static str; 2],
@@ -126,10 +126,10 @@ impl CellWriter for RowBuffer<'_> {
 }
 
 impl TableWriter<'_> {
-    /// Prints `rows` rows. `write` adds the cells of the rows that [`RowBuffer::next_row`] gives it.
+    /// Prints `row_count` rows. `write` adds the cells of the rows that [`RowBuffer::next_row`] gives it.
     pub(crate) fn print(
         &self,
-        rows: usize,
+        row_count: usize,
         write: &(dyn Fn(&mut RowBuffer<'_>) + Sync),
         out: &mut dyn Write,
     ) -> io::Result<()> {
@@ -140,8 +140,8 @@ impl TableWriter<'_> {
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
             RowFormat::Json => {
                 let [kind, list] = self.json_kind_and_key;
-                write!(out, "{{\"version\":{SCHEMA_VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
-                writeln!(out, "{}", if rows == 0 { "]}" } else { "" })?;
+                write!(out, "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
+                writeln!(out, "{}", if row_count == 0 { "]}" } else { "" })?;
             }
         }
         let make = |range: Range<usize>| {
@@ -157,9 +157,9 @@ impl TableWriter<'_> {
             (buffer, end)
         };
         let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0);
-        format_chunks_in_parallel(0..rows, &make, &mut |mut buffer: RowBuffer<'_>, end| {
+        format_chunks_in_parallel(0..row_count, &make, &mut |mut buffer: RowBuffer<'_>, end| {
             if self.format != RowFormat::Text {
-                if self.format == RowFormat::Json && end == rows {
+                if self.format == RowFormat::Json && end == row_count {
                     buffer.text.truncate(buffer.text.len().saturating_sub(",\n".len()));
                     buffer.text.push_str("\n]}\n");
                 }
@@ -167,7 +167,7 @@ impl TableWriter<'_> {
             }
             bytes += buffer.text.len();
             buffers.push(buffer);
-            if end < rows && end - from < MAX_ROWS_ALIGNED_TOGETHER && bytes < MAX_BYTES_ALIGNED_TOGETHER {
+            if end < row_count && end - from < MAX_ROWS_ALIGNED_TOGETHER && bytes < MAX_BYTES_ALIGNED_TOGETHER {
                 return Ok(());
             }
             text.print(&std::mem::take(&mut buffers), from == 0, out)?;
@@ -175,7 +175,7 @@ impl TableWriter<'_> {
             Ok(())
         })?;
         match self.format {
-            RowFormat::Text if rows == 0 => text.print(&[], true, out),
+            RowFormat::Text if row_count == 0 => text.print(&[], true, out),
             _ => Ok(()),
         }
     }
@@ -224,10 +224,10 @@ impl TextLayout<'_> {
         }
     }
 
-    /// Widens the columns as needed and prints the rows, after a header if `is_first`.
-    fn print(&mut self, buffers: &[RowBuffer<'_>], is_first: bool, out: &mut dyn Write) -> io::Result<()> {
+    /// Widens the columns as needed and prints the rows, after a header if `prints_header`.
+    fn print(&mut self, buffers: &[RowBuffer<'_>], prints_header: bool, out: &mut dyn Write) -> io::Result<()> {
         self.widen_columns(buffers);
-        if is_first {
+        if prints_header {
             let names: Vec<&str> = self.table.columns.iter().map(|Column(name, _)| *name).collect();
             let mut head = String::new();
             self.append_row(&names, &mut head);

@@ -55,7 +55,7 @@ pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
     let is_offline = event.field_changes.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
     use ObjectEventKind as K;
     match event.kind {
-        K::Removed | K::Refused | K::InDamagedBatch | K::Undecoded | K::MissingOffsets | K::Truncated => {
+        K::Removed | K::Refused | K::InDamagedBatch | K::Undecoded | K::MissingOffsets | K::LogTruncated => {
             Some(Tone::Error)
         }
         K::Aborted | K::InOpenTransaction | K::AppliedWithWarning => Some(Tone::Warning),

@@ -1,6 +1,6 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
-use super::plan::{fix_rows, loss_rows, step_rows};
+use super::plan::{fix_rows, loss_on_start_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
@@ -37,7 +37,7 @@ impl Page {
         let first = diagnosis.actionable_causes().next();
         let (next, mut steps) = advice_and_step_rows(assessment);
         self.optional_line(next.clone(), None);
-        let mut loss = loss_rows(assessment);
+        let mut loss = loss_on_start_rows(assessment);
         // The headline and two empty lines.
         let room = max_lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
         // Half a plan is worse than none.
@@ -92,7 +92,7 @@ impl Page {
         }
         self.blank_line();
         notes.extend(
-            describe_collisions(all, collisions)
+            describe_id_collisions(all, collisions)
                 .into_iter()
                 .map(|text| Row::new("note", text).with_tone(Tone::Warning)),
         );
@@ -126,7 +126,7 @@ fn node_label(node: &Node, all: &[Assessment]) -> String {
 }
 
 /// What clusters that share an id or a beginning have to do with each other, in sentences.
-pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
+pub(crate) fn describe_id_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
     let nodes = |cluster: usize| join_and(all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)));
     let with = |relation| collisions.iter().filter(move |pair| pair.relation == relation);
     let clusters = |relation| {
@@ -157,9 +157,9 @@ pub(crate) fn describe_collisions(all: &[Assessment], collisions: &[IdCollision]
 fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if diagnosis.worst_severity().is_none() {
-        return (describe_outlook(assessment), Vec::new());
+        return (describe_what_happens_next(assessment), Vec::new());
     }
-    if !plan.has_only_fixes() {
+    if !plan.has_only_advice_steps() {
         // Without the fixes for the other errors on the nodes, the steps would lead to a start that fails.
         let blocks_start = |cause: &Cause| cause.scope != Scope::State && cause.problem.severity == Severity::Error;
         let is_shown = |index: usize| index == 0 || blocks_start(&diagnosis.causes[index]);
@@ -175,7 +175,7 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
 }
 
 /// What happens next in a cluster without problems.
-fn describe_outlook(assessment: &Assessment) -> Option<String> {
+fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = assessment.next_step().filter(|_| plan.steps.len() == 1);

@@ -5,7 +5,7 @@ use crate::plan::{Action, Assessment, Safety};
 use crate::render::{Row, Tone};
 
 /// What a start loses.
-pub(crate) fn loss_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
+pub(crate) fn loss_on_start_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
     let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
     let mut label = "a start loses";
     let phrases = plan.loss.describe().into_iter();
@@ -30,9 +30,9 @@ pub(super) fn numbered_steps<'a>(steps: impl Iterator<Item = (String, Option<&'a
 }
 
 /// The advice for one cause, each fix under its condition.
-pub(crate) fn fix_rows(assessment: &Assessment, cause: usize) -> Vec<Row> {
+pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let mut label = "fix";
-    let rows = assessment.fixes_for_cause(cause).flat_map(|(fix, condition)| {
+    let rows = assessment.fixes_for_cause(cause_index).flat_map(|(fix, condition)| {
         let own = fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
         let action = Row::new(own.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
         [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))

@@ -9,7 +9,7 @@ use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::nodes::EventTime;
 use crate::plan::upgrade::{Preflight, RemedyAction, VariantVerdict};
 use crate::predict::upgrade::{
-    Blocker, BlockerCause, BlockingNode, Condition, ConfigProblem, FIRST_KRAFT_UPGRADE_RELEASE, FeatureVerdict,
+    Blocker, BlockerCause, BlockingNode, Caveat, ConfigProblem, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE,
     KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind, VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::metadata_version_name;
@@ -19,9 +19,9 @@ use std::collections::BTreeMap;
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
 pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
-    let Some((answer, others)) = preflight.variants.split_first() else { return page };
-    let layout = PreflightPage { preflight, main_verdict: answer };
-    let (headline, is_about_nodes) = layout.headline_and_is_blocked();
+    let Some((answer, others)) = preflight.variant_verdicts.split_first() else { return page };
+    let layout = PreflightPageBuilder { preflight, main_verdict: answer };
+    let (headline, is_about_nodes) = layout.headline_and_names_blockers();
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
@@ -40,10 +40,11 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
     let describe = |fix: &Fix| fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action));
     rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
-    let effects = preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.is_unsafe());
+    let effects =
+        preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.retires_voter());
     rows.extend(effects.map(|retirement| Row::new("effect", &retirement.message)));
     if preflight.can_proceed() {
-        rows.extend(layout.effect_rows());
+        rows.extend(layout.gain_and_loss_rows());
     }
     rows.extend(layout.note_rows());
     if !rows.is_empty() {
@@ -56,33 +57,33 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     page
 }
 
-struct PreflightPage<'a> {
+struct PreflightPageBuilder<'a> {
     preflight: &'a Preflight,
     /// The answer that determines the result.
     main_verdict: &'a VariantVerdict,
 }
 
-impl PreflightPage<'_> {
+impl PreflightPageBuilder<'_> {
     /// The first line, and whether it is about the blocking nodes.
-    fn headline_and_is_blocked(&self) -> (String, bool) {
+    fn headline_and_names_blockers(&self) -> (String, bool) {
         let Self { preflight, main_verdict: answer } = self;
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
         } else if let Some(refused) = retirements.iter().find(|retirement| !retirement.is_accepted()) {
             let Retirement { kind, id, message, .. } = refused;
-            format!("No: {} refuses to {kind} controller {id}, because {message}.", kafka_variant_label(*kind))
-        } else if let Some(voter) = retirements.iter().find(|retirement| retirement.is_unsafe()) {
+            format!("No: {} refuses to {kind} controller {id}, because {message}.", required_kafka_label(*kind))
+        } else if let Some(voter) = retirements.iter().find(|retirement| retirement.retires_voter()) {
             let Retirement { kind, id, message, .. } = voter;
             format!(
                 "Accepted, but unsafe: {} would {kind} controller {id}, although {message}.",
-                kafka_variant_label(*kind)
+                required_kafka_label(*kind)
             )
-        } else if let Some(obstacle) = self.unconditional_refusal() {
+        } else if let Some(obstacle) = self.node_independent_refusal() {
             format!("No: {obstacle}.")
         } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(only_needs_upgrade) {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
-            format!("No: {} would not start on Kafka {}.", format_config_owners(&refused), refused[0].release)
+            format!("No: {} would not start on Kafka {}.", format_nodes_with_configs(&refused), refused[0].release)
         } else if !answer.blockers.is_empty() {
             return (self.blocked_headline(), true);
         } else {
@@ -92,10 +93,10 @@ impl PreflightPage<'_> {
     }
 
     /// Why the request fails whatever the nodes run.
-    fn unconditional_refusal(&self) -> Option<String> {
+    fn node_independent_refusal(&self) -> Option<String> {
         let cluster = &self.preflight.cluster;
-        if self.preflight.is_kraft_upgrade_ignored() {
-            return Some(describe_condition(Condition::NoEffect));
+        if self.preflight.is_kraft_version_ignored() {
+            return Some(describe_condition(Caveat::NoEffect));
         }
         let remedy = self.main_verdict.remedy.as_ref()?;
         let first = remedy.actions.iter().find_map(|action| match action {
@@ -113,9 +114,9 @@ impl PreflightPage<'_> {
             _ => None,
         });
         let is_decisive =
-            self.main_verdict.blockers.is_empty() || remedy.actions.is_empty() || remedy.turns_into_downgrade();
+            self.main_verdict.blockers.is_empty() || remedy.actions.is_empty() || remedy.changes_request_to_downgrade();
         let mut verdicts = self.main_verdict.verdicts.iter().filter(|_| is_decisive);
-        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_request_refusal))
+        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_non_node_refusal))
     }
 
     fn blocked_headline(&self) -> String {
@@ -141,7 +142,7 @@ impl PreflightPage<'_> {
         let retire = |kind: RetirementKind| {
             let ids: Vec<_> =
                 retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
-            (!ids.is_empty()).then(|| format!("{} can {kind} {}", kafka_variant_label(kind), format_nodes(ids)))
+            (!ids.is_empty()).then(|| format!("{} can {kind} {}", required_kafka_label(kind), format_nodes(ids)))
         };
         let mut parts: Vec<String> = RetirementKind::ALL.into_iter().filter_map(retire).collect();
         let then = if parts.is_empty() { "" } else { "then " };
@@ -151,11 +152,11 @@ impl PreflightPage<'_> {
                 return format!("Yes, but nothing would change: the cluster is already at {}", self.describe_target());
             }
             Some(first) => {
-                let back = if first.change.level < first.from { "back " } else { "" };
+                let back = if first.change.level < first.current_level { "back " } else { "" };
                 parts.push(format!("{then}the cluster can go {back}to {}", self.describe_target()));
             }
         }
-        let is_sure = retirements.iter().all(|retirement| retirement.voter.is_some());
+        let is_sure = retirements.iter().all(|retirement| retirement.is_voter.is_some());
         format!("{}: {}", if is_sure { "Yes" } else { "Yes, unless it is a voter" }, parts.join(", and "))
     }
 
@@ -180,7 +181,7 @@ impl PreflightPage<'_> {
             let files: Vec<_> = problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
             let source = if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
             let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
-            Row::new(format_config_owners(&problems), message).with_tone(Tone::Error)
+            Row::new(format_nodes_with_configs(&problems), message).with_tone(Tone::Error)
         });
         capped_rows(rows)
     }
@@ -195,7 +196,7 @@ impl PreflightPage<'_> {
                 format!("refuses it: {} {}", format_blockers(group.iter().copied()), describe_block_reason(group))
             }
             None => {
-                let skipped = other.skipped.iter().map(|id| BlockingNode::Controller(*id));
+                let skipped = other.ignored_decommissioned_ids.iter().map(|id| BlockingNode::Controller(*id));
                 format!("accepts it: it ignores decommissioned {}", format_nodes(skipped))
             }
         };
@@ -203,7 +204,7 @@ impl PreflightPage<'_> {
     }
 
     /// What an accepted request brings and loses, and whether it can be undone.
-    fn effect_rows(&self) -> Vec<Row> {
+    fn gain_and_loss_rows(&self) -> Vec<Row> {
         let Preflight { cluster, request, losses, .. } = self.preflight;
         let gains = Some(gained_capabilities(cluster, request)).filter(|gains| !gains.is_empty());
         let mut rows: Vec<Row> = gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
@@ -212,7 +213,7 @@ impl PreflightPage<'_> {
         let floor = raised.and_then(|change| downgrade_blocker(change.level, from));
         let floor = floor.map(|level| format!("Kafka cannot downgrade below {} afterwards", level.name));
         rows.extend(floor.map(|text| Row::new("no way back", text)));
-        if self.preflight.raises_kraft_version() && !cluster.ignores_kraft_upgrade() {
+        if self.preflight.raises_kraft_version() && !cluster.ignores_kraft_version_raise() {
             let edit = "replace controller.quorum.voters with controller.quorum.bootstrap.servers, node by node";
             rows.push(Row::new("afterwards", edit));
             rows.push(Row::new("no way back", "a dynamic quorum cannot become static again"));
@@ -230,14 +231,14 @@ impl PreflightPage<'_> {
     /// What else matters for the decision, and what could not be checked.
     fn note_rows(&self) -> Vec<Row> {
         let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
-        let is_pending = |condition: &&Condition| **condition != Condition::NoEffect || self.preflight.can_proceed();
+        let is_pending = |condition: &&Caveat| **condition != Caveat::NoEffect || self.preflight.can_proceed();
         let conditions = self.main_verdict.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
         let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
 
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
         configs.removed.iter().for_each(|p| by_key.entry((&p.key, p.release)).or_default().push(p));
         let removed = by_key.into_iter().map(|((key, release), problems)| {
-            let owners = format_config_owners(&problems);
+            let owners = format_nodes_with_configs(&problems);
             Row::new("ignored", format!("Kafka {release} no longer has {key}, set on {owners}"))
         });
         rows.extend(capped_rows(removed));
@@ -254,7 +255,7 @@ impl PreflightPage<'_> {
         }
         let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
         if (lacks_voters && cluster.checks_controller_ranges())
-            || retirements.iter().any(|r| r.voter.is_none() && r.is_accepted())
+            || retirements.iter().any(|r| r.is_voter.is_none() && r.is_accepted())
         {
             rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
         }
@@ -269,12 +270,12 @@ impl PreflightPage<'_> {
     }
 
     fn add_details(&self, page: &mut Page) {
-        let Preflight { variants, cluster, configs, notes, .. } = self.preflight;
+        let Preflight { variant_verdicts: variants, cluster, configs, notes, .. } = self.preflight;
         let head = ["feature", "now", "asked"].into_iter().chain(variants.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for (index, verdict) in self.main_verdict.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
-            let levels = [verdict.from, verdict.change.level].map(|level| format_level(feature, level));
+            let levels = [verdict.current_level, verdict.change.level].map(|level| format_level(feature, level));
             let verdicts = variants.iter().filter_map(|answer| answer.verdicts.get(index));
             let accepted = verdicts.map(|verdict| if verdict.is_accepted() { "yes" } else { "no" }.to_owned());
             table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
@@ -295,7 +296,7 @@ impl PreflightPage<'_> {
             RangeSource::NewestRelease => "the newest known release",
         };
         let (leader, release) = (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
-        let voters = match cluster.required_voters() {
+        let voters = match cluster.voters_that_must_register() {
             [] => "none has to be registered".to_owned(),
             ids if cluster.checks_dynamic_voters() => format!("{} must be registered", join_and(ids)),
             ids => format!("{} must be registered ({})", join_and(ids), cluster.static_voters.source.describe()),
@@ -319,7 +320,7 @@ impl PreflightPage<'_> {
     }
 }
 
-fn kafka_variant_label(kind: RetirementKind) -> &'static str {
+fn required_kafka_label(kind: RetirementKind) -> &'static str {
     if kind == RetirementKind::Decommission { KafkaVariant::Patched.label() } else { "Kafka" }
 }
 
@@ -331,18 +332,18 @@ fn format_change(verdict: &FeatureVerdict) -> String {
     format!("{} {}", verdict.change.feature, format_level(&verdict.change.feature, verdict.change.level))
 }
 
-fn describe_condition(condition: Condition) -> String {
-    let releases = format!("Kafka {FIRST_KRAFT_UPGRADE_RELEASE}");
+fn describe_condition(condition: Caveat) -> String {
+    let releases = format!("Kafka {KRAFT_VERSION_UPGRADE_SINCE}");
     match condition {
-        Condition::NoEffect => format!("{KRAFT_VERSION} stays 0, because only {releases} and later raise it"),
-        Condition::EveryVoterUp => {
+        Caveat::NoEffect => format!("{KRAFT_VERSION} stays 0, because only {releases} and later raise it"),
+        Caveat::EveryVoterUp => {
             format!("{KRAFT_VERSION} is raised only while every voter is up with {releases} or later")
         }
     }
 }
 
 /// The nodes that have these configs; a file represents a node that is not registered.
-fn format_config_owners(problems: &[&ConfigProblem]) -> String {
+fn format_nodes_with_configs(problems: &[&ConfigProblem]) -> String {
     let nodes: Vec<BlockingNode> = problems.iter().filter_map(|problem| problem.node).collect();
     let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
     files.dedup();

@@ -36,7 +36,7 @@ impl Page {
             };
             Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
         }));
-        rows.extend(Row::and_n_more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+        rows.extend(Row::and_n_more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count));
         self.add_cause_block(assessment, index, rows);
     }
 
@@ -50,7 +50,7 @@ impl Page {
         let tone = Tone::from_severity(cause.problem.severity);
         let heading = Row::new(label, capitalize(&cause.title(&assessment.cluster))).with_tone(tone);
         self.blocks.push(Block::ProblemHeading(heading, cause.problem.code.as_str()));
-        if assessment.plan.has_only_fixes() || !cause.needs_action() {
+        if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
             rows.extend(super::plan::fix_rows(assessment, index));
         }
         self.indented_rows(SEVERITY_WIDTH, rows);
@@ -86,15 +86,15 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
         let same = || format!("the same at {}", format_relative_location(&symptom.location, dir));
         Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
     }));
-    rows.extend(Row::and_n_more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted));
+    rows.extend(Row::and_n_more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count));
     rows
 }
 
 /// The detail rows of a problem.
 fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
     /// Enough to see the pattern; JSON has more.
-    const MAX_DETAILS: usize = 10;
-    let mut rows = affected_rows(problem, MAX_DETAILS);
+    const MAX_OBJECTS_OR_BATCHES: usize = 10;
+    let mut rows = affected_rows(problem, MAX_OBJECTS_OR_BATCHES);
     if problem.affected.is_none() && problem.location != Location::default() {
         rows.push(Row::new("at", format_relative_location(&problem.location, dir)));
     }
@@ -106,14 +106,14 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         Some(Row::new(label, format!("{what} ({})", format_relative_location(other_location, dir))))
     }));
     rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("lost", text)));
-    for (n, batch) in problem.salvageable_batches.iter().take(MAX_DETAILS).enumerate() {
+    for (n, batch) in problem.salvageable_batches.iter().take(MAX_OBJECTS_OR_BATCHES).enumerate() {
         let crc = if batch.verified_crc.is_some() { "CRC right" } else { "CRC not checked" };
         let (first, last) = batch.first_and_last_offset;
         let records = counted(Thousands(batch.complete_record_count), "record", "records");
         let text = format!("byte {}: {}, {records}, {crc}, not applied", batch.position, describe_offsets(first, last));
         rows.push(Row::new(if n == 0 { "readable" } else { "" }, text));
     }
-    if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_DETAILS) {
+    if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_OBJECTS_OR_BATCHES) {
         rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
     }
     rows.extend(fact_rows(problem));

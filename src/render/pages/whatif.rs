@@ -51,7 +51,7 @@ pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: i
     });
     let mut rows = capped_rows(rows);
     if let Some(first) = all.values().next() {
-        let QuorumOutcome { all: voters, majority: needed, .. } = &first.voters;
+        let QuorumOutcome { all: voters, majority: needed, .. } = &first.quorum;
         let is_spare = voters.len() > *needed;
         let text = match voters.len() {
             0 => "unknown: the log names no voters".to_owned(),
@@ -71,7 +71,7 @@ pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: i
 
 /// The impact in a few words, worst first.
 fn describe_impact(outage: &Outage<'_>) -> String {
-    let partitions = outage.impacts.iter().map(|(impact, count)| {
+    let partitions = outage.counts_by_impact.iter().map(|(impact, count)| {
         let (one, many) = match impact {
             Impact::UncleanElection => ("loses records", "lose records"),
             Impact::NoLeader => ("goes offline", "go offline"),
@@ -82,7 +82,7 @@ fn describe_impact(outage: &Outage<'_>) -> String {
         };
         counted(Thousands(*count), &format!("partition {one}"), &format!("partitions {many}"))
     });
-    let quorum = (outage.voters.has_majority == Some(false)).then(|| "the controllers lose their majority".to_owned());
+    let quorum = (outage.quorum.has_majority == Some(false)).then(|| "the controllers lose their majority".to_owned());
     let all: Vec<String> = partitions.chain(quorum).collect();
     match (all.as_slice(), outage.new_leaders_by_broker.values().sum()) {
         ([], 0) => "nothing stops".to_owned(),
@@ -98,7 +98,7 @@ fn describe_impact(outage: &Outage<'_>) -> String {
 pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut page = Page::default();
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
-    page.line(format!("Without {}: {}.", join_and(&outage.failed.components), describe_impact(outage)), tone);
+    page.line(format!("Without {}: {}.", join_and(&outage.failed.requested_names), describe_impact(outage)), tone);
     page.blank_line();
     let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
@@ -115,7 +115,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         let leaders = leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("new leaders", join_and(leaders)));
     }
-    rows.push(quorum_row(&outage.voters));
+    rows.push(quorum_row(&outage.quorum));
     page.rows(rows);
     page
 }
@@ -166,8 +166,8 @@ fn quorum_row(voters: &QuorumOutcome) -> Row {
     match voters.has_majority {
         None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),
         None => {
-            let unplaced = join_and(&voters.unknown_rack);
-            let first = voters.unknown_rack.first().copied().unwrap_or_default();
+            let unplaced = join_and(&voters.voters_with_unknown_rack);
+            let first = voters.voters_with_unknown_rack.first().copied().unwrap_or_default();
             let text = format!(
                 "unknown: the metadata has no racks for controllers. If {unplaced} run in that rack, add them: \
                  rack:NAME,controller:{first}"

@@ -29,7 +29,7 @@ const HEADER_FIELDS: [(&str, usize, usize); 13] = [
 #[derive(Clone, Debug)]
 pub(crate) struct ByteField<'a> {
     /// The unescaped field path.
-    pub(crate) path: String,
+    pub(crate) field_path: String,
     /// The start position in the buffer.
     pub(crate) position: u64,
     pub(crate) length: usize,
@@ -55,7 +55,7 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
             _ => sum << 8 | i64::from(*byte),
         });
         ByteField {
-            path: path.to_owned(),
+            field_path: path.to_owned(),
             position: batch.position().0 + start as u64,
             length,
             unredacted_bytes,
@@ -91,17 +91,17 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
             unredacted_bytes: field.filter(|_| !hidden),
             value_text: if hidden { String::new() } else { describe(&label) },
             has_children: label.has_children,
-            path: label.path,
+            field_path: label.path,
         }
     };
     label_bytes(bytes, is_control, schemas).into_iter().map(to_field).collect()
 }
 
 /// Whether to redact a span. Framing numbers and non-secret fields are shown unless the whole value is hidden.
-fn should_redact_span(label: &LabeledSpan<'_>, hides_value: bool, redacts_unparsed_bytes: bool) -> bool {
+fn should_redact_span(label: &LabeledSpan<'_>, redacts_entire_value: bool, redacts_unparsed_bytes: bool) -> bool {
     let in_value = label.depth > 0 || label.path == "value";
     match label.field {
-        _ if hides_value && in_value => true,
+        _ if redacts_entire_value && in_value => true,
         Some((data, index)) => {
             !matches!(label.value, SpanValue::Value(Value::Null)) && should_redact_field(&data, index)
         }

@@ -63,12 +63,12 @@ pub(crate) struct RecordContext<'w, 'l> {
 
 impl<'l> RecordContext<'_, 'l> {
     /// The log offset. For a snapshot record, the last offset that the snapshot contains.
-    pub(crate) fn log_offset(&self) -> Offset {
+    pub(crate) fn origin_offset(&self) -> Offset {
         self.batch.origin_offset(self.record)
     }
 
     /// The log time. For a snapshot record, the last timestamp that the snapshot contains.
-    pub(crate) fn log_time(&self) -> Timestamp {
+    pub(crate) fn origin_time(&self) -> Timestamp {
         self.batch.origin_time(self.record)
     }
 

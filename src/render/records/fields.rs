@@ -11,7 +11,7 @@ use std::fmt::{self, Display};
 /// How many items of a list are shown.
 const MAX_ITEMS: usize = 20;
 
-/// Displays the fields present in a record, except those in `except`: `leader=2 isr=[1, 2]`.
+/// Displays the fields present in a record, except `omitted_fields`: `leader=2 isr=[1, 2]`.
 pub(crate) struct RecordFields<'f, 'a> {
     pub(crate) data: &'f Struct<'a>,
     /// Schema names of fields that are elsewhere on the line.
@@ -42,14 +42,14 @@ impl Display for RecordFields<'_, '_> {
     }
 }
 
-fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, is_directory: bool, reveal: bool) -> fmt::Result {
+fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, is_directory_id: bool, reveal: bool) -> fmt::Result {
     match value {
         Value::Null => f.write_str("null"),
         Value::Bool(b) => b.fmt(f),
         Value::Int(n) => n.fmt(f),
         Value::Uint16(n) => n.fmt(f),
         Value::Float(n) => JavaDouble(n).fmt(f),
-        Value::Uuid(id) => match reserved_directory_name(id).filter(|_| is_directory) {
+        Value::Uuid(id) => match reserved_directory_name(id).filter(|_| is_directory_id) {
             Some(name) => f.write_str(name),
             None => id.fmt(f),
         },
@@ -59,7 +59,7 @@ fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, is_directory: bool,
             f.write_str("[")?;
             for (index, (item, _)) in list.iter().take(MAX_ITEMS).enumerate() {
                 f.write_str(if index == 0 { "" } else { ", " })?;
-                write_value(f, item, is_directory, reveal)?;
+                write_value(f, item, is_directory_id, reveal)?;
             }
             if list.len() > MAX_ITEMS {
                 write!(f, ", and {} more", list.len() - MAX_ITEMS)?;

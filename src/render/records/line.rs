@@ -14,7 +14,7 @@ use crate::record::dynamic::DynamicRecord;
 use crate::record::schema::{Schemas, snake_case};
 use crate::record::{ControlRecord, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic};
 use crate::render::Tone;
-use crate::render::formats::color::Paint;
+use crate::render::formats::color::Colorizer;
 use itertools::Itertools;
 use std::fmt::{self, Display};
 
@@ -25,7 +25,7 @@ const MAX_HEX_BYTES: usize = 64;
 pub(crate) struct RecordLine<'s, 'w, 'l> {
     pub(crate) context: &'s RecordContext<'w, 'l>,
     pub(crate) reveal: bool,
-    pub(crate) paint: Paint,
+    pub(crate) paint: Colorizer,
     /// Omits the record type and subject, for callers that show them in separate columns.
     pub(crate) omits_type_and_subject: bool,
 }
@@ -111,10 +111,10 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
                 write!(f, "  {}", self.paint.colorize(Tone::Warning, text))?;
             }
-            DecodedRecord::SuppliedIncompatible(_, error) => {
+            DecodedRecord::CustomSchemaIncompatible(_, error) => {
                 write!(f, "  {}", self.paint.colorize(Tone::Error, format!("not applied: {error}")))?
             }
-            DecodedRecord::SuppliedTrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
+            DecodedRecord::CustomSchemaTrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
             _ => {}
         }
         self.write_unknown_tags(f, decoded)
@@ -277,7 +277,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
 
 /// A record's line without its type, subject and colors, for a table that has those in other columns.
 pub(crate) fn describe_value(context: &RecordContext<'_, '_>, reveal: bool) -> String {
-    let line = RecordLine { context, reveal, paint: Paint::new(false), omits_type_and_subject: true };
+    let line = RecordLine { context, reveal, paint: Colorizer::new(false), omits_type_and_subject: true };
     line.to_string().trim_start().to_owned()
 }
 

@@ -17,7 +17,7 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
 /// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
 pub(crate) fn reuses_secret_api_key(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
-    schema.is_some_and(|schema| secrets::reuses_secret_api_key(frame.api_key, schema.name()))
+    schema.is_some_and(|schema| secrets::redefines_secret_record_type(frame.api_key, schema.name()))
 }
 
 /// Whether to redact the whole value of a record decoded with a user-supplied schema.
@@ -26,7 +26,7 @@ pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &Dynami
     let secret = secrets::carries_secrets(key);
     (secret && (!has_valid_crc || !record.leftover.is_empty()))
         || (!has_valid_crc && !record.leftover.is_empty())
-        || secrets::reuses_secret_api_key(key, record.schema.name())
+        || secrets::redefines_secret_record_type(key, record.schema.name())
 }
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may

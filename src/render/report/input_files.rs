@@ -57,8 +57,8 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
 }
 
 /// The size of a file, and its SHA-256 if that is wanted and the file can be read.
-fn size_and_sha256(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, Option<String>)> {
-    let hash = |bytes: &[u8]| has_checksum.then(|| sha256_hex(bytes));
+fn size_and_sha256(path: &Path, log: &Log, computes_sha256: bool) -> Option<(u64, Option<String>)> {
+    let hash = |bytes: &[u8]| computes_sha256.then(|| sha256_hex(bytes));
     // On a running node, the file may have grown since these bytes were read.
     if let Some(file) = log.file(path) {
         return Some((file.size, hash(log.buffers().bytes(file.buffer))));
@@ -66,6 +66,6 @@ fn size_and_sha256(path: &Path, log: &Log, has_checksum: bool) -> Option<(u64, O
     // Opening a path would look into an archive.
     let storage = if Storage::Disk.is_file(path) { &Storage::Disk } else { log.storage() };
     let source = SourceBuffers::default();
-    let buffer = has_checksum.then(|| storage.load(&source, path, log.options().mmap, &mut Defects::default()).ok());
+    let buffer = computes_sha256.then(|| storage.load(&source, path, log.options().mmap, &mut Defects::default()).ok());
     Some((storage.size(path)?, buffer.flatten().and_then(|buffer| hash(source.bytes(buffer)))))
 }

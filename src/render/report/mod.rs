@@ -7,7 +7,7 @@ mod markup;
 mod timeline;
 
 use super::pages::info::cluster_summary_rows;
-use super::{Page, Row, loss_rows, step_rows};
+use super::{Page, Row, loss_on_start_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::text::{Thousands, Utc, UtcNoSuffix, capitalize, counted, escape, to_sentence};
@@ -23,7 +23,7 @@ use std::path::PathBuf;
 use timeline::Timeline;
 
 /// The kinds of objects that decide who may do what.
-const ACCESS_KINDS: [(Kind, &str); 4] =
+const ACCESS_CONTROL_KINDS: [(Kind, &str); 4] =
     [(Kind::Acl, "ACLs"), (Kind::Scram, "SCRAM users"), (Kind::Token, "Delegation tokens"), (Kind::Quota, "Quotas")];
 const SECTION_TITLES: [&str; 7] = [
     "Problems and plan",
@@ -53,7 +53,7 @@ pub(crate) struct ClusterReport<'a> {
     pub(crate) server_properties: Vec<ServerProperties>,
     pub(crate) history_bounds: HistoryBounds,
     /// The history of the copy to keep, then one for each group of copies that diverged from it.
-    pub(crate) histories_by_branch: Vec<(Vec<NodeIndex>, ClusterHistory)>,
+    pub(crate) histories_by_lineage: Vec<(Vec<NodeIndex>, ClusterHistory)>,
 }
 
 impl Report<'_> {
@@ -133,7 +133,7 @@ impl ClusterReport<'_> {
         }
     }
 
-    fn article(&self, number: usize, report: &Report<'_>) -> Markup {
+    fn article(&self, cluster_number: usize, report: &Report<'_>) -> Markup {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let (state, caveats) = (cluster.best_node().state(), self.verdict_caveats(report));
         let (end, derived) =
@@ -142,14 +142,14 @@ impl ClusterReport<'_> {
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
-        let timelines: Vec<_> = self.histories_by_branch.iter().map(timeline).collect();
+        let timelines: Vec<_> = self.histories_by_lineage.iter().map(timeline).collect();
         let count = |severity| diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count();
         let unknown_configs = describe_unknown_configs(&derived());
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
         let sections = [
             self.problems_section(),
-            html! { @for (index, ((nodes, history), timeline)) in self.histories_by_branch.iter().zip(&timelines).enumerate() {
+            html! { @for (index, ((nodes, history), timeline)) in self.histories_by_lineage.iter().zip(&timelines).enumerate() {
                 // What all copies have is listed once.
                 @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
                 (self.source_nodes_note(nodes, fork))
@@ -157,7 +157,7 @@ impl ClusterReport<'_> {
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
             html! {
-                (self.source_nodes_note(&self.histories_by_branch[0].0, None))
+                (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 h3 { "Controllers" } (objects(Kind::Controller))
                 h3 { "Brokers" } (objects(Kind::Broker))
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
@@ -169,8 +169,8 @@ impl ClusterReport<'_> {
             },
             html! {
                 (self.access_changes(timelines.iter().any(Option::is_some)))
-                (self.source_nodes_note(&self.histories_by_branch[0].0, None))
-                @for (kind, name) in ACCESS_KINDS {
+                (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
+                @for (kind, name) in ACCESS_CONTROL_KINDS {
                     @if !derived().ids(kind).is_empty() { h3 { (name) " at the end of the log" } (objects(kind)) }
                 }
             },
@@ -179,7 +179,7 @@ impl ClusterReport<'_> {
             } },
             input_files::to_html(cluster, &self.server_properties, report),
         ];
-        html! { article #{ "c" (number) } {
+        html! { article #{ "c" (cluster_number) } {
             header {
                 p.kicker { "Metadata report" }
                 h1 { (text_to_html(&self.title())) }
@@ -200,19 +200,19 @@ impl ClusterReport<'_> {
                 @for caveat in caveats.iter().take(3) { p { strong { (text_to_html(caveat)) } } }
             }
             (markup::rows_to_html(&cluster_summary_rows(self.assessment, 6)))
-            @for ((nodes, _), timeline) in self.histories_by_branch.iter().zip(&timelines) {
+            @for ((nodes, _), timeline) in self.histories_by_lineage.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) } }
             }
-            nav { @for (index, name) in (1..).zip(SECTION_TITLES) { a href={ "#c" (number) "-" (index) } { (name) } } }
+            nav { @for (index, name) in (1..).zip(SECTION_TITLES) { a href={ "#c" (cluster_number) "-" (index) } { (name) } } }
             @for (index, (name, content)) in SECTION_TITLES.iter().zip(sections).enumerate() {
-                section #{ "c" (number) "-" (index + 1) } { h2 { span { (index + 1) } (name) } (content) }
+                section #{ "c" (cluster_number) "-" (index + 1) } { h2 { span { (index + 1) } (name) } (content) }
             }
         } }
     }
 
     /// Says whose records follow, if the copies diverged.
     fn source_nodes_note(&self, nodes: &[NodeIndex], from: Option<Offset>) -> Markup {
-        html! { @if self.histories_by_branch.len() > 1 { p.source {
+        html! { @if self.histories_by_lineage.len() > 1 { p.source {
             "According to " (text_to_html(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
         } } }
@@ -221,8 +221,8 @@ impl ClusterReport<'_> {
     /// The problems as `audit -v` shows them, and the plan. Notes come without their advice, which is no part of it.
     fn problems_section(&self) -> Markup {
         let assessment @ Assessment { cluster, diagnosis, plan } = self.assessment;
-        let steps = if plan.has_only_fixes() { Vec::new() } else { step_rows(assessment, &|_| true) };
-        let plan_rows: Vec<Row> = [loss_rows(assessment), steps].concat();
+        let steps = if plan.has_only_advice_steps() { Vec::new() } else { step_rows(assessment, &|_| true) };
+        let plan_rows: Vec<Row> = [loss_on_start_rows(assessment), steps].concat();
         let (problems, notes): (Vec<_>, Vec<_>) =
             diagnosis.causes.iter().enumerate().partition(|(_, cause)| cause.needs_action());
         let card = |index: usize| {
@@ -250,13 +250,13 @@ impl ClusterReport<'_> {
     /// Every change, however many there are. Of diverged copies, each has its own.
     fn access_changes(&self, has_history: bool) -> Markup {
         let mut changes: BTreeMap<_, Vec<NodeIndex>> = BTreeMap::new();
-        for (nodes, history) in &self.histories_by_branch {
+        for (nodes, history) in &self.histories_by_lineage {
             for event in history.expanded_events().into_iter().filter(|event| is_access_change(event)) {
                 changes.entry((event.start, event.summary())).or_default().extend(nodes);
             }
         }
         let head =
-            &["Time", "Offset", "Change", "Recorded on"][..if self.histories_by_branch.len() > 1 { 4 } else { 3 }];
+            &["Time", "Offset", "Change", "Recorded on"][..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
                 td.time { (UtcNoSuffix(point.time)) } td.number { (point.offset) } td.what { (text_to_html(&capitalize(summary))) }
@@ -282,8 +282,8 @@ impl ClusterReport<'_> {
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let mut gaps: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
-        for (nodes, history) in &self.histories_by_branch {
-            let on = if self.histories_by_branch.len() > 1 {
+        for (nodes, history) in &self.histories_by_lineage {
+            let on = if self.histories_by_lineage.len() > 1 {
                 format!("on {}, ", cluster.node_names(nodes))
             } else {
                 String::new()
@@ -315,7 +315,7 @@ fn describe_unknown_configs(derived: &DerivedState<'_>) -> Option<String> {
 }
 
 fn is_access_change(event: &ClusterEvent) -> bool {
-    event.object_update().is_some_and(|update| ACCESS_KINDS.iter().any(|(kind, _)| *kind == update.id.kind()))
+    event.object_update().is_some_and(|update| ACCESS_CONTROL_KINDS.iter().any(|(kind, _)| *kind == update.id.kind()))
 }
 
 /// The newest events, folded as in `history`. Changes of access have their own section.

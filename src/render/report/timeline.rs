@@ -23,8 +23,8 @@ const MAX_LANES: usize = 60;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Lane {
     NotRecorded,
-    Leader,
-    Offline,
+    QuorumLeader,
+    OfflinePartitions,
     OutOfSync,
     AccessChanges,
     Broker(i32),
@@ -36,7 +36,7 @@ named! {
     enum BarSeverity {
         Up = "good" => "up",
         AccessChange = "change" => "change of access",
-        Planned = "planned" => "shut down or starting",
+        PlannedDowntime = "planned" => "shut down or starting",
         Degraded = "warning" => "replicas out of sync",
         Unknown = "unknown" => "unknown",
         Failed = "error" => "down, offline or no leader",
@@ -96,14 +96,14 @@ impl Timeline {
         let mut lanes: BTreeMap<Lane, Vec<LaneInterval>> = BTreeMap::new();
         for interval in &history.intervals {
             let (lane, severity) = match interval.kind {
-                IntervalKind::QuorumLeader { .. } => (Lane::Leader, BarSeverity::Up),
-                IntervalKind::NoQuorumLeader => (Lane::Leader, BarSeverity::Failed),
+                IntervalKind::QuorumLeader { .. } => (Lane::QuorumLeader, BarSeverity::Up),
+                IntervalKind::NoQuorumLeader => (Lane::QuorumLeader, BarSeverity::Failed),
                 IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), BarSeverity::Up),
                 IntervalKind::Broker { id, state: BrokerPhase::Down } => (Lane::Broker(id), BarSeverity::Failed),
-                IntervalKind::Broker { id, .. } => (Lane::Broker(id), BarSeverity::Planned),
-                IntervalKind::Offline { .. } => (Lane::Offline, BarSeverity::Failed),
+                IntervalKind::Broker { id, .. } => (Lane::Broker(id), BarSeverity::PlannedDowntime),
+                IntervalKind::PartitionsOffline { .. } => (Lane::OfflinePartitions, BarSeverity::Failed),
                 IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
-                IntervalKind::Unknown => (Lane::NotRecorded, BarSeverity::Unknown),
+                IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
             let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
             let span = LaneInterval {
@@ -132,7 +132,7 @@ impl Timeline {
         }
         for event in history.expanded_events().into_iter().filter(|event| is_access_change(event)) {
             let interval = Interval {
-                kind: IntervalKind::Unknown,
+                kind: IntervalKind::ClusterStateUnknown,
                 start: event.start,
                 end: event.start,
                 began_before_log: false,
@@ -222,7 +222,7 @@ impl Timeline {
             }
         }
         // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.
-        let outages = bars.range(BarSeverity::Planned..).flat_map(|(_, bars)| bars);
+        let outages = bars.range(BarSeverity::PlannedDowntime..).flat_map(|(_, bars)| bars);
         let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.left, bar.right)).collect();
         let mut labels = Vec::new();
         for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
@@ -242,8 +242,8 @@ impl Timeline {
         }
         let name = match lane {
             Lane::NotRecorded => "Not recorded".to_owned(),
-            Lane::Leader => "Quorum leader".to_owned(),
-            Lane::Offline => "Partitions offline".to_owned(),
+            Lane::QuorumLeader => "Quorum leader".to_owned(),
+            Lane::OfflinePartitions => "Partitions offline".to_owned(),
             Lane::OutOfSync => "Out of sync".to_owned(),
             Lane::AccessChanges => "Access changes".to_owned(),
             Lane::Broker(id) => format!("Broker {id}"),

@@ -1,7 +1,7 @@
 //! Indexes an archive's members when it is opened.
 
 use super::member::DeferredMember;
-use super::retain::{Chunk, RetainDecision, TOPIC_DATA_REASON};
+use super::retain::{Chunk, RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE};
 use super::tar::{self, TarEntryKind, TarInput, TarReader};
 use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_member_path, zip};
 use crate::source::{Bytes, fill_until_error};
@@ -70,7 +70,7 @@ impl Archive {
                 TarEntryKind::File
                     if entry.size > MAX_ALWAYS_RETAINED_SIZE && data_partition.as_deref() == Some(dir) =>
                 {
-                    MemberData::Unreadable(TOPIC_DATA_REASON.into())
+                    MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into())
                 }
                 TarEntryKind::File => match contents.filter(|_| entry.sparse_regions.is_none()) {
                     Some(contents) => borrow_member(contents, &entry),
@@ -82,7 +82,7 @@ impl Archive {
                                 self.budget.add(retained.charged_bytes);
                                 self.discard_topic_data(dir);
                                 data_partition = Some(dir.to_owned());
-                                MemberData::Unreadable(TOPIC_DATA_REASON.into())
+                                MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into())
                             }
                             Ok(retained) if retained.decision == RetainDecision::Unrelated => {
                                 self.budget.add(retained.charged_bytes);
@@ -121,7 +121,7 @@ impl Archive {
     /// Frees the files that were kept before the directory turned out to be a data partition.
     fn discard_topic_data(&mut self, dir: &Path) {
         for (_, member) in self.members_in(dir).filter(|(_, member)| member.size > MAX_ALWAYS_RETAINED_SIZE) {
-            member.data = MemberData::Unreadable(TOPIC_DATA_REASON.into());
+            member.data = MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into());
         }
     }
 
@@ -212,10 +212,10 @@ impl Archive {
             }
             let (size, data) = match entry.data {
                 Ok(stored) => {
-                    let size = if stored.is_deflated { entry.size } else { stored.range.len() as u64 };
+                    let size = if stored.is_deflated { entry.uncompressed_size } else { stored.range.len() as u64 };
                     (size, MemberData::Deferred(Arc::new(DeferredMember::new(Arc::clone(contents), stored))))
                 }
-                Err(reason) => (entry.size, MemberData::Unreadable(reason.into())),
+                Err(reason) => (entry.uncompressed_size, MemberData::Unreadable(reason.into())),
             };
             self.try_add_member(name, size, data, None)
         });

@@ -12,7 +12,7 @@ type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 /// A zip member, or an old snapshot from a stream that was compressed to save memory.
 #[derive(Debug)]
 pub(super) struct DeferredMember {
-    container: Arc<Bytes>,
+    stored_bytes: Arc<Bytes>,
     pub(super) data_location: zip::DataLocation,
     /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
     tail: Box<[u8]>,
@@ -21,7 +21,7 @@ pub(super) struct DeferredMember {
 
 impl DeferredMember {
     pub(super) fn new(container: Arc<Bytes>, raw: zip::DataLocation) -> Self {
-        Self { container, data_location: raw, tail: [].into(), decompressed: OnceLock::new() }
+        Self { stored_bytes: container, data_location: raw, tail: [].into(), decompressed: OnceLock::new() }
     }
 
     /// Compresses bytes that are unlikely to be needed.
@@ -39,7 +39,7 @@ impl DeferredMember {
             if !budget.try_take(size) {
                 return Err(OVER_LIMIT_REASON.into());
             }
-            let (bytes, damage) = self.data_location.decompress(&self.container, size, size);
+            let (bytes, damage) = self.data_location.decompress(&self.stored_bytes, size, size);
             budget.add(size.saturating_sub(bytes.len() as u64));
             Ok((Arc::new(Bytes::Owned(bytes.into())), damage.map(Into::into)))
         });
@@ -50,25 +50,25 @@ impl DeferredMember {
 }
 
 impl Archive {
-    /// Returns a member's bytes and any damage. With `limit`, only that many leading bytes are needed.
-    pub(crate) fn read_member(&self, path: &Path, limit: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
+    /// Returns a member's bytes and any damage. With `prefix_len`, only that many leading bytes are needed.
+    pub(crate) fn read_member(&self, path: &Path, prefix_len: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
         let member = self.member(path).ok_or(io::ErrorKind::NotFound)?;
         let content = match &member.data {
             MemberData::Plain { buffer, range, damage } => {
                 Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))
             }
             MemberData::Deferred(deferred) if !deferred.data_location.is_deflated => {
-                let bytes = Bytes::Slice(Arc::clone(&deferred.container), deferred.data_location.range.clone());
-                let damage = match limit {
+                let bytes = Bytes::Slice(Arc::clone(&deferred.stored_bytes), deferred.data_location.range.clone());
+                let damage = match prefix_len {
                     None => deferred.data_location.describe_crc_mismatch(&bytes).map(Into::into),
                     Some(_) => None,
                 };
                 Ok((bytes, damage))
             }
-            MemberData::Deferred(deferred) => match limit.filter(|limit| *limit < member.size) {
+            MemberData::Deferred(deferred) => match prefix_len.filter(|limit| *limit < member.size) {
                 Some(limit) if !self.member_probe_budget.try_take(limit) => Err(OVER_LIMIT_REASON.into()),
                 Some(limit) => {
-                    let (bytes, _) = deferred.data_location.decompress(&deferred.container, member.size, limit);
+                    let (bytes, _) = deferred.data_location.decompress(&deferred.stored_bytes, member.size, limit);
                     Ok((Bytes::Owned(bytes.into()), None))
                 }
                 None => deferred.decompress_all(member.size, &self.budget),

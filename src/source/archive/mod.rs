@@ -21,7 +21,7 @@ use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use compressed::{Compression, Decompressor};
 use member::DeferredMember;
-pub(crate) use retain::{RetainDecision, TOPIC_DATA_REASON};
+pub(crate) use retain::{RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE};
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
@@ -29,7 +29,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use tar::{CountingReader, TarReader};
 
-/// The archive bytes covered by [`ArchiveOptions::decompression_budget`]: 1 MiB.
+/// The archive bytes covered by [`ArchiveOptions::initial_memory_budget`]: 1 MiB.
 const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
 /// Budget added per further archive byte. Metadata compresses about tenfold.
 const BUDGET_PER_INPUT_BYTE: u64 = 128;
@@ -57,10 +57,10 @@ pub(crate) struct Archive {
     defects: Defects,
     /// The memory budget for everything derived from its contents.
     pub(super) budget: MemoryBudget,
-    credited_input_bytes: u64,
+    input_bytes_in_budget: u64,
     /// The remaining budget for probing deflated members.
     member_probe_budget: MemoryBudget,
-    retain_policy: fn(&Path, &[u8]) -> RetainDecision,
+    keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
 }
 
 /// How an archive is read.
@@ -69,9 +69,9 @@ pub(crate) struct ArchiveOptions {
     /// Whether a large archive is mapped instead of read.
     pub(crate) mmap: bool,
     /// The decompression budget in bytes for its first 1 MiB.
-    pub(crate) decompression_budget: u64,
+    pub(crate) initial_memory_budget: u64,
     /// Decides from its path and first bytes whether to keep a streamed member.
-    pub(crate) retain_policy: fn(&Path, &[u8]) -> RetainDecision,
+    pub(crate) keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
 }
 
 /// Who owns a file, and its Unix permission bits.
@@ -159,10 +159,10 @@ impl Archive {
             members: BTreeMap::new(),
             explicit_dirs: BTreeMap::new(),
             defects: Defects::default(),
-            budget: MemoryBudget::new(options.decompression_budget),
-            credited_input_bytes: INPUT_BYTES_IN_INITIAL_BUDGET,
+            budget: MemoryBudget::new(options.initial_memory_budget),
+            input_bytes_in_budget: INPUT_BYTES_IN_INITIAL_BUDGET,
             member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
-            retain_policy: options.retain_policy,
+            keep_member_policy: options.keep_member_policy,
         }
     }
 
@@ -224,21 +224,21 @@ impl Archive {
         // It may be cut within the comment.
         let rest = head.get(GZIP_HEADER_BYTES..).unwrap_or_default();
         if self.format != ArchiveFormat::PipedFile && rest.iter().zip(BUNDLE_COMMENT).all(|(a, b)| a == b) {
-            (self.is_bundle, self.credited_input_bytes) = (true, 0);
+            (self.is_bundle, self.input_bytes_in_budget) = (true, 0);
         }
     }
 
     /// Grows the budgets, given the total archive bytes read so far.
-    fn grow_budgets(&mut self, read: u64) {
-        let more = read.saturating_sub(self.credited_input_bytes);
-        self.credited_input_bytes = self.credited_input_bytes.saturating_add(more);
+    fn grow_budgets(&mut self, total_input_bytes: u64) {
+        let more = total_input_bytes.saturating_sub(self.input_bytes_in_budget);
+        self.input_bytes_in_budget = self.input_bytes_in_budget.saturating_add(more);
         self.budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         self.member_probe_budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
     }
 
     /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps the budget at 8 GiB.
-    fn grow_budgets_capped(&mut self, read: u64) {
-        self.grow_budgets(read.min(64 << 20));
+    fn grow_budgets_capped(&mut self, total_input_bytes: u64) {
+        self.grow_budgets(total_input_bytes.min(64 << 20));
     }
 
     /// The archive file.

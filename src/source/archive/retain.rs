@@ -19,7 +19,7 @@ pub(crate) enum RetainDecision {
 }
 
 /// Why the data of a topic cannot be read.
-pub(crate) const TOPIC_DATA_REASON: &str = "it holds a topic's data";
+pub(crate) const TOPIC_DATA_SKIPPED_MESSAGE: &str = "it holds a topic's data";
 
 /// A part of a file.
 pub(super) struct Chunk<'a> {
@@ -96,7 +96,7 @@ impl Archive {
                 decision = if next_check > MAX_CLASSIFY_BYTES {
                     RetainDecision::Retain
                 } else {
-                    (self.retain_policy)(name, buffer.bytes())
+                    (self.keep_member_policy)(name, buffer.bytes())
                 };
                 next_check = next_check.saturating_mul(2);
             }
@@ -107,7 +107,9 @@ impl Archive {
         }
         let content = buffer.bytes();
         // Keep other small files, since they may still be needed.
-        if decision == RetainDecision::Undecided && (self.retain_policy)(name, content) == RetainDecision::TopicData {
+        if decision == RetainDecision::Undecided
+            && (self.keep_member_policy)(name, content) == RetainDecision::TopicData
+        {
             decision = RetainDecision::TopicData;
         }
         let bytes =

@@ -186,11 +186,11 @@ impl<S: TarInput> TarReader<S> {
         }
     }
 
-    /// Expects `content` bytes next, padded to a whole block.
-    fn expect_content(&mut self, content: u64) {
-        self.unread_content = content;
-        let blocks = content.div_ceil(BLOCK_SIZE);
-        self.padding = blocks.saturating_mul(BLOCK_SIZE).saturating_sub(content);
+    /// Expects `content_bytes` bytes next, padded to a whole block.
+    fn expect_content(&mut self, content_bytes: u64) {
+        self.unread_content = content_bytes;
+        let blocks = content_bytes.div_ceil(BLOCK_SIZE);
+        self.padding = blocks.saturating_mul(BLOCK_SIZE).saturating_sub(content_bytes);
     }
 
     /// Reads an extended header; `None` if it is too long.
@@ -433,7 +433,7 @@ impl<S: TarInput> Read for TarReader<S> {
 }
 
 /// Accepts a sparse map if its regions are ascending, in bounds, and add up to the stored size.
-fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64, u64)>, stored: u64) {
+fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64, u64)>, stored_bytes: u64) {
     let mut end = Some(0u64);
     let mut sum = 0u64;
     for &(offset, length) in &regions {
@@ -441,7 +441,7 @@ fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64
         sum = sum.saturating_add(length);
     }
     match (size, end) {
-        (Some(size), Some(end)) if end <= size && sum == stored => {
+        (Some(size), Some(end)) if end <= size && sum == stored_bytes => {
             entry.size = size;
             entry.sparse_regions = Some(regions);
         }

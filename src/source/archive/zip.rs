@@ -12,7 +12,7 @@ pub(super) struct ZipEntry {
     /// Its path as stored in the zip. That of a directory ends in a slash.
     pub(super) name: String,
     /// The file size in bytes.
-    pub(super) size: u64,
+    pub(super) uncompressed_size: u64,
     /// Its stored data, or why it is unreadable.
     pub(super) data: Result<DataLocation, String>,
 }
@@ -60,8 +60,11 @@ pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> 
                 Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
         };
-        let entry =
-            ZipEntry { name: decode_name(header.file_path().as_bytes()), size: header.uncompressed_size_hint(), data };
+        let entry = ZipEntry {
+            name: decode_name(header.file_path().as_bytes()),
+            uncompressed_size: header.uncompressed_size_hint(),
+            data,
+        };
         if !consume(entry) {
             return Ok(());
         }
@@ -87,10 +90,10 @@ impl DataLocation {
     }
 
     /// Decompresses at most `limit` bytes, and describes any damage.
-    pub(super) fn decompress(&self, bytes: &[u8], size: u64, limit: u64) -> (Vec<u8>, Option<String>) {
+    pub(super) fn decompress(&self, bytes: &[u8], declared_size: u64, limit: u64) -> (Vec<u8>, Option<String>) {
         let mut out = Vec::new();
         let stored = bytes.get(self.range.clone()).unwrap_or_default();
-        let max_size = size.min(limit);
+        let max_size = declared_size.min(limit);
         let reserve = usize::try_from(max_size).unwrap_or(usize::MAX);
         // Deflate expands at most about a thousandfold, so do not preallocate for a larger declared size.
         if reserve <= stored.len().saturating_mul(1100) && out.try_reserve_exact(reserve).is_err() {
@@ -102,9 +105,9 @@ impl DataLocation {
         let damage = match read {
             Err(error) => Some(format!("it cannot be decompressed ({error})")),
             // Only the beginning was wanted.
-            Ok(_) if limit < size => None,
-            Ok(_) if got < size => {
-                let missing = size.saturating_sub(got);
+            Ok(_) if limit < declared_size => None,
+            Ok(_) if got < declared_size => {
+                let missing = declared_size.saturating_sub(got);
                 Some(format!("it expands to {missing} bytes less than declared"))
             }
             Ok(_) if decoder.read(&mut [0]).is_ok_and(|n| n > 0) => {

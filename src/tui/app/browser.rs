@@ -274,7 +274,7 @@ impl Browser {
         let mut others =
             (1..count).map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
         screen.active_panel = others
-            .find(|index| !skips_empty || screen.panels[*index].content_height() > 0)
+            .find(|index| !skips_empty || screen.panels[*index].unfiltered_height() > 0)
             .unwrap_or(screen.active_panel);
     }
 
@@ -406,15 +406,17 @@ impl Browser {
             Command::ShowInTree => {
                 return self.go(self.selected_node().map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
             }
-            Command::Configs => match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
-                Some(view) => {
-                    self.push_view(view);
-                    return None;
+            Command::ShowConfigs => {
+                match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
+                    Some(view) => {
+                        self.push_view(view);
+                        return None;
+                    }
+                    None => return Some("select a broker or a topic first".to_owned()),
                 }
-                None => return Some("select a broker or a topic first".to_owned()),
-            },
+            }
             // A row without details of its own leads to where they are.
-            Command::Details if self.detail.is_none() && self.active_view().list().len() > 0 => {
+            Command::Details if self.detail.is_none() && self.active_view().list_cursor().len() > 0 => {
                 let (view, ctx) = self.active_view_mut();
                 let response = view.handle(Command::Open, ctx, 1);
                 return self.apply_response(response);
@@ -453,12 +455,12 @@ impl Browser {
         } else {
             commands.extend((screen.panels.len() > 1).then_some(Command::CycleFocus { forward: true }));
             commands.extend(view.filter().map(|_| Command::Filter));
-            commands.extend(view.commands());
+            commands.extend(view.own_commands());
         }
         commands.extend((!self.time_travel.log_position.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ScreenId::Overview) {
-            commands.extend((self.ctx.input.copies.len() > 1).then_some(Command::NextLogCopy));
-            commands.extend(self.ctx.has_timeline().then_some(Command::LastHealthy));
+            commands.extend((self.ctx.input.copies_if_several.len() > 1).then_some(Command::NextLogCopy));
+            commands.extend(self.ctx.has_log_history().then_some(Command::LastHealthy));
         }
         if self.time_travel.shows_time_bar {
             commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
@@ -482,8 +484,8 @@ impl Browser {
     pub(crate) fn layout(&self, size: (u16, u16)) -> Option<Layout> {
         let screen = self.screen();
         let mut request = LayoutRequest {
-            panel_lines: screen.panels.iter().map(|view| view.content_height()).collect(),
-            filler_lines: self.filler_panels().iter().map(|view| view.content_height()).collect(),
+            panel_lines: screen.panels.iter().map(|view| view.unfiltered_height()).collect(),
+            filler_lines: self.filler_panels().iter().map(|view| view.unfiltered_height()).collect(),
             detail_lines: screen.peak_detail_lines,
             active_panel: screen.active_panel,
             is_overview: self.shows_main_screen(ScreenId::Overview),
@@ -509,7 +511,7 @@ impl Browser {
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
-        let reads_all = matches!(&*command, "info" | "audit" | "compare") || ctx.input.copies.is_empty();
+        let reads_all = matches!(&*command, "info" | "audit" | "compare") || ctx.input.copies_if_several.is_empty();
         let open_copy = [ctx.state.image().log().path().to_owned()];
         let paths = if reads_all && !ctx.input.paths.is_empty() { ctx.input.paths.as_slice() } else { &open_copy };
         // The kind of a list, and the old side of a diff, come before PATH.

@@ -116,7 +116,7 @@ pub(super) struct Model {
     pub(super) size: (u16, u16),
     pub(super) settings: Settings,
     /// Whether files are read while others are on the screen.
-    pub(super) is_reloading: bool,
+    pub(super) is_loading_in_background: bool,
     /// What is found for a line at `:`.
     pub(super) prompt_search: PromptSearch,
     /// What was copied, escaped.
@@ -140,7 +140,7 @@ impl Model {
             status_message: None,
             size,
             settings,
-            is_reloading: false,
+            is_loading_in_background: false,
             prompt_search: PromptSearch::default(),
             copied_texts: Vec::new(),
             prompt_history: Vec::new(),
@@ -275,7 +275,7 @@ impl Model {
     /// Asks for files to be read, unless some are being read already.
     pub(super) fn request_load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
         self.status_message = Some("reading …".to_owned());
-        (!std::mem::replace(&mut self.is_reloading, true)).then_some(Effect::Load { paths, copy })
+        (!std::mem::replace(&mut self.is_loading_in_background, true)).then_some(Effect::Load { paths, copy })
     }
 
     fn load_requested_log_copy(&mut self) -> Option<Effect> {
@@ -285,7 +285,7 @@ impl Model {
     }
 
     fn on_loaded(&mut self, result: Result<LoadedState, String>) {
-        self.is_reloading = false;
+        self.is_loading_in_background = false;
         let loaded = match result {
             Ok(loaded) => loaded,
             Err(reason) => return self.status_message = Some(escape(&reason).into_owned()),
@@ -367,7 +367,7 @@ impl Model {
                 *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned())
             }
             Command::ToggleMark => *message = Some(browser.toggle_mark().to_owned()),
-            Command::Diff if !browser.active_view().commands().contains(&command) => {
+            Command::Diff if !browser.active_view().own_commands().contains(&command) => {
                 browser.show_main_screen(ScreenId::Changes)
             }
             Command::Back | Command::Close if browser.time_travel.try_cancel_travel() => {}
@@ -384,7 +384,7 @@ impl Model {
             Command::Reload | Command::NextLogCopy => {
                 let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextLogCopy);
                 let index = browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
-                let copy = index.and_then(|index| input.copies.iter().cycle().nth(index));
+                let copy = index.and_then(|index| input.copies_if_several.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
                     return self.request_load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
                 }
@@ -406,7 +406,7 @@ impl Model {
             | Command::Bytes
             | Command::History
             | Command::GoToRecord
-            | Command::Configs
+            | Command::ShowConfigs
             | Command::ShowInTree => {
                 *message = browser.handle_object_command(command);
             }
@@ -493,7 +493,7 @@ impl Model {
         } else {
             let (views, _) = browser.views_mut();
             let (view, area) = views.zip(layout.panel_slots()).find(|(_, area)| area.contains(position))?;
-            view.list_mut().scroll(by, content_size(area).1);
+            view.list_cursor_mut().scroll(by, content_size(area).1);
         }
         Some(())
     }
@@ -504,6 +504,6 @@ fn needs_rows(command: Command) -> bool {
     use Command as C;
     line_delta(command, 1).is_some()
         || matches!(command, C::Left | C::Right | C::NextMatch | C::PreviousMatch | C::ToggleFold | C::Open | C::Diff)
-        || matches!(command, C::Details | C::History | C::GoToRecord | C::Bytes | C::Configs | C::ShowInTree)
+        || matches!(command, C::Details | C::History | C::GoToRecord | C::Bytes | C::ShowConfigs | C::ShowInTree)
         || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine)
 }

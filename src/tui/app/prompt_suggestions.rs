@@ -117,7 +117,7 @@ fn describe_record(record: RecordRef, ctx: &Context) -> (String, String) {
     let log = ctx.state.image().log();
     let texts = with_record(log, record, &names, |record| {
         (
-            format!("offset {}", record.log_offset()),
+            format!("offset {}", record.origin_offset()),
             format!("{} {}", record_type_label(record), escape(&record.subject().name())),
         )
     });

@@ -23,7 +23,7 @@ pub(crate) struct LoadedState {
     pub(crate) state: Arc<State>,
     pub(crate) log_position: LogPosition,
     /// The nodes that the last step to it changed, and those above them.
-    pub(crate) changed_nodes: Arc<HashSet<Node>>,
+    pub(crate) step_changes: Arc<HashSet<Node>>,
     /// A mark that was set on the way.
     pub(crate) mark: Option<MarkedState>,
     pub(crate) message: Option<&'static str>,
@@ -40,7 +40,7 @@ impl LoadedState {
     pub(crate) fn new(state: Arc<State>) -> Self {
         let log_position = LogPosition::end_of(&state);
         let (changed_nodes, mark, message, diagnosis, input, event_history) = Default::default();
-        Self { state, log_position, changed_nodes, mark, message, diagnosis, input, event_history }
+        Self { state, log_position, step_changes: changed_nodes, mark, message, diagnosis, input, event_history }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -51,14 +51,18 @@ impl LoadedState {
         progress: &TaskProgress,
     ) -> Result<Self, Error> {
         let (input, point) = Inputs::open(paths, copy, options, progress)?;
-        Ok(Self { input: Some(Arc::new(input)), changed_nodes: Arc::default(), ..Self::from_point(point) })
+        Ok(Self { input: Some(Arc::new(input)), step_changes: Arc::default(), ..Self::from_point(point) })
     }
 
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
         let changes = &point.last_step_changes.first_changes;
         let changed_nodes = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes_and_ancestors(changes));
-        Self { log_position: LogPosition::from_point(&point), changed_nodes, ..Self::new(Arc::new(point.state)) }
+        Self {
+            log_position: LogPosition::from_point(&point),
+            step_changes: changed_nodes,
+            ..Self::new(Arc::new(point.state))
+        }
     }
 }
 
@@ -91,7 +95,7 @@ pub(crate) struct Context {
     /// The position of the state in the log.
     pub(crate) log_position: LogPosition,
     /// The nodes that the last step changed, and those above them.
-    pub(crate) changed_nodes: Arc<HashSet<Node>>,
+    pub(crate) step_changes: Arc<HashSet<Node>>,
     /// The point in time that diffs compare with.
     pub(crate) mark: Option<MarkedState>,
     /// Grows whenever a background result is added, so that views can catch up.
@@ -104,7 +108,9 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, log_position, changed_nodes, mark, diagnosis, input, event_history, .. } = loaded;
+        let LoadedState {
+            state, log_position, step_changes: changed_nodes, mark, diagnosis, input, event_history, ..
+        } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -115,7 +121,7 @@ impl Context {
             diagnosis,
             executor: settings.executor.clone(),
             log_position,
-            changed_nodes,
+            step_changes: changed_nodes,
             mark,
             results_revision: 0,
             tables: Arc::default(),
@@ -125,9 +131,18 @@ impl Context {
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, log_position, changed_nodes, mark, diagnosis, .. } = loaded;
+        let LoadedState { state, log_position, step_changes: changed_nodes, mark, diagnosis, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self { state, log_position, changed_nodes, mark, diagnosis, tables: Arc::default(), derived, ..self.clone() }
+        Self {
+            state,
+            log_position,
+            step_changes: changed_nodes,
+            mark,
+            diagnosis,
+            tables: Arc::default(),
+            derived,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
@@ -149,9 +164,9 @@ impl Context {
     }
 
     /// False if there is only a snapshot.
-    pub(crate) fn has_timeline(&self) -> bool {
+    pub(crate) fn has_log_history(&self) -> bool {
         let log = self.state.image().log();
-        let may_have_events = || !log.segments().is_empty() || log.may_have_older_history();
+        let may_have_events = || !log.segments().is_empty() || log.may_have_unread_history();
         self.event_history.as_ref().map_or_else(may_have_events, |events| events.log_range.is_some())
     }
 
@@ -164,7 +179,7 @@ impl Context {
     /// The position of the open copy in [`Inputs::copies`].
     pub(crate) fn current_copy_index(&self) -> Option<usize> {
         let path = self.state.image().log().path();
-        self.input.copies.iter().position(|copy| copy.path == path)
+        self.input.copies_if_several.iter().position(|copy| copy.path == path)
     }
 
     pub(crate) fn tree(&self) -> Tree<'_> {
@@ -194,7 +209,7 @@ impl Context {
     }
 
     /// The past of the nodes; see [`Context::with_derived_state`].
-    pub(crate) fn node_history(&self, progress: &TaskProgress) -> Option<&NodeHistory> {
+    pub(crate) fn kafka_node_history(&self, progress: &TaskProgress) -> Option<&NodeHistory> {
         self.with_derived_state(progress, |derived| derived.node_history())
     }
 

@@ -8,7 +8,7 @@ use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::plan::{Assessment, assess};
 use crate::render::{
-    Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_rows, partition_filter_for, step_rows,
+    Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows, partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 
@@ -23,7 +23,7 @@ pub(crate) struct DiagnosisSummary {
     /// Whether the cluster was shut down, so that offline partitions are expected.
     pub(crate) is_cluster_stopped: bool,
     /// Whether the state lacks records that could not be decoded.
-    pub(crate) is_state_incomplete: bool,
+    pub(crate) lacks_newer_kafka_records: bool,
 }
 
 #[derive(Debug)]
@@ -50,7 +50,7 @@ impl DiagnosisSummary {
             .chain(not_seen);
         let causes = assessment.diagnosis.causes.iter().enumerate();
         Some(Self {
-            is_state_incomplete: incomplete.is_some(),
+            lacks_newer_kafka_records: incomplete.is_some(),
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
             next_step: assessment.next_step().unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
@@ -74,10 +74,10 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     let condition = partition_filter_for(problem.code);
     rows.extend(condition.map(|condition| Row::new("all of them", "as a table").with_link(format!("?{condition}"))));
     rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
-    if plan.has_only_fixes() || !cause.needs_action() {
+    if plan.has_only_advice_steps() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));
     } else {
-        rows.extend(loss_rows(assessment));
+        rows.extend(loss_on_start_rows(assessment));
         rows.extend(step_rows(assessment, &|own| own == index));
     }
     rows.extend(find_rule(problem.code).map(|rule| Row::new("means", rule.meaning)));

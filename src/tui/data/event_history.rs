@@ -49,7 +49,7 @@ impl EventHistory {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
     pub(crate) fn load(state: &State, secrets: Secrets, progress: &TaskProgress) -> Option<Self> {
         let own = state.image().log();
-        if own.segments().is_empty() && !own.may_have_older_history() {
+        if own.segments().is_empty() && !own.may_have_unread_history() {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.

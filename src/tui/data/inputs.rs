@@ -34,7 +34,7 @@ pub(crate) struct Inputs {
     /// As the user gave them.
     pub(crate) paths: Vec<PathBuf>,
     /// The copies below them, newest first; empty if there is only one.
-    pub(crate) copies: Vec<LogCopy>,
+    pub(crate) copies_if_several: Vec<LogCopy>,
     /// The `server.properties` files that were given or found beside the nodes.
     pub(crate) server_properties: Vec<ServerProperties>,
     pub(crate) options: ReadOptions,
@@ -90,7 +90,7 @@ impl Inputs {
             .extend(found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)));
         let (timeline, preloaded_cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
         let (paths, options) = (paths.to_vec(), options.clone());
-        Ok((Self { paths, copies, server_properties, options, timeline, preloaded_cluster }, point))
+        Ok((Self { paths, copies_if_several: copies, server_properties, options, timeline, preloaded_cluster }, point))
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.

@@ -29,7 +29,7 @@ pub(crate) enum Destination {
 /// The result of a move, or of polling a followed log. Messages are escaped.
 pub(crate) enum StateUpdate {
     /// Another state. If the log was truncated or replaced, also the offsets that it has now.
-    Changed { loaded: Box<LoadedState>, replaced_log_range: Option<(Offset, Offset)> },
+    Changed { loaded: Box<LoadedState>, range_after_log_replaced: Option<(Offset, Offset)> },
     /// Only NoOp records were added.
     NoOpsOnly(Arc<State>, LogPosition),
     /// The followed log cannot be read, perhaps because it is being replaced, or it can be read again.
@@ -40,7 +40,7 @@ pub(crate) enum StateUpdate {
 
 impl StateUpdate {
     fn changed(loaded: LoadedState) -> Self {
-        Self::Changed { loaded: Box::new(loaded), replaced_log_range: None }
+        Self::Changed { loaded: Box::new(loaded), range_after_log_replaced: None }
     }
 }
 
@@ -59,7 +59,7 @@ pub(crate) struct TimeTravel {
     pub(crate) log_position: LogPosition,
     /// The offsets that the bar spans.
     pub(crate) offset_range: (Offset, Offset),
-    /// What was asked for since `moment`.
+    /// What was asked for since the state on the screen.
     pending_moves: Vec<Destination>,
     travel_task: Option<Task<StateUpdate>>,
     /// Whether it is on the screen: since the first move.
@@ -118,7 +118,7 @@ impl TimeTravel {
             take_if_finished(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
         self.pending_moves.clear();
         match &update {
-            StateUpdate::Changed { loaded, replaced_log_range } => {
+            StateUpdate::Changed { loaded, range_after_log_replaced: replaced_log_range } => {
                 (self.log_position, self.offset_range) =
                     (loaded.log_position.clone(), replaced_log_range.unwrap_or(self.offset_range))
             }
@@ -133,7 +133,7 @@ impl TimeTravel {
             following.was_readable = !matches!(update, StateUpdate::ReadabilityChanged { is_readable: false, .. });
             match update {
                 // Offsets of the old log no longer apply.
-                StateUpdate::Changed { replaced_log_range: Some(_), .. } => {
+                StateUpdate::Changed { range_after_log_replaced: Some(_), .. } => {
                     (following.start_offset, following.change_count) = (self.log_position.offset, 0)
                 }
                 // Records that existed before following began are not new.
@@ -212,7 +212,7 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
                 "the log begins with a snapshot that the node fetched"
             });
             let loaded = LoadedState { message, ..LoadedState::from_point(point) };
-            Some(StateUpdate::Changed { loaded: Box::new(loaded), replaced_log_range: Some(offset_range) })
+            Some(StateUpdate::Changed { loaded: Box::new(loaded), range_after_log_replaced: Some(offset_range) })
         }
         (Some((point, None)), _) if at_end && point.last_step_changes.total == 0 => {
             let log_position = LogPosition::from_point(&point);

@@ -31,7 +31,7 @@ const BYTES_PER_LINE_OPTIONS: [usize; 3] = [16, 8, 4];
 const COLUMN_GAP: usize = 2;
 
 /// Larger records are not decoded, to keep the browser responsive.
-const MAX_DECODED_BYTES: u32 = 1 << 18;
+const MAX_DECODED_RECORD_SIZE: u32 = 1 << 18;
 
 #[derive(Clone, Debug)]
 struct DecodedField {
@@ -71,14 +71,14 @@ impl HexView {
     pub(super) fn load(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Self> {
         let log = state.image().log();
         let (batch, found) = (log.batch_of_record(record_ref)?, log.record(record_ref)?);
-        if found.length > MAX_DECODED_BYTES {
+        if found.length > MAX_DECODED_RECORD_SIZE {
             return None;
         }
         let parts = record_fields(&batch, &found, secrets == Secrets::Revealed);
         let start = record_ref.position().0;
         let mut bytes: Vec<Option<u8>> = batch.record_bytes(&found).iter().copied().map(Some).collect();
         // Start at the payload, not the frame.
-        let first = parts.iter().position(|part| part.path.starts_with("data.")).unwrap_or(0);
+        let first = parts.iter().position(|part| part.field_path.starts_with("data.")).unwrap_or(0);
         let mut fields = Vec::with_capacity(parts.len());
         for part in parts {
             let from = usize::try_from(part.position.saturating_sub(start)).unwrap_or(usize::MAX);
@@ -89,7 +89,7 @@ impl HexView {
             }
 
             fields.push(DecodedField {
-                name: escape(part.path.strip_prefix("data.").unwrap_or(&part.path)).into_owned(),
+                name: escape(part.field_path.strip_prefix("data.").unwrap_or(&part.field_path)).into_owned(),
                 value: if is_secret { REDACTED.to_owned() } else { part.value_text },
                 span,
                 has_children: part.has_children,
@@ -230,14 +230,14 @@ impl HexView {
 pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
     let log = state.image().log();
     let record = log.record(record_ref)?;
-    if record.length > MAX_DECODED_BYTES {
+    if record.length > MAX_DECODED_RECORD_SIZE {
         return Some(Fields::new().with("bytes", Value::Size(record.length.into())));
     }
     let parts = record_fields(&log.batch_of_record(record_ref)?, &record, secrets == Secrets::Revealed);
     let mut facts = Fields::new();
-    let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.path.ends_with("(count)");
+    let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.field_path.ends_with("(count)");
     for part in parts.into_iter().filter(is_leaf) {
-        let Some(name) = part.path.strip_prefix("data.") else {
+        let Some(name) = part.field_path.strip_prefix("data.") else {
             continue;
         };
         match part.unredacted_bytes {

@@ -41,12 +41,12 @@ pub(super) struct DetailPane {
     current_section: Option<Section>,
     page_task: Option<Task<Page>>,
     /// Looks up in older records what the snapshot only knows as "before".
-    exact_times_task: Option<Task<(Page, Option<Offset>)>>,
+    pre_snapshot_lookup_task: Option<Task<(Page, Option<Offset>)>>,
     /// The offset of the record that set it, if that was found there.
     pub(super) exact_origin_offset: Option<Offset>,
     page_view: PageView,
     hex_view: Option<HexView>,
-    has_initial_selection: bool,
+    is_cursor_initialized: bool,
 }
 
 impl DetailPane {
@@ -66,11 +66,11 @@ impl DetailPane {
             origin_record,
             current_section: None,
             page_task: None,
-            exact_times_task: None,
+            pre_snapshot_lookup_task: None,
             exact_origin_offset: None,
             page_view: PageView::default(),
             hex_view: None,
-            has_initial_selection: false,
+            is_cursor_initialized: false,
         }
     }
 
@@ -125,7 +125,7 @@ impl DetailPane {
     }
 
     pub(super) fn is_busy(&self) -> bool {
-        self.page_task.is_some() || self.exact_times_task.is_some()
+        self.page_task.is_some() || self.pre_snapshot_lookup_task.is_some()
     }
 
     /// The first line on the screen, and how many there are.
@@ -136,28 +136,28 @@ impl DetailPane {
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
     pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
         if self.current_section.replace(section) != Some(section) {
-            (self.page_view, self.hex_view, self.page_task, self.has_initial_selection) =
+            (self.page_view, self.hex_view, self.page_task, self.is_cursor_initialized) =
                 (PageView::default(), None, None, false);
-            self.exact_times_task = None;
+            self.pre_snapshot_lookup_task = None;
             self.load(section, ctx);
         }
         if let Some(page) = take_if_finished(&mut self.page_task) {
             self.page_view = PageView::new(page);
             if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.selection, section)
-                && ctx.state.image().log().may_have_older_history()
+                && ctx.state.image().log().may_have_unread_history()
             {
                 let (node, all) = (node.clone(), section == Section::AllFields);
-                self.exact_times_task =
+                self.pre_snapshot_lookup_task =
                     ctx.spawn(move |ctx, progress| summary::describe_with_exact_times(&node, all, ctx, progress));
             }
         }
-        if let Some((page, set_at)) = take_if_finished(&mut self.exact_times_task) {
+        if let Some((page, set_at)) = take_if_finished(&mut self.pre_snapshot_lookup_task) {
             let list = self.page_view.list;
             (self.page_view, self.exact_origin_offset) = (PageView::new(page), set_at);
             self.page_view.list = list;
         }
         self.page_view.resize(size);
-        if self.page_task.is_none() && focused && !std::mem::replace(&mut self.has_initial_selection, true) {
+        if self.page_task.is_none() && focused && !std::mem::replace(&mut self.is_cursor_initialized, true) {
             self.page_view.select_first_link(size.1);
         }
         if let Some(bytes) = &mut self.hex_view {
@@ -216,7 +216,7 @@ impl DetailPane {
 
     /// A click, in columns and lines from the top left.
     pub(super) fn click(&mut self, position: (usize, usize), double: bool) -> Option<Response> {
-        self.has_initial_selection = true;
+        self.is_cursor_initialized = true;
         if let Some(bytes) = &mut self.hex_view {
             bytes.click(position);
             return None;

@@ -14,7 +14,7 @@ use crate::tui::views::overview::describe_broker_state;
 
 const MAX_LISTED_CHILDREN: usize = 100;
 
-/// `all` adds the empty and derived fields, and the position of the record.
+/// `shows_all_fields` adds the empty and derived fields, and the position of the record.
 pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Context) -> Page {
     let record = match selection {
         Selection::Custom(custom) => return custom.page.clone(),

@@ -46,7 +46,9 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
 fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
     if let Some(diagnosis) = &browser.ctx.diagnosis {
-        parts.extend(diagnosis.is_state_incomplete.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())));
+        parts.extend(
+            diagnosis.lacks_newer_kafka_records.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())),
+        );
         for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
             let (count, status) = (diagnosis.count(severity), Status::from(severity));
@@ -85,7 +87,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         ));
     }
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
-    let copies = ctx.input.copies.len();
+    let copies = ctx.input.copies_if_several.len();
     parts.extend(match ctx.current_copy_index() {
         Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
         Some(index) => {

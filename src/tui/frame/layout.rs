@@ -20,7 +20,7 @@ const MIN_HEIGHT_FOR_TABS: u16 = 16;
 /// The least height at which a panel is worth drawing, borders included.
 const MIN_PANEL_HEIGHT: u16 = 6;
 /// A panel that wants no more than this is completed before long lists grow.
-const MAX_SHORT_PANEL_HEIGHT: u16 = 14;
+const MAX_HEIGHT_GRANTED_FIRST: u16 = 14;
 
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -125,12 +125,13 @@ fn bordered_height(lines: usize) -> u16 {
 }
 
 /// Divides the body into the areas of the panels, the details and the fillers, given the heights that they want.
-fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
+fn split_body(body: Rect, panels_height: u16, fillers_height: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
     let details = bordered_height(request.detail_lines);
     let is_beside =
         matches!(request.detail_placement, DetailPlacement::Beside { min_width: from, .. } if body.width >= from);
-    let spare = body.height.saturating_sub(if is_beside { wanted.max(details) } else { wanted + details });
-    let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded { 0 } else { spare.min(filler_panels) };
+    let spare =
+        body.height.saturating_sub(if is_beside { panels_height.max(details) } else { panels_height + details });
+    let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded { 0 } else { spare.min(fillers_height) };
     let height = body.height - spare;
     let [body, spare] = [height, spare].map(take_rows(body));
     let panels = match request.detail_placement {
@@ -141,13 +142,13 @@ fn split_body(body: Rect, wanted: u16, filler_panels: u16, request: &LayoutReque
             return (panels, detail, spare);
         }
         _ if request.are_details_expanded && height < 3 * MIN_PANEL_HEIGHT => 0,
-        _ if request.are_details_expanded => wanted.min((height / 4).max(MIN_PANEL_HEIGHT)),
+        _ if request.are_details_expanded => panels_height.min((height / 4).max(MIN_PANEL_HEIGHT)),
         _ if details == 0 => height,
-        _ if wanted + details <= height => wanted,
+        _ if panels_height + details <= height => panels_height,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,
-        DetailPlacement::Below => wanted.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT)),
-        _ if height >= 5 * MIN_PANEL_HEIGHT => wanted.min(height - details.min(height / 3)),
-        _ if wanted + MIN_PANEL_HEIGHT <= height => wanted,
+        DetailPlacement::Below => panels_height.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT)),
+        _ if height >= 5 * MIN_PANEL_HEIGHT => panels_height.min(height - details.min(height / 3)),
+        _ if panels_height + MIN_PANEL_HEIGHT <= height => panels_height,
         _ => height,
     };
     let [panels, detail] = [panels, height - panels].map(take_rows(body));
@@ -200,15 +201,15 @@ fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     panels
 }
 
-/// Shares lines among rows that start at `minimum` each. The first in `order` gets up to `first` lines, and the others
-/// a useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
-fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, first_row_limit: u16, available: u16) -> Vec<u16> {
+/// Shares lines among rows that start at `minimum` each. The first in `order` gets up to `top_max_height` lines, and
+/// the others a useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
+fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, top_max_height: u16, available: u16) -> Vec<u16> {
     let mut heights = vec![minimum; wanted.len()];
     let grow = |heights: &mut [u16], row: usize, goal: u16| {
         let remaining = available.saturating_sub(heights.iter().sum());
         heights[row] += goal.min(wanted[row]).saturating_sub(heights[row]).min(remaining);
     };
-    order.iter().take(1).for_each(|row| grow(&mut heights, *row, first_row_limit.max(3)));
+    order.iter().take(1).for_each(|row| grow(&mut heights, *row, top_max_height.max(3)));
     for &row in &order {
         let useful = wanted[row].min(MIN_PANEL_HEIGHT - 1);
         if heights.iter().sum::<u16>() - heights[row] + useful <= available {
@@ -218,7 +219,7 @@ fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, first_row_l
     let shown: Vec<usize> = order.into_iter().filter(|row| heights[*row] > minimum).collect();
     shown
         .iter()
-        .filter(|row| wanted[**row] <= MAX_SHORT_PANEL_HEIGHT)
+        .filter(|row| wanted[**row] <= MAX_HEIGHT_GRANTED_FIRST)
         .for_each(|row| grow(&mut heights, *row, u16::MAX));
     for goal in 1..=available {
         shown.iter().for_each(|row| grow(&mut heights, *row, goal));

@@ -112,7 +112,7 @@ fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canva
         _ => {}
     }
     draw_border((title, &summary), path, focus == PaneFocus::Focused, area, buffer);
-    let (content, list) = (content_area(area), view.list());
+    let (content, list) = (content_area(area), view.list_cursor());
     if !content.is_empty() {
         view.draw(ctx, &mut Canvas { buffer, area: content, focus });
         draw_scrollbar(list.top(), list.len(), list.page_height(content.height.into()), area, buffer);

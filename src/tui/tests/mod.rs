@@ -77,7 +77,7 @@ fn browser(model: &Model) -> &Browser {
 
 /// The path of the selected object, the row it is on, the top row.
 fn selection(model: &Model) -> (&str, usize, usize) {
-    let list = browser(model).active_view().list();
+    let list = browser(model).active_view().list_cursor();
     (browser(model).detail.as_ref().map_or("", |detail| &detail.path), list.cursor(), list.top())
 }
 
@@ -196,7 +196,7 @@ fn overview_names_an_archive_that_cannot_be_read() {
 fn several_nodes_open_newest_copy_and_c_switches() {
     let cluster = "sample-snapshots/kafka-4.4.0-dynamic";
     let mut model = open_overview(cluster, (120, 40));
-    let copies = browser(&model).ctx.input.copies.clone();
+    let copies = browser(&model).ctx.input.copies_if_several.clone();
     assert_eq!((copies.len(), browser(&model).ctx.log_position.offset.0), (4, 235));
     keys(&mut model, ":copies<Enter>");
     line_with(&model, &["broker-1", "records"]);

@@ -87,7 +87,7 @@ impl<'w> ConfigLayerRenderer<'w> {
     /// None if canceled.
     pub(super) fn new(ctx: &'w Context, progress: &TaskProgress) -> Option<Self> {
         let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
-        Some(Self { configs, history: ctx.node_history(progress)?, ctx })
+        Some(Self { configs, history: ctx.kafka_node_history(progress)?, ctx })
     }
 
     /// A chain for each value, the rarest first.

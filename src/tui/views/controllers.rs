@@ -14,11 +14,11 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview: it has fewer columns, and Enter leads to the full one.
-pub(crate) fn open(is_brief: bool) -> Box<dyn View> {
+pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
     let mut columns = vec![Column::untruncated("id"), Column::untruncated("state"), Column::text("since")];
-    let more: &[&str] = if is_brief { &[""] } else { &["release", "upgrades"] };
+    let more: &[&str] = if is_overview_panel { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
-    ListView::open("Controllers", columns, &[], move |ctx, _, progress| load(is_brief, ctx, progress))
+    ListView::open("Controllers", columns, &[], move |ctx, _, progress| load(is_overview_panel, ctx, progress))
 }
 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
@@ -34,12 +34,12 @@ fn describe_time_with_prefix(since: EventTime, inexact_prefix: &str, ctx: &Conte
     }
 }
 
-fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
+fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
     // The verdict comes first, and two replays at once would double the memory.
-    if is_brief && ctx.diagnosis.is_none() {
+    if is_overview_panel && ctx.diagnosis.is_none() {
         return Some(Listing::new(Vec::new(), "reading …").with_summary(""));
     }
-    let lifecycles = ControllerLifecycle::all(ctx.state.image(), ctx.node_history(progress)?);
+    let lifecycles = ControllerLifecycle::all(ctx.state.image(), ctx.kafka_node_history(progress)?);
     let rows = lifecycles.iter().map(|lifecycle| {
         let status = match lifecycle.state {
             ControllerState::Leader => Status::Leader,
@@ -47,12 +47,12 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
             ControllerState::NotAVoter => Status::Warning,
             ControllerState::DecommissionedVoter => Status::Error,
             ControllerState::Decommissioned => Status::Decommissioned,
-            ControllerState::Removed => Status::Inactive,
+            ControllerState::Unregistered => Status::Inactive,
         };
-        let before = if is_brief { "<" } else { "before" };
-        let since = lifecycle.since.map_or("-".to_owned(), |since| describe_time_with_prefix(since, before, ctx));
+        let before = if is_overview_panel { "<" } else { "before" };
+        let since = lifecycle.state_since.map_or("-".to_owned(), |since| describe_time_with_prefix(since, before, ctx));
         let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
-        if is_brief {
+        if is_overview_panel {
             cells.extend(describe_lag(lifecycle.id, ctx));
         } else {
             cells.extend([
@@ -60,21 +60,21 @@ fn load(is_brief: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listin
                 lifecycle.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
-        let node = Node::Object(if lifecycle.range_form.is_some() {
+        let node = Node::Object(if lifecycle.feature_range_rewrite.is_some() {
             Id::Controller(lifecycle.id)
         } else {
             Id::Voter(lifecycle.id)
         });
         let (title, details) = (format!("Controller {}", lifecycle.id), lifecycle_page(lifecycle, &node, ctx));
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
-        if is_brief { row.with_target(Target::Node(node)) } else { row }
+        if is_overview_panel { row.with_target(Target::Node(node)) } else { row }
     });
     Some(Listing::new(rows.collect(), "These files name no controller.").with_command_line("list controllers"))
 }
 
 /// How far a controller's copy is behind the newest, if both were found.
 fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
-    let copies = &ctx.input.copies;
+    let copies = &ctx.input.copies_if_several;
     let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node_id == Some(id))?);
     let records = newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
     let is_behind = records > 0 && ctx.log_position.is_end && own.cluster_id == newest.cluster_id;

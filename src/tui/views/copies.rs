@@ -17,7 +17,7 @@ pub(super) fn open() -> Box<dyn View> {
 }
 
 fn load(ctx: &Context) -> Listing {
-    let copies = &ctx.input.copies;
+    let copies = &ctx.input.copies_if_several;
     // How many records and milliseconds a copy is behind the newest of its cluster.
     let lag = |copy: &LogCopy| {
         let newest = copies.iter().find(|other| other.cluster_id == copy.cluster_id)?.last_record.as_ref().ok()?;

@@ -41,7 +41,7 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
         let request = Request::for_release(known, UpgradeType::Upgrade);
         let (files, variants) = (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
         let result = preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
-        let (status, verdict) = summarize_verdicts(&result.variants);
+        let (status, verdict) = summarize_verdicts(&result.variant_verdicts);
         let details = render::preflight_page(&result, false);
         let title = format!("upgrade to {release}");
         rows.push(

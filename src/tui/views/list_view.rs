@@ -179,7 +179,7 @@ impl View for ListView {
         (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
     }
 
-    fn content_height(&self) -> usize {
+    fn unfiltered_height(&self) -> usize {
         match self.listing.rows.len() {
             0 => Grid::wrap_empty_message(&self.listing.empty_message, self.width).len(),
             rows => rows + self.grid.header_height(),
@@ -190,7 +190,7 @@ impl View for ListView {
         DetailPlacement::Below
     }
 
-    fn commands(&self) -> &'static [Command] {
+    fn own_commands(&self) -> &'static [Command] {
         self.commands
     }
 
@@ -202,7 +202,7 @@ impl View for ListView {
         match (command, self.row_at_line(self.list.cursor())) {
             (Command::Open, Some(ListRow { enter_target: Some(target), .. })) => return Response::Go(target.clone()),
             (Command::Open, Some(ListRow { detail_subject: Some(_), .. })) => return Response::Go(Target::Details),
-            (Command::ToggleShowAll | Command::Open, _) if self.commands().contains(&Command::ToggleShowAll) => {
+            (Command::ToggleShowAll | Command::Open, _) if self.own_commands().contains(&Command::ToggleShowAll) => {
                 self.show_all = !self.show_all;
                 self.invalidate();
             }
@@ -250,11 +250,11 @@ impl View for ListView {
         }
     }
 
-    fn list(&self) -> &ListCursor {
+    fn list_cursor(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut ListCursor {
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 
@@ -272,7 +272,10 @@ impl View for ListView {
 
     fn set_filter(&mut self, text: &str) {
         let was_empty = std::mem::replace(&mut self.matcher, Matcher::new(text)).is_empty();
-        if was_empty != self.matcher.is_empty() && !self.show_all && self.commands().contains(&Command::ToggleShowAll) {
+        if was_empty != self.matcher.is_empty()
+            && !self.show_all
+            && self.own_commands().contains(&Command::ToggleShowAll)
+        {
             self.invalidate();
         }
         self.apply_filter(self.selected_first_cell());

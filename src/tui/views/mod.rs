@@ -132,7 +132,7 @@ impl ScreenId {
             Self::Tree | Self::Problems | Self::Files | Self::Changes => &[],
         };
         match self {
-            _ if ctx.has_timeline() => {
+            _ if ctx.has_log_history() => {
                 vec![timeline::open_latest_events(kinds), timeline::open_timeline_strip(usize::MAX)]
             }
             Self::Nodes | Self::Controllers | Self::Copies => vec![features::open(), overview::open_topics()],
@@ -252,7 +252,7 @@ pub(super) trait View {
     fn summary(&self, ctx: &Context) -> Option<String>;
 
     /// The lines that it would fill without a filter; 0 if its title says it all.
-    fn content_height(&self) -> usize;
+    fn unfiltered_height(&self) -> usize;
 
     fn selected(&self, ctx: &Context) -> Option<Selection>;
 
@@ -273,12 +273,12 @@ pub(super) trait View {
     }
 
     /// The cursor and window.
-    fn list(&self) -> &ListCursor;
+    fn list_cursor(&self) -> &ListCursor;
 
-    fn list_mut(&mut self) -> &mut ListCursor;
+    fn list_cursor_mut(&mut self) -> &mut ListCursor;
 
     /// The view's own commands, besides moving, filtering and those for any object.
-    fn commands(&self) -> &'static [Command] {
+    fn own_commands(&self) -> &'static [Command] {
         &[]
     }
 
@@ -311,7 +311,7 @@ pub(super) trait View {
 
     /// A click, in columns and lines from the top left.
     fn click(&mut self, (_, line): (usize, usize), double: bool, ctx: &Context) -> Response {
-        if self.list_mut().try_select_screen_line(line) && double {
+        if self.list_cursor_mut().try_select_screen_line(line) && double {
             self.handle(Command::Open, ctx, 1)
         } else {
             Response::Handled
@@ -340,7 +340,7 @@ pub(super) trait View {
     /// What the filter found or what is wrong with it, above the prompt.
     fn filter_hint(&self) -> String {
         match self.filter().filter(|filter| !filter.is_empty()) {
-            Some(_) => format!("{} found", self.list().len()),
+            Some(_) => format!("{} found", self.list_cursor().len()),
             None => "text, !text to exclude, or a regular expression: a|b".to_owned(),
         }
     }

@@ -61,10 +61,10 @@ pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
     match (screen, &ctx.diagnosis) {
         (ScreenId::Overview, Some(diagnosis)) => {
             let worst = diagnosis.problems.iter().map(|problem| problem.severity).max();
-            let tone =
-                if diagnosis.is_state_incomplete { Some(Severity::Error) } else { worst }.and_then(Tone::from_severity);
+            let tone = if diagnosis.lacks_newer_kafka_records { Some(Severity::Error) } else { worst }
+                .and_then(Tone::from_severity);
             page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
-            if let Some(error) = ctx.input.copies.iter().find_map(|copy| copy.last_record.as_ref().err()) {
+            if let Some(error) = ctx.input.copies_if_several.iter().find_map(|copy| copy.last_record.as_ref().err()) {
                 page.line(format!("Not read: {error}"), Tone::Error);
             }
             page.line(&diagnosis.next_step, None);
@@ -197,9 +197,9 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
     let log = image.log();
     let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| metadata_version_name(level));
     let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
-    let copies = ctx.input.copies.len();
+    let copies = ctx.input.copies_if_several.len();
     let copies = if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
-    let no_log = (!ctx.has_timeline()).then(|| ("log", "none, so no timeline".to_owned(), ScreenId::Files));
+    let no_log = (!ctx.has_log_history()).then(|| ("log", "none, so no timeline".to_owned(), ScreenId::Files));
     let facts = [
         ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ScreenId::Files),
         ("version", format!("metadata.version {level}"), ScreenId::Features),

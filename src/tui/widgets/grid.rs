@@ -20,7 +20,7 @@ const COLUMN_GAP: usize = 2;
 /// Screen columns before the first cell, for the symbol of the status.
 const SYMBOL_WIDTH: usize = 3;
 /// The widest that a column gets while others wait for room.
-const PREFERRED_TEXT_WIDTH: usize = 28;
+const SOFT_MAX_TEXT_WIDTH: usize = 28;
 /// A text column is dropped rather than cut to less than this.
 const MIN_TEXT_WIDTH: usize = 10;
 
@@ -79,7 +79,7 @@ pub(crate) struct Grid {
     /// How many columns after the first are scrolled out.
     scrolled_out_columns: usize,
     /// The column that rows are sorted by, and whether the greatest come first.
-    pub(crate) sort_column_and_desc: Option<(usize, bool)>,
+    pub(crate) sort_column_and_descending: Option<(usize, bool)>,
 }
 
 impl Grid {
@@ -115,7 +115,7 @@ impl Grid {
 
     fn title_with_sort_arrow(&self, index: usize, column: &Column) -> String {
         let arrow = self
-            .sort_column_and_desc
+            .sort_column_and_descending
             .filter(|(by, _)| *by == index)
             .map_or("", |(_, down)| if down { "▼" } else { "▲" });
         format!("{}{arrow}", column.title)
@@ -132,7 +132,7 @@ impl Grid {
                 (remaining.saturating_sub(COLUMN_GAP), display_width(&self.title_with_sort_arrow(index, column)));
             let wanted = column
                 .max_cell_width
-                .min(if column.kind == ColumnKind::Text { PREFERRED_TEXT_WIDTH } else { usize::MAX })
+                .min(if column.kind == ColumnKind::Text { SOFT_MAX_TEXT_WIDTH } else { usize::MAX })
                 .max(title);
             if wanted > room
                 && index > 0

@@ -15,7 +15,7 @@ pub(crate) struct PageView {
     width: usize,
     /// The page at that width. A line with a very long word may still be too wide.
     page_lines: Vec<render::StyledLine>,
-    /// The lines on the screen, each with its index in `lines`.
+    /// The lines on the screen, each with its index in `page_lines`.
     screen_lines: Vec<(usize, Line<'static>)>,
     pub(crate) list: ListCursor,
 }

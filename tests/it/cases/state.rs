@@ -3,7 +3,7 @@
 use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
 use kraftlens::internal::base::problem::{Code, Severity};
-use kraftlens::internal::model::availability::MinIsr;
+use kraftlens::internal::model::availability::MinIsrResolver;
 use kraftlens::internal::model::effective_configs::ConfigSource;
 use serde_json::{Value, json};
 
@@ -107,7 +107,7 @@ fn clear_elr_record_empties_elr() {
         assert_eq!(b0["elr"], b0_elr, "{}", case.context("b-0 elr"));
         assert_eq!(b0["partitionEpoch"], b0_epoch, "{}", case.context("b-0 epoch"));
         let image = case.state.image();
-        let min = MinIsr::new(image);
+        let min = MinIsrResolver::new(image);
         let value = |topic: &str| {
             let topic = image.topics().by_name(topic).unwrap();
             min.for_partition(topic, topic.partition(0).unwrap())

@@ -211,7 +211,7 @@ fn disjoint_votes_prove_split_brain() {
     let answer = assess_case("copies/two-histories", &CONTROLLERS[..2]);
     let [fork] = answer.cluster.forks.as_slice() else { panic!("{}", describe(&answer)) };
     assert_eq!((fork.kind, codes(&answer)[0]), (ForkKind::SplitBrain, "split-brain"));
-    assert_eq!(ids(&answer.cluster, &fork.nodes), [2, 1]);
+    assert_eq!(ids(&answer.cluster, &fork.newest_per_side), [2, 1]);
     assert_eq!((fork.last_common, fork.offset), (Some(Offset(39)), Offset(40)));
     // The leader, its epoch, and its only vote.
     assert!(has_facts(&fork.reasons[0], &["leader 2", "epoch 4", "only from 2"]), "{:?}", fork.reasons);
@@ -412,7 +412,7 @@ fn longer_damaged_history_is_not_best() {
 #[test]
 fn minority_leader_history_is_not_best() {
     let continued = |id| shared(id).level(1, 7).noops(1, 9);
-    let rejected = |cluster: &Cluster| ids(cluster, cluster.forks[0].rejected.as_slice());
+    let rejected = |cluster: &Cluster| ids(cluster, cluster.forks[0].node_to_discard.as_slice());
     for others in [&[1, 2][..], &[1]] {
         let alone = shared(3).leader(2, 3, &[3], &[3]).noops(2, 1);
         let cluster = assess(others.iter().copied().map(continued).chain([alone])).cluster;
@@ -432,7 +432,9 @@ fn records_distinguish_clusters() {
         ("copies/node-reformatted", &["january", "february", "march"], ClusterRelation::Reformatted),
     ] {
         let found = collect_case(name, dirs);
-        let [collision] = found.collisions.as_slice() else { panic!("{name}: {:?}", found.collisions) };
+        let [collision] = found.cluster_id_collisions.as_slice() else {
+            panic!("{name}: {:?}", found.cluster_id_collisions)
+        };
         assert_eq!(collision.relation, relation, "{name}");
         let newer = &found.clusters[collision.newer];
         let paths: Vec<_> = newer.nodes.iter().map(|node| node.path().to_owned()).collect();
@@ -440,7 +442,7 @@ fn records_distinguish_clusters() {
     }
     let torn = assess_case("copies/unrelated-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
     // Nothing on the disks says which side is right.
-    assert_eq!((forks(&torn), torn.forks[0].rejected), (vec![ForkKind::SplitBrain], None));
+    assert_eq!((forks(&torn), torn.forks[0].node_to_discard), (vec![ForkKind::SplitBrain], None));
 }
 
 /// Node 1 goes on in both, with the same disk. No quorum was split there.
@@ -455,7 +457,7 @@ fn node_in_two_histories_is_a_clone() {
         ("quorum/static-or-dynamic", ["dynamic/data", "static/data"]),
     ] {
         let found = collect_case(name, &dirs);
-        let relations: Vec<_> = found.collisions.iter().map(|pair| pair.relation).collect();
+        let relations: Vec<_> = found.cluster_id_collisions.iter().map(|pair| pair.relation).collect();
         assert_eq!((found.clusters.len(), relations), (2, vec![ClusterRelation::Cloned]), "{name}");
     }
 }

@@ -130,7 +130,7 @@ fn controller_lifecycle_lists_events_in_order() {
     ]);
     let all = ControllerLifecycle::all(state.image(), &NodeHistory::read(state.image()));
     let states: Vec<_> = all.iter().map(|lifecycle| (lifecycle.id, lifecycle.state)).collect();
-    assert_eq!(states, [(1, ControllerState::Voter), (2, ControllerState::Removed)]);
+    assert_eq!(states, [(1, ControllerState::Voter), (2, ControllerState::Unregistered)]);
     let events: Vec<_> = all[1].events.iter().map(|(event, since)| (*event, since.offset.0)).collect();
     use ControllerEvent as E;
     assert_eq!(

@@ -4,7 +4,7 @@ use crate::support::builder::{broker, cluster, config, state};
 use crate::support::project;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
-use kraftlens::internal::model::availability::MinIsr;
+use kraftlens::internal::model::availability::MinIsrResolver;
 use kraftlens::internal::model::effective_configs::{ConfigSource as S, EffectiveConfigs};
 use std::sync::Arc;
 
@@ -61,7 +61,8 @@ fn server_properties_replace_unreported_configs() {
     let mut records = cluster();
     records.push(broker(4, 3, 33, "d", &[("super.users", None)]));
     let state = state(&records);
-    let settings_for = |id| MinIsr::from_configs(EffectiveConfigs::new(state.image(), Some(&file))).resolve(None, id);
+    let settings_for =
+        |id| MinIsrResolver::from_configs(EffectiveConfigs::new(state.image(), Some(&file))).resolve(None, id);
     assert_eq!(settings_for(1), (2, S::BrokerStatic));
     assert_eq!(settings_for(2), (3, S::File));
     assert_eq!(settings_for(4), (1, S::Default));

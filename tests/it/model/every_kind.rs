@@ -51,7 +51,7 @@ fn every_kind_appears_in_tree_and_diff() {
         let all = ids(&after, kind);
         assert!(!all.is_empty(), "no record makes a {kind}, or `model::ids` does not list it");
         for id in all {
-            let path = id.path(id.reachable_topic_name(after.image()));
+            let path = id.path(id.topic_name_unless_taken(after.image()));
             let node = tree.node_for_object(id.clone());
             assert_eq!(tree.path(&node), path, "the tree and `Id::path` differ");
             assert_eq!(tree.find(&path), std::slice::from_ref(&node), "{path} does not lead to its node");

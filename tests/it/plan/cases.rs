@@ -21,7 +21,7 @@ fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
 
 #[test]
 fn each_fault_raises_one_alarm() {
-    use Safety::{DoNotStart, Safe, Unknown};
+    use Safety::{DependsOnAbsentVoters, DoNotStart, Safe};
     use Severity::{Error, Warning};
     for (name, code, severity, safety) in [
         ("quorum/one-voter-grown-to-three/first-epoch-differs", Code::SplitBrain, Error, DoNotStart),
@@ -34,7 +34,7 @@ fn each_fault_raises_one_alarm() {
         ("segments/one-fault-many-symptoms/record-that-cannot-be-read", Code::BadRecord, Error, DoNotStart),
         ("segments/one-fault-many-symptoms/record-that-was-never-written", Code::UnknownPartition, Error, DoNotStart),
         ("segments/one-fault-many-symptoms/bootstrap-of-zeros", Code::BadSideFile, Error, Safe),
-        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingLogEnd, Error, Unknown),
+        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingLogEnd, Error, DependsOnAbsentVoters),
         ("elections/started-but-never-elected/no-leader", Code::NeverElected, Warning, Safe),
         ("elections/started-but-never-elected/two-ids", Code::ClusterIdMismatch, Error, Safe),
         ("snapshots/stale-value/stale", Code::SnapshotDiffersFromLog, Error, Safe),

@@ -107,7 +107,7 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
     // Under it before, and no worse without the other.
     let one = small(&[isr(&[1])]);
     assert_eq!(impacts(&simulate(&one, &["2"])), []);
-    assert_eq!(simulate(&one, &["2"]).touched, 1);
+    assert_eq!(simulate(&one, &["2"]).partitions_losing_replica, 1);
 }
 
 /// What has no leader as it is still waits for somebody.
@@ -162,7 +162,7 @@ fn failed_directory_takes_its_replicas() {
 fn quorum_survives_with_majority() {
     let state = state(&cluster());
     let left = |parts: &[&str]| {
-        let voters = simulate(&state, parts).voters;
+        let voters = simulate(&state, parts).quorum;
         (voters.remaining.len(), voters.has_majority)
     };
     assert_eq!(left(&["controller:3000"]), (2, Some(true)));
@@ -176,9 +176,9 @@ fn quorum_survives_with_majority() {
 fn rack_failure_includes_combined_controllers() {
     let quorum_after = |records: &[RecordBuilder], parts: &[&str]| {
         let state = state(records);
-        let voters = simulate(&state, parts).voters;
+        let voters = simulate(&state, parts).quorum;
         let survive = voters.has_majority;
-        (voters.remaining, voters.unknown_rack, survive)
+        (voters.remaining, voters.voters_with_unknown_rack, survive)
     };
     let with_voters = |ids: [i32; 3]| {
         let voters = voters(&ids.map(|id| (id, 0x50 + id as u8, "c")));

@@ -99,9 +99,9 @@ fn wrong_directories_are_refused() {
     let drill = Drill::new("several-disks");
     let plan = drill.recover(&none()).plan;
     for (id, dirs, reason) in [
-        (6, &["broker-6/data"][..], Reason::Incomplete),
-        (6, &["broker-6/data", "broker-6/../broker-6/data"], Reason::Incomplete),
-        (9, &["broker-6/data"], Reason::Incomplete),
+        (6, &["broker-6/data"][..], Reason::MissingNodeOrDisk),
+        (6, &["broker-6/data", "broker-6/../broker-6/data"], Reason::MissingNodeOrDisk),
+        (9, &["broker-6/data"], Reason::MissingNodeOrDisk),
         (5, &["broker-6/data", "broker-6/data2"], Reason::DiskMismatch),
         (1, &["controller-1"], Reason::DiskMismatch),
         (1, &["controller-2/data"], Reason::DiskMismatch),
@@ -156,7 +156,7 @@ fn undo_is_refused_once_kafka_has_started() {
     drill.apply(&plan);
     let dir = drill.path("controller-1/data");
     fs::write(dir.join(METADATA).join(writer::segment_name(Offset(plan.end_offset))), "").unwrap();
-    assert_eq!(NodeRepair::lock_and_check(&plan, 1, &[dir]).unwrap_err().reason, Reason::AlreadyStarted);
+    assert_eq!(NodeRepair::lock_and_check(&plan, 1, &[dir]).unwrap_err().reason, Reason::StartedSinceApply);
 }
 
 #[test]

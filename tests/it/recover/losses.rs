@@ -98,7 +98,7 @@ fn both_sides_of_a_split_brain_are_compared() {
     let recovery = drill.recover(&none());
     assert_eq!(subjects(&recovery, NoteCode::OnlyInOtherCopy), [format!("acl:{ALLOW}")]);
     assert_eq!(subjects(&recovery, NoteCode::NotInOtherCopy), ["scram:bob/SCRAM-SHA-256"]);
-    let other_side = drill.recover(&RecoverOptions { source: Some(drill.path("controller-1")), ..none() });
+    let other_side = drill.recover(&RecoverOptions { source_copy: Some(drill.path("controller-1")), ..none() });
     assert!(ids(&repaired(&other_side), Kind::Acl).contains(&kraftlens::Id::Acl(ALLOW)));
 }
 

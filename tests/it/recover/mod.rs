@@ -182,5 +182,5 @@ fn old_orders(drill: &Drill) -> RecoverOptions {
     let deleted = dirs.iter().find(|dir| dir.to_str().unwrap().contains("orders-0.")).unwrap();
     let text = fs::read_to_string(deleted.join("partition.metadata")).unwrap();
     let keep = vec![text.rsplit(' ').next().unwrap().trim().parse().unwrap()];
-    RecoverOptions { undelete: vec!["orders".into()], keep_topic_ids: keep, ..none() }
+    RecoverOptions { topics_to_undelete: vec!["orders".into()], keep_topic_ids: keep, ..none() }
 }

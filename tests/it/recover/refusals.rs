@@ -12,7 +12,7 @@ fn every_node_is_given_or_declared_lost() {
         let (drill, lost) = (Drill::healthy(), RecoverOptions { lost_nodes: vec![id], ..none() });
         assert_eq!(drill.refusal(&lost), Reason::InvalidOption);
         drill.remove(node);
-        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+        assert_eq!(drill.refusal(&none()), Reason::MissingNodeOrDisk);
         assert_eq!(subjects(&drill.recover(&lost), NoteCode::LostNode), [format!("node {id}")]);
     }
 }
@@ -21,12 +21,12 @@ fn every_node_is_given_or_declared_lost() {
 fn every_disk_is_given() {
     let drill = Drill::new("several-disks");
     drill.remove("broker-6/data2");
-    assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+    assert_eq!(drill.refusal(&none()), Reason::MissingNodeOrDisk);
     drill.edit("broker-6/server.properties", |text| text.replace(",broker-6/data2", ""));
     drill.recover(&none());
     // Then only its registration shows the second disk.
     drill.remove("broker-6/server.properties");
-    assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+    assert_eq!(drill.refusal(&none()), Reason::MissingNodeOrDisk);
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn masked_bundles_and_plain_archives_are_refused() {
         tar::Builder::new(zstd::Encoder::new(fs::File::create(&plain).unwrap(), 1).unwrap().auto_finish());
     archive.append_dir_all("cluster", drill.root()).unwrap();
     drop(archive);
-    for (path, reason) in [(masked, Reason::Masked), (plain, Reason::Unreadable)] {
+    for (path, reason) in [(masked, Reason::SecretsMasked), (plain, Reason::Unreadable)] {
         let evidence = collect(&[path], &[], &LogOptions::default());
         assert_eq!(recover(&evidence, &Evidence::default(), &none()).unwrap_err().reason, reason);
     }
@@ -100,10 +100,10 @@ fn only_the_operator_decides_what_the_files_cannot_show() {
 fn misspelled_options_are_refused() {
     let drill = Drill::healthy();
     for options in [
-        RecoverOptions { undelete: vec!["ordres".into()], ..none() },
+        RecoverOptions { topics_to_undelete: vec!["ordres".into()], ..none() },
         RecoverOptions { drop_configs: vec!["max.conections".into()], ..none() },
         RecoverOptions { keep_topic_ids: vec![kraftlens::Uuid([9; 16])], ..none() },
-        RecoverOptions { source: Some(drill.path("broker-7")), ..none() },
+        RecoverOptions { source_copy: Some(drill.path("broker-7")), ..none() },
         with_release("4.4"),
     ] {
         assert_eq!(drill.refusal(&options), Reason::InvalidOption, "{options:?}");

@@ -34,7 +34,7 @@ fn unmounted_disk_is_an_error_also_in_a_bundle() {
     drill.remove("mnt");
     for second in ["mnt/data2", "broker-6/data2 # hunter2"] {
         configure(&drill, "broker-6/data", &["broker-6/data", second]);
-        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+        assert_eq!(drill.refusal(&none()), Reason::MissingNodeOrDisk);
         assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle), "--force"]).status, 0);
         let packed = collect(std::slice::from_ref(&bundle), &[], &LogOptions::default());
         assert!(!packed.clusters[0].nodes[0].log_dirs[1].exists);
@@ -97,7 +97,7 @@ fn disks_are_counted_also_if_their_paths_are_unknown() {
     drill.remove("broker-6/data2");
     for dirs in ["${env:A}/data,${env:A}/data2", "/my disk/data,/my disk/data2"] {
         drill.edit("broker-6/server.properties", |text| format!("{text}\nlog.dirs={dirs}\n"));
-        assert_eq!(drill.refusal(&none()), Reason::Incomplete);
+        assert_eq!(drill.refusal(&none()), Reason::MissingNodeOrDisk);
     }
     // With one of its two disks taken out of log.dirs, its replicas there are known to be lost.
     let only_first = "\nlog.dirs=/my disk/data\nmetadata.log.dir=/my disk/data\n";

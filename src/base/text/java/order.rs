@@ -24,7 +24,7 @@ pub(crate) fn java_cmp(a: &str, b: &str) -> Ordering {
 }
 
 /// A key that sorts numbers like their decimal strings: 10 before 2.
-pub(crate) fn decimal_sort_key(number: i32) -> (bool, u64, u32) {
+pub(crate) fn lexicographic_sort_key(number: i32) -> (bool, u64, u32) {
     const DIGITS: u32 = i32::MAX.ilog10();
     let magnitude = u64::from(number.unsigned_abs());
     let exponent = magnitude.checked_ilog10().unwrap_or(0);
@@ -39,7 +39,7 @@ mod tests {
     #[test]
     fn numbers_sort_like_decimal_strings() {
         let mut all = [i32::MIN, -20, -3, -2, -1, 0, 1, 2, 9, 10, 11, 19, 20, 100, 101, 1_000_000, i32::MAX];
-        all.sort_by_key(|number| decimal_sort_key(*number));
+        all.sort_by_key(|number| lexicographic_sort_key(*number));
         let texts: Vec<String> = all.iter().map(i32::to_string).collect();
         assert!(texts.is_sorted_by(|a, b| java_cmp(a, b).is_lt()), "{texts:?}");
     }

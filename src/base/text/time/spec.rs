@@ -49,15 +49,16 @@ impl std::str::FromStr for TimeSpec {
 }
 
 impl TimeSpec {
-    /// Resolves relative to `current`, in a log that ends at `log_end`. A time of day past the end means the day before.
-    pub(crate) fn resolve(self, current: Timestamp, log_end: Timestamp) -> Timestamp {
+    /// Resolves relative to `reference_time`, in a log that ends at `log_end`. A time of day past the end means the day
+    /// before.
+    pub(crate) fn resolve(self, reference_time: Timestamp, log_end: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY_MS));
         Timestamp(match self {
             Self::Exact(time) => time.0,
-            Self::RelativeMs(span) => current.0.saturating_add(span),
+            Self::RelativeMs(span) => reference_time.0.saturating_add(span),
             Self::MsFromLastMidnight(span) => midnight(log_end).saturating_add(span),
             Self::TimeOfDayMs(time) => {
-                let today = midnight(current).saturating_add(time);
+                let today = midnight(reference_time).saturating_add(time);
                 today.saturating_sub(if today > log_end.0 { DAY_MS } else { 0 })
             }
         })

@@ -179,7 +179,7 @@ impl<'a> NodeEntry<'a> {
 pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
     let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.read_errors.iter().map(ToString::to_string).collect();
-    json::print(&Document { clusters, collisions: &report.collisions, unreadable }, out)
+    json::print(&Document { clusters, collisions: &report.cluster_id_collisions, unreadable }, out)
 }
 
 /// One row of `-o jsonl`.

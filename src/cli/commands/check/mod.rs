@@ -46,13 +46,16 @@ struct CheckRequest<'a> {
 struct CheckReport<'a> {
     request: &'a CheckRequest<'a>,
     clusters: Vec<Assessment>,
-    collisions: Vec<IdCollision>,
+    cluster_id_collisions: Vec<IdCollision>,
     read_errors: Vec<Error>,
 }
 
 impl<'a> CheckRequest<'a> {
     fn new(command: CheckCommand, check_args: &'a CheckArgs) -> Self {
-        let options = DiagnoseOptions { is_exhaustive: command == CheckCommand::Verify, ..DiagnoseOptions::default() };
+        let options = DiagnoseOptions {
+            always_reads_every_record: command == CheckCommand::Verify,
+            ..DiagnoseOptions::default()
+        };
         let fail_on =
             check_args.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
         let is_about_files = matches!(command, CheckCommand::Verify | CheckCommand::Compare);
@@ -62,9 +65,9 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { clusters, collisions, read_errors, .. } =
+        let AssessedClusters { clusters, cluster_id_collisions: collisions, read_errors, .. } =
             assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, global)?;
-        Ok(CheckReport { request: self, clusters, collisions, read_errors })
+        Ok(CheckReport { request: self, clusters, cluster_id_collisions: collisions, read_errors })
     }
 
     fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -75,7 +78,7 @@ impl<'a> CheckRequest<'a> {
 /// The clusters in some paths, each with its diagnosis and plan.
 pub(crate) struct AssessedClusters {
     pub(crate) clusters: Vec<Assessment>,
-    pub(crate) collisions: Vec<IdCollision>,
+    pub(crate) cluster_id_collisions: Vec<IdCollision>,
     pub(crate) read_errors: Vec<Error>,
     /// The files of `--server-properties`.
     pub(crate) server_properties: Vec<ServerProperties>,
@@ -89,8 +92,12 @@ pub(crate) fn assess_paths(
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
     let configs = crate::cli::args::server_properties::read_all_server_properties(server_properties)?;
-    let Evidence { clusters, collisions, mut read_errors, ignored_input_errors } =
-        collect_evidence(paths, &configs, options, global)?;
+    let Evidence {
+        clusters,
+        cluster_id_collisions: collisions,
+        mut read_errors,
+        non_kafka_path_errors: ignored_input_errors,
+    } = collect_evidence(paths, &configs, options, global)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
@@ -108,9 +115,10 @@ pub(crate) fn assess_paths(
         .iter_mut()
         .filter(|assessment| !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none())
     {
-        assessment.plan = Plan { safety: Safety::Unknown, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
+        assessment.plan =
+            Plan { safety: Safety::DependsOnAbsentVoters, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
-    Ok(AssessedClusters { clusters, collisions, read_errors, server_properties: configs })
+    Ok(AssessedClusters { clusters, cluster_id_collisions: collisions, read_errors, server_properties: configs })
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
@@ -121,7 +129,7 @@ fn collect_evidence(
     global: &GlobalArgs,
 ) -> Result<Evidence, Failure> {
     let log_options =
-        crate::log::LogOptions { reads_all_partition_tails: options.is_exhaustive, ..global.log_options() };
+        crate::log::LogOptions { reads_all_partition_tails: options.always_reads_every_record, ..global.log_options() };
     let path = match paths {
         _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),
@@ -145,7 +153,7 @@ impl CheckReport<'_> {
     }
 
     /// The warnings and errors that the command leaves out, although the user has not dismissed them.
-    fn unrequested_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
+    fn causes_hidden_by_filter<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
         let filter = &self.request.filter;
         assessment.diagnosis.actionable_causes().filter(|cause| {
             !filter.selects(cause, &assessment.cluster) && !filter.is_suppressed(cause, &assessment.cluster)
@@ -193,12 +201,12 @@ impl CheckReport<'_> {
         let negative = are_different_clusters
             || self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
-        let mut hidden = self.clusters.iter().flat_map(|assessment| self.unrequested_causes(assessment));
+        let mut hidden = self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));
         let hides_damage =
             hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
         Outcome {
             is_negative_verdict: negative,
-            is_unanswered: !self.read_errors.is_empty() || hides_damage && !negative,
+            has_failed: !self.read_errors.is_empty() || hides_damage && !negative,
             ..Outcome::default()
         }
     }
@@ -223,7 +231,7 @@ pub(crate) fn read_diagnosed_state(
     let state = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?.best_node().state();
     global.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
-    Ok((state.with_defects_from(&problems), causes.map(|cause| cause.omitted).sum()))
+    Ok((state.with_defects_from(&problems), causes.map(|cause| cause.omitted_count).sum()))
 }
 
 pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {

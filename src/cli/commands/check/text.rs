@@ -22,7 +22,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
     }
     if report.clusters.len() > 1 {
         page.line(format!("These are {} different clusters.", report.clusters.len()), Tone::Warning);
-        render::describe_collisions(&report.clusters, &report.collisions)
+        render::describe_id_collisions(&report.clusters, &report.cluster_id_collisions)
             .into_iter()
             .for_each(|note| page.line(note, None));
     }
@@ -40,7 +40,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
 fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArgs) -> String {
     let mut paths: Vec<_> = report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
-    global.command_line(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
+    global.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
 fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
@@ -58,7 +58,7 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
     }
     match report.clusters.as_slice() {
         [assessment] => page.add_summary(assessment, unreadable_rows(report), lines),
-        all => page.add_clusters_summary(all, &report.collisions, unreadable_rows(report), lines),
+        all => page.add_clusters_summary(all, &report.cluster_id_collisions, unreadable_rows(report), lines),
     }
     if check_args.verbose {
         for assessment in &report.clusters {
@@ -128,7 +128,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
             Tone::Heading,
         );
     }
-    let hidden: Vec<&Cause> = report.unrequested_causes(assessment).collect();
+    let hidden: Vec<&Cause> = report.causes_hidden_by_filter(assessment).collect();
     if let Some(worst) = hidden.first() {
         let count = counted(hidden.len(), "other problem", "other problems");
         let text = format!(
@@ -156,9 +156,9 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         }
     }
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
-    let steps = (is_wanted && !assessment.plan.has_only_fixes())
+    let steps = (is_wanted && !assessment.plan.has_only_advice_steps())
         .then(|| render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index)));
-    let plan = [render::loss_rows(assessment), steps.unwrap_or_default()].concat();
+    let plan = [render::loss_on_start_rows(assessment), steps.unwrap_or_default()].concat();
     if !plan.is_empty() {
         page.blank_line();
         page.optional_line(
@@ -233,5 +233,5 @@ fn list_partitions_command(
     if matches!(assessment.diagnosis.situation, Situation::Stopped { .. } | Situation::Starting { .. }) {
         arguments.extend(["--at", &before]);
     }
-    Some(global.command_line(&arguments))
+    Some(global.suggested_command(&arguments))
 }

@@ -65,8 +65,9 @@ pub(super) struct DiffInputs<'a> {
 }
 
 impl<'a> DiffInputs<'a> {
-    /// Reads both states, each on a thread of its own. With `is_exact`, two clusters are compared like one.
-    pub(super) fn load(args: &'a DiffArgs, is_exact: bool, global: &GlobalArgs) -> Result<Self, Failure> {
+    /// Reads both states, each on a thread of its own. With `always_compares_by_id`, two clusters are compared like
+    /// one.
+    pub(super) fn load(args: &'a DiffArgs, always_compares_by_id: bool, global: &GlobalArgs) -> Result<Self, Failure> {
         let (first, second) = match args.paths.as_slice() {
             [one] if args.from.is_none() => {
                 return Err(usage_error(format!(
@@ -102,7 +103,7 @@ impl<'a> DiffInputs<'a> {
         gaps.iter().for_each(|gap| global.queue_note(gap.clone()));
         let by_name = args.by_name
             || (args.paths.len() == 2
-                && !is_exact
+                && !always_compares_by_id
                 && are_different_clusters(before.state.image(), after.state.image()));
         Ok(Self { before, after, compares_by_name: by_name, coverage_gaps: gaps })
     }

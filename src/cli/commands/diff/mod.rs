@@ -137,7 +137,7 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
         args.selection.check_terms_can_differ(&selection, [before.image(), after.image()])?;
     }
     let comparison = Comparison::new(before, after, &selection);
-    let comparison = if global.untrusted { comparison.include_damage_artifacts() } else { comparison };
+    let comparison = if global.untrusted { comparison.include_hidden_by_damage() } else { comparison };
     let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
 
@@ -155,8 +155,7 @@ pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_
         } else {
             inputs.is_reversed() && totals.changes > 0 && args.fail_on.min_level().is_some()
         };
-    outcome.is_unanswered =
-        inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
+    outcome.has_failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     if let Some(caveat) =

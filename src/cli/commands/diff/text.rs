@@ -78,7 +78,7 @@ impl<'a> ChangeTable<'a> {
     fn details_page(&self, AssessedDifference { difference, .. }: &AssessedDifference) -> Page {
         let mut rows = Vec::new();
         // The message already has the only field of a config, quota or feature.
-        if difference.kind().compared_fields().nth(1).is_some() {
+        if difference.kind().diffed_fields().nth(1).is_some() {
             rows = field_rows(Some(&difference.id), &difference.fields, self.reveal);
         }
         if self.args.verbose > 1 {

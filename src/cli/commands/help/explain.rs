@@ -4,7 +4,7 @@ use crate::base::problem::{Code, Command};
 use crate::base::text::{Thousands, distance_if_similar, shell_quote};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::explain::{Explanation, KnownMessage, find_known_messages};
+use crate::diagnosis::explain::{Explanation, ServerLogMatch, find_server_log_matches};
 use crate::diagnosis::rule_runner::{all_codes, find_rule};
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
@@ -56,7 +56,7 @@ impl Explanation {
 struct ExplainDocument {
     /// The messages of Kafka that were recognized: those with the fewest possible causes first, then the latest.
     #[serde(skip_serializing_if = "Option::is_none")]
-    messages: Option<Vec<KnownMessage>>,
+    messages: Option<Vec<ServerLogMatch>>,
     rules: Vec<Explanation>,
     #[serde(rename = "reading")]
     file_problems: Vec<Explanation>,
@@ -86,7 +86,7 @@ impl ExplainDocument {
 }
 
 /// Each message with its causes. It gives no advice, because what is safe depends on the files.
-fn causes_page(messages: &[KnownMessage], is_server_log: bool) -> Page {
+fn causes_page(messages: &[ServerLogMatch], is_server_log: bool) -> Page {
     let (mut page, mut explained) = (Page::default(), Vec::new());
     for message in messages {
         // A fault is often logged in several ways.
@@ -111,7 +111,7 @@ fn causes_page(messages: &[KnownMessage], is_server_log: bool) -> Page {
             rows.extend(causes.iter().map(|cause| Row::new(cause.id, cause.title)));
         }
         let ids: Vec<&str> = causes.iter().map(|cause| cause.id).collect();
-        let mut confirm = Command::without_cluster(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
+        let mut confirm = Command::needing_no_cluster(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
         if message.codes.contains(&Code::SERVER_PROPERTIES) {
             confirm.argv.extend(["--server-properties", "FILE"].map(str::to_owned));
         }
@@ -154,11 +154,11 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
 }
 
 /// The known messages in a text or on standard input. Fails if there is none.
-fn require_known_messages(subject: &str) -> Result<Vec<KnownMessage>, Failure> {
+fn require_known_messages(subject: &str) -> Result<Vec<ServerLogMatch>, Failure> {
     let found = if subject == STDIN {
-        find_known_messages(std::io::stdin().lock())
+        find_server_log_matches(std::io::stdin().lock())
     } else {
-        find_known_messages(subject.as_bytes())
+        find_server_log_matches(subject.as_bytes())
     };
     let found = found.map_err(|error| usage_error(format!("standard input cannot be read: {error}")))?;
     if found.is_empty() {

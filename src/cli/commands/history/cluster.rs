@@ -136,11 +136,11 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     page
 }
 
-fn add_event(event: &ClusterEvent, depth: usize, unfold: bool, days: &mut DayHeadings, page: &mut Page) {
-    let offset = if unfold { format!(" (offset {})", event.start.offset) } else { String::new() };
+fn add_event(event: &ClusterEvent, depth: usize, is_expanded: bool, days: &mut DayHeadings, page: &mut Page) {
+    let offset = if is_expanded { format!(" (offset {})", event.start.offset) } else { String::new() };
     let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
     days.add_line(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
-    for child in event.children.iter().filter(|_| unfold) {
-        add_event(child, depth + 1, unfold, days, page);
+    for child in event.children.iter().filter(|_| is_expanded) {
+        add_event(child, depth + 1, is_expanded, days, page);
     }
 }

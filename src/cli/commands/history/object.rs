@@ -7,7 +7,7 @@ use crate::base::text::{Escaped, Thousands, UtcNoSuffix, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
-use crate::cli::output::console::{Console, Paint};
+use crate::cli::output::console::{Colorizer, Console};
 use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::image::LiveUpdate;
 use crate::log::{BaseSnapshot, FileKind, Log};
@@ -76,10 +76,10 @@ pub(super) fn run(
         let first = log.segments().first().map(|file| file.kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base_offset: Offset(0) })) {
             let command =
-                global.command_line(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
+                global.suggested_command(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
-        outcome.is_unanswered = true;
+        outcome.has_failed = true;
     } else if is_empty {
         writeln!(console.err, "kraftlens: none of its changes is selected")?;
     }
@@ -104,7 +104,7 @@ pub(super) fn follow(
         if let Some(LiveUpdate::Reopened(diverged)) = &update {
             from = diverged.diverges_at;
             if diverged.has_truncation_or_gap() {
-                let event = ObjectEvent::about_log(ObjectEventKind::Truncated, from, describe_divergence(diverged));
+                let event = ObjectEvent::about_log(ObjectEventKind::LogTruncated, from, describe_divergence(diverged));
                 printer.print_if_selected(&event, console.out)?;
             }
         }
@@ -125,7 +125,7 @@ pub(super) fn follow(
         event_count = history.seen_event_count();
         drop(history);
         written?;
-        printer.flush_partition_run(console.out)?;
+        printer.flush_partition_events(console.out)?;
         console.out.flush()?;
         if event_count == 0 && update.is_none() {
             writeln!(console.err, "kraftlens: no record mentions this object yet")?;
@@ -142,21 +142,21 @@ struct EventPrinter<'a> {
     args: &'a HistoryArgs,
     options: &'a HistoryOptions,
     row_writer: Option<RowWriter>,
-    paint: Paint,
+    paint: Colorizer,
     width: Option<usize>,
     days: DayHeadings,
     /// Whether partitions only come along with the object, so that their changes are counted instead of listed.
-    folds_partitions: bool,
-    partition_run: Option<PartitionRun>,
+    summarizes_partition_events: bool,
+    pending_partition_events: Option<PartitionEventGroup>,
     has_deleted_topic: bool,
     selected_event_count: u64,
 }
 
 /// Consecutive events of partitions that share a line.
-struct PartitionRun {
+struct PartitionEventGroup {
     kind: ObjectEventKind,
     /// The lines of the first events, which are used if there are no more.
-    unfolded_lines: Vec<(Timestamp, String, Option<Tone>)>,
+    first_event_lines: Vec<(Timestamp, String, Option<Tone>)>,
     start: Timestamp,
     end: Timestamp,
     event_count: u64,
@@ -164,15 +164,15 @@ struct PartitionRun {
     went_offline_count: u64,
 }
 
-impl PartitionRun {
+impl PartitionEventGroup {
     /// A longer pause begins a new line.
     const MAX_PAUSE_MS: i64 = 10 * 60_000;
 
     const MAX_UNFOLDED_EVENTS: usize = 3;
 
     fn into_lines(self) -> Vec<(Timestamp, String, Option<Tone>)> {
-        if self.event_count == self.unfolded_lines.len() as u64 {
-            return self.unfolded_lines;
+        if self.event_count == self.first_event_lines.len() as u64 {
+            return self.first_event_lines;
         }
         let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
         let mut line = format!("{partitions} {}", self.kind.label());
@@ -198,8 +198,8 @@ impl<'a> EventPrinter<'a> {
             paint: console.paint,
             width: console.terminal_width(),
             days: DayHeadings::default(),
-            folds_partitions: object.can_match(Kind::Topic),
-            partition_run: None,
+            summarizes_partition_events: object.can_match(Kind::Topic),
+            pending_partition_events: None,
             has_deleted_topic: false,
             selected_event_count: 0,
         }
@@ -246,24 +246,25 @@ impl<'a> EventPrinter<'a> {
             return Ok(());
         }
         let line = || format!("{} (offset {})", event_summary(event, reveal), event.offset);
-        let partition = event.subject.id.as_ref().filter(|id| self.folds_partitions && id.kind() == Kind::Partition);
+        let partition =
+            event.subject.id.as_ref().filter(|id| self.summarizes_partition_events && id.kind() == Kind::Partition);
         let (Some(partition), Some(time)) = (partition, event.time) else {
-            self.flush_partition_run(out)?;
+            self.flush_partition_events(out)?;
             match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
                 Some(time) => self.days.add_line(time, line(), event_tone(event), &mut page),
                 None => page.line(event_summary(event, reveal), event_tone(event)),
             }
             return self.paint.write_page(&page, self.width, out);
         };
-        let continues = |run: &PartitionRun| {
-            run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionRun::MAX_PAUSE_MS
+        let continues = |run: &PartitionEventGroup| {
+            run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionEventGroup::MAX_PAUSE_MS
         };
-        if !self.partition_run.as_ref().is_some_and(continues) {
-            self.flush_partition_run(out)?;
+        if !self.pending_partition_events.as_ref().is_some_and(continues) {
+            self.flush_partition_events(out)?;
         }
-        let run = self.partition_run.get_or_insert_with(|| PartitionRun {
+        let run = self.pending_partition_events.get_or_insert_with(|| PartitionEventGroup {
             kind: event.kind,
-            unfolded_lines: Vec::new(),
+            first_event_lines: Vec::new(),
             start: time,
             end: time,
             event_count: 0,
@@ -271,8 +272,8 @@ impl<'a> EventPrinter<'a> {
             went_offline_count: 0,
         });
         (run.end, run.event_count) = (time, run.event_count + 1);
-        if run.unfolded_lines.len() < PartitionRun::MAX_UNFOLDED_EVENTS {
-            run.unfolded_lines.push((time, line(), event_tone(event)));
+        if run.first_event_lines.len() < PartitionEventGroup::MAX_UNFOLDED_EVENTS {
+            run.first_event_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
         run.went_offline_count +=
@@ -280,8 +281,8 @@ impl<'a> EventPrinter<'a> {
         Ok(())
     }
 
-    fn flush_partition_run(&mut self, out: &mut dyn Write) -> io::Result<()> {
-        let Some(run) = self.partition_run.take() else { return Ok(()) };
+    fn flush_partition_events(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        let Some(run) = self.pending_partition_events.take() else { return Ok(()) };
         let (mut page, kind) = (Page::default(), run.kind);
         for (time, line, tone) in run.into_lines() {
             match kind {
@@ -293,7 +294,7 @@ impl<'a> EventPrinter<'a> {
     }
 
     fn end(mut self, out: &mut dyn Write) -> io::Result<()> {
-        self.flush_partition_run(out)?;
+        self.flush_partition_events(out)?;
         match self.row_writer {
             Some(row_writer) => row_writer.end(&DocumentFooter::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {

@@ -207,10 +207,9 @@ impl IntervalRow {
         let (node, partitions) = match interval.kind {
             IntervalKind::QuorumLeader { id, .. } => (id.map(|id| id.0), None),
             IntervalKind::Broker { id, .. } => (Some(id), None),
-            IntervalKind::Offline { partitions, .. } | IntervalKind::OutOfSync { peak: partitions } => {
-                (None, Some(partitions))
-            }
-            IntervalKind::NoQuorumLeader | IntervalKind::Unknown => (None, None),
+            IntervalKind::PartitionsOffline { partition_count: partitions, .. }
+            | IntervalKind::OutOfSync { peak_partition_count: partitions } => (None, Some(partitions)),
+            IntervalKind::NoQuorumLeader | IntervalKind::ClusterStateUnknown => (None, None),
         };
         Self {
             interval: interval.kind_name(),

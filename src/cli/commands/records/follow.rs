@@ -33,7 +33,7 @@ pub(super) fn follow(
             }
             LiveUpdate::Reopened(divergence) => {
                 if divergence.has_truncation_or_gap() {
-                    printer.emit(|formatter, out| formatter.write_divergence(&divergence, out))?;
+                    printer.emit(|formatter, out| formatter.write_log_truncation(&divergence, out))?;
                 }
                 session.live_state.apply_new_records(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());

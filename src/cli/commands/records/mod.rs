@@ -4,7 +4,7 @@ mod follow;
 
 use crate::base::ids::Offset;
 use crate::base::text::Escaped;
-use crate::cli::args::at_flag::{MomentSpec, check_order, parse_moment};
+use crate::cli::args::at_flag::{MomentSpec, check_from_not_after_to, parse_moment};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
@@ -104,7 +104,7 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
         when => resolve(when)?,
     };
     let bounds = HistoryBounds { from, to: resolve(args.to)? };
-    check_order(bounds.from, bounds.to)?;
+    check_from_not_after_to(bounds.from, bounds.to)?;
     let filter = RecordFilter { types, object: args.object.clone(), bounds };
     let files = files_to_print(&log);
     print_sources(&log, files, console)?;

@@ -60,7 +60,7 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
             write!(console.err, "\nType yes to continue: ")?;
             if std::io::stdin().lines().next().transpose()?.is_none_or(|answer| answer.trim() != "yes") {
                 writeln!(console.err, "Nothing was changed.")?;
-                return Ok(Outcome::unanswered_if(true));
+                return Ok(Outcome::failed_if(true));
             }
         }
         let progress = start_spinner("moving files");

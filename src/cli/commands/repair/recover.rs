@@ -111,20 +111,20 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
         ));
     }
     let options = RecoverOptions {
-        undelete: args.undelete.clone(),
+        topics_to_undelete: args.undelete.clone(),
         keep_topic_ids: args.keep.clone(),
         drop_configs: args.drop_config.clone(),
         fallback_release: args.release.clone(),
         lost_nodes: args.lost.clone(),
         keep_retention: args.keep_retention,
-        source: args.source.clone(),
+        source_copy: args.source.clone(),
     };
     let configs = read_all_server_properties(&args.server_properties)?;
     let progress = start_spinner("planning");
     let evidence = global.leak_if_exiting(collect(&args.paths, &configs, &global.log_options()));
     let mut backups = collect(&args.backup, &[], &global.log_options());
-    backups.read_errors.append(&mut backups.ignored_input_errors);
-    evidence.ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    backups.read_errors.append(&mut backups.non_kafka_path_errors);
+    evidence.non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
         let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
         let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
@@ -144,8 +144,8 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     match args.format {
         DocumentFormat::Text => {
             let paths = args.paths.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>();
-            let audit =
-                global.command_line(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
+            let audit = global
+                .suggested_command(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
             let saved = args.out.as_ref().map(|path| shell_quote(&path.to_string_lossy()).into_owned());
             console.show(&recovery_page(&recovery, alternative, &audit, saved.as_deref(), args.verbose))?;
         }

@@ -8,7 +8,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::AssessedClusters;
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
-use crate::cli::output::console::{Console, Paint};
+use crate::cli::output::console::{Colorizer, Console};
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::Cause;
 use crate::export::bundle::masked_configs;
@@ -85,7 +85,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
         return Err(usage_error("these are several clusters, but --cluster-id and --server-properties apply to one"));
     }
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
-    let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());
+    let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
         global.warnings.warn_if_incomplete(state);
@@ -95,7 +95,7 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
             Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,
             Err(Failure::Error(error)) => {
                 print_error(&error, console.err);
-                outcome.is_unanswered = true;
+                outcome.has_failed = true;
             }
             Err(failure) => return Err(failure),
         }
@@ -186,7 +186,7 @@ fn write_table(
         ExportFormat::Csv => RowFormat::Csv,
         ExportFormat::Jsonl => RowFormat::Jsonl,
     };
-    let (screen_width, paint) = (None, Paint::new(false));
+    let (screen_width, paint) = (None, Colorizer::new(false));
     let writer =
         TableWriter { screen_width, paint, format, json_kind_and_key: ["", ""], columns: &table.columns, reveal };
     let mut out = RowProgressWriter(file, progress);

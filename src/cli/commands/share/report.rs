@@ -12,7 +12,7 @@ use crate::evidence::{Cluster, NodeIndex};
 use crate::export::bundle::masked_configs;
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
-use crate::render::describe_collisions;
+use crate::render::describe_id_collisions;
 use crate::render::report::{ClusterReport, Report};
 use clap::Args;
 use std::io::Write as _;
@@ -58,8 +58,8 @@ pub(crate) struct ReportArgs {
 pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, &args.server_properties, global)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
-    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::unanswered_if(true)) };
-    let mut outcome = Outcome::unanswered_if(!assessed.read_errors.is_empty());
+    let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed_if(true)) };
+    let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
@@ -70,13 +70,13 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
             assessment,
             server_properties,
             history_bounds,
-            histories_by_branch: replay_histories(cluster, &options, global)?,
+            histories_by_lineage: replay_histories(cluster, &options, global)?,
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
     let report = Report {
         clusters,
-        id_collision_notes: describe_collisions(&assessed.clusters, &assessed.collisions),
+        id_collision_notes: describe_id_collisions(&assessed.clusters, &assessed.cluster_id_collisions),
         input_paths: &args.paths,
         read_errors: assessed.read_errors.iter().map(ToString::to_string).collect(),
         shows_checksums: args.checksums,

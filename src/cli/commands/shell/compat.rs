@@ -8,7 +8,7 @@ use super::{Interpreter, LineResult, LineStatus, tokens};
 use crate::base::text::escape;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::listing::{ListingEntry, NameFormat, write_listing};
+use crate::cli::output::listing::{ListingEntry, NameEscaper, write_listing};
 use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};
 use itertools::Itertools as _;
 use rustyline::completion::Pair;
@@ -101,7 +101,7 @@ impl<'a> KafkaShell<'a> {
         let dirs = dirs.iter().map(|dir| {
             (dir.name().to_owned(), self.tree.children(&dir.node).into_iter().map(|(name, _)| entry(name)).collect())
         });
-        let format: NameFormat = if console.is_terminal { escape } else { |name| name.into() };
+        let format: NameEscaper = if console.is_terminal { escape } else { |name| name.into() };
         write_listing(&leaves, dirs, format, console)
     }
 

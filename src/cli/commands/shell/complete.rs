@@ -71,12 +71,12 @@ pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str) -> Vec<Pair>
 }
 
 /// The names in the typed directory that have this prefix.
-pub(super) fn entry_candidates(matching: Completions, dir: &str, typed: fn(&str) -> String) -> Vec<Pair> {
+pub(super) fn entry_candidates(matching: Completions, dir: &str, escape_name: fn(&str) -> String) -> Vec<Pair> {
     let omitted = matching.total - matching.first_matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
         let end = if matching.total == 1 && !is_directory { " " } else { slash };
-        Pair { display: format!("{}{slash}", quote(name)), replacement: format!("{dir}{}{end}", typed(name)) }
+        Pair { display: format!("{}{slash}", quote(name)), replacement: format!("{dir}{}{end}", escape_name(name)) }
     };
     let mut candidates: Vec<_> = matching.first_matches.iter().map(candidate).collect();
     if omitted > 0 {

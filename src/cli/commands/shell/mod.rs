@@ -9,7 +9,7 @@ pub(crate) mod tokens;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage_error};
-use crate::cli::output::console::{Console, Paint};
+use crate::cli::output::console::{Colorizer, Console};
 use crate::image::State;
 use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};
 use crate::source::STDIN;
@@ -76,7 +76,7 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
     }
     let state = read_as_kafka_shell(log);
     let mut shell = KafkaShell::new(KafkaShellTree::new(Tree::new(&state, global.secrets_mode())), tokens.is_empty());
-    console.paint = Paint::new(false);
+    console.paint = Colorizer::new(false);
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
     }
@@ -93,13 +93,13 @@ fn run_shell(
 ) -> CommandResult {
     if !tokens.is_empty() {
         let is_unanswered = shell.run(tokens, &[], console)? == LineStatus::Failed;
-        return Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) });
+        return Ok(Outcome { has_failed: is_unanswered, ..Outcome::new(state.defects()) });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
     global.print_queued_messages(console.err);
     report_damage(state.defects(), console.err);
     console.out.flush()?;
-    Ok(Outcome::unanswered_if(prompt::run(shell, &global.interrupted, console)?))
+    Ok(Outcome::failed_if(prompt::run(shell, &global.interrupted, console)?))
 }
 
 /// The result of a line.
@@ -124,8 +124,8 @@ trait Interpreter {
     /// Splits a line into a command and its arguments.
     fn tokenize(&self, line: &str) -> Vec<String>;
 
-    /// Runs a command. `lines` is what was typed so far, this line included.
-    fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult;
+    /// Runs a command. `history` is what was typed so far, this line included.
+    fn run(&mut self, tokens: &[String], history: &[String], console: &mut Console<'_>) -> LineResult;
 
     /// Completes a partly typed line. Returns the byte from which it is replaced, and the candidates.
     fn complete(&self, line: &str) -> (usize, Vec<Pair>);

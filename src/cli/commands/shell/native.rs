@@ -133,9 +133,9 @@ impl<'a> NativeShell<'a> {
                 let reread =
                     (!global.reads_same_state(self.global)).then(|| global.read_state(&self.path)).transpose()?;
                 let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets_mode());
-                command.show(WorkingDir { tree, path: &self.cwd }, console)?.is_unanswered
+                command.show(WorkingDir { tree, path: &self.cwd }, console)?.has_failed
             }
-            Some(command) => command.run(&global, console)?.is_unanswered,
+            Some(command) => command.run(&global, console)?.has_failed,
             None => false,
         };
         global.print_queued_messages(console.err);

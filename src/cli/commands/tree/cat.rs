@@ -1,6 +1,6 @@
 //! `cat`: the fields of tree entries.
 
-use super::entries::{EntryArgs, NodeJson, WorkingDir, begin_node_rows, listing_note};
+use super::entries::{EntryArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
 use crate::base::text::escape;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
@@ -51,7 +51,7 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
     let derived = DerivedState::new(tree.state()).with_full_replay();
     let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-    let mut rows = begin_node_rows(format, console.out)?;
+    let mut rows = begin_tree_entry_rows(format, console.out)?;
     let mut separator = "";
     for node in &nodes {
         let path = tree.path(node);
@@ -78,11 +78,11 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
             console.show(&details_page(tree, node, &derived, args.verbose))?;
         } else {
             let fields = Some(tree.fields(node, &derived));
-            rows.write(&NodeJson { fields, ..NodeJson::new(tree, node, &path) }, console.out)?;
+            rows.write(&TreeEntryJson { fields, ..TreeEntryJson::new(tree, node, &path) }, console.out)?;
         }
     }
     rows.end(&(), console.out)?;
-    Ok(Outcome::unanswered_if(has_failed))
+    Ok(Outcome::failed_if(has_failed))
 }
 
 /// A directory without fields of its own.

@@ -38,7 +38,7 @@ pub(crate) struct ListingArgs {
 /// An entry of the tree.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct NodeJson<'a> {
+pub(crate) struct TreeEntryJson<'a> {
     /// Can be passed as ENTRY.
     pub(crate) path: &'a str,
     /// The kind of object, as in tables.json.
@@ -54,10 +54,10 @@ pub(crate) struct NodeJson<'a> {
     pub(crate) fields: Option<Fields>,
     /// In ls: the children of a directory, without their fields and children.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) children: Option<Vec<NodeJson<'a>>>,
+    pub(crate) children: Option<Vec<TreeEntryJson<'a>>>,
 }
 
-impl<'a> NodeJson<'a> {
+impl<'a> TreeEntryJson<'a> {
     pub(crate) fn new(tree: &Tree<'_>, node: &Node, path: &'a str) -> Self {
         Self {
             path,
@@ -70,8 +70,8 @@ impl<'a> NodeJson<'a> {
     }
 }
 
-/// Starts the output of [`NodeJson`] rows.
-pub(super) fn begin_node_rows(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
+/// Starts the output of [`TreeEntryJson`] rows.
+pub(super) fn begin_tree_entry_rows(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
     RowWriter::begin(format, (&(), "nodes"), "path,kind,directory,note", out)
 }
 
@@ -168,7 +168,7 @@ fn schema_matches_types() {
     /// With --format jsonl each line is one of the nodes.
     #[derive(Serialize, schemars::JsonSchema)]
     struct Document {
-        nodes: Vec<NodeJson<'static>>,
+        nodes: Vec<TreeEntryJson<'static>>,
     }
     crate::cli::json_schemas::check_shared_schema::<Document>("nodes", "ls, cat, find, tree");
 }

@@ -1,6 +1,6 @@
 //! `find`: the paths of nodes.
 
-use super::entries::{ListingArgs, NodeJson, WorkingDir, begin_node_rows, walk};
+use super::entries::{ListingArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, walk};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
@@ -8,13 +8,13 @@ use crate::render::formats::rows::RowFormat;
 pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
     let tree = &cwd.tree;
     let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
-    let mut rows = begin_node_rows(args.format, console.out)?;
+    let mut rows = begin_tree_entry_rows(args.format, console.out)?;
     for node in &nodes {
         walk(tree, node, &mut tree.path(node), &mut |node, path| match args.format {
             RowFormat::Text => writeln!(console.out, "{path}"),
-            _ => rows.write(&NodeJson::new(tree, node, path), console.out),
+            _ => rows.write(&TreeEntryJson::new(tree, node, path), console.out),
         })?;
     }
     rows.end(&(), console.out)?;
-    Ok(Outcome::unanswered_if(has_failed))
+    Ok(Outcome::failed_if(has_failed))
 }

@@ -1,6 +1,6 @@
 //! `ls`: the names in a directory of nodes.
 
-use super::entries::{ListingArgs, NodeJson, WorkingDir, begin_node_rows, listing_note};
+use super::entries::{ListingArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, write_listing};
@@ -22,26 +22,26 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
         });
         // Names are shown as they can be typed after their directory's path.
         write_listing(&leaves, dirs, |name| if name == "/" { name.into() } else { quote(name) }, console)?;
-        return Ok(Outcome::unanswered_if(has_failed));
+        return Ok(Outcome::failed_if(has_failed));
     }
-    let mut rows = begin_node_rows(args.format, console.out)?;
+    let mut rows = begin_tree_entry_rows(args.format, console.out)?;
     for node in &nodes {
         let path = tree.path(node);
         if !node.is_directory() {
-            rows.write(&NodeJson::new(tree, node, &path), console.out)?;
+            rows.write(&TreeEntryJson::new(tree, node, &path), console.out)?;
             continue;
         }
         let children = tree.children(node);
         let mut paths = vec![path.clone(); children.len()];
         paths.iter_mut().zip(&children).for_each(|(path, child)| push_component(path, &child.name));
-        let mut children = children.iter().zip(&paths).map(|(child, path)| NodeJson::new(tree, &child.node, path));
+        let mut children = children.iter().zip(&paths).map(|(child, path)| TreeEntryJson::new(tree, &child.node, path));
         if args.format == RowFormat::Csv {
             children.try_for_each(|child| rows.write(&child, console.out))?;
         } else {
-            let dir = NodeJson { children: Some(children.collect()), ..NodeJson::new(tree, node, &path) };
+            let dir = TreeEntryJson { children: Some(children.collect()), ..TreeEntryJson::new(tree, node, &path) };
             rows.write(&dir, console.out)?;
         }
     }
     rows.end(&(), console.out)?;
-    Ok(Outcome::unanswered_if(has_failed))
+    Ok(Outcome::failed_if(has_failed))
 }

@@ -47,9 +47,9 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
-        let Outcome { is_unanswered, .. } =
+        let Outcome { has_failed: is_unanswered, .. } =
             self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
-        Ok(Outcome { is_unanswered, ..Outcome::new(state.defects()) })
+        Ok(Outcome { has_failed: is_unanswered, ..Outcome::new(state.defects()) })
     }
 
     /// If a part of the request has no answer, the reason is already on stderr.

@@ -1,10 +1,10 @@
 //! `tree`: prints nodes recursively.
 
-use super::entries::{self, EntryArgs, NodeJson, WorkingDir};
+use super::entries::{self, EntryArgs, TreeEntryJson, WorkingDir};
 use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
-use crate::cli::output::console::{Console, Paint, Tone};
+use crate::cli::output::console::{Colorizer, Console, Tone};
 use crate::diff::{damage_defects, write_state_lines};
 use crate::image::Topic;
 use crate::log::TrustMode;
@@ -87,7 +87,7 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
         TreeFormat::Json => write_rows(&tree, &nodes, RowFormat::Json, console.out)?,
         TreeFormat::Jsonl => write_rows(&tree, &nodes, RowFormat::Jsonl, console.out)?,
     }
-    Ok(Outcome::unanswered_if(has_failed))
+    Ok(Outcome::failed_if(has_failed))
 }
 
 /// Damaged input is no answer: in git, whatever it lacks would look deleted.
@@ -96,11 +96,11 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
     let is_damaged = damage_defects(tree.state()).next().is_some();
     if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
         writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
-        return Ok(Outcome::unanswered_if(true));
+        return Ok(Outcome::failed_if(true));
     }
     args.selection.check_names_exist(&[image], |_| false)?;
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
-    Ok(Outcome::unanswered_if(is_damaged))
+    Ok(Outcome::failed_if(is_damaged))
 }
 
 const INDENT: &str = "  ";
@@ -111,7 +111,7 @@ const FIELD_GAP: &str = "  ";
 /// partition's default columns, where a missing leader matters.
 struct TextWriter<'a> {
     tree: Tree<'a>,
-    paint: Paint,
+    paint: Colorizer,
 }
 
 impl<'a> TextWriter<'a> {
@@ -194,7 +194,7 @@ impl<'a> TextWriter<'a> {
     /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
     /// them.
     fn write_topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
-        let fields: Vec<_> = Kind::Partition.compared_fields().collect();
+        let fields: Vec<_> = Kind::Partition.diffed_fields().collect();
         self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
         for partition in partitions_in_text_order(topic) {
@@ -209,7 +209,7 @@ impl<'a> TextWriter<'a> {
             if self.paint.is_enabled() {
                 out.push_str(&self.paint.colorize(Tone::Heading, partition.id()));
             } else {
-                out.number(partition.id());
+                out.add_number(partition.id());
             }
             out.push_str(": ");
             self.write_fields(object, &fields, depth + 1, line_start, out);
@@ -224,7 +224,7 @@ impl<'a> TextWriter<'a> {
     fn write_leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
         match (self.tree.object(node), node) {
             (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
-                let fields = Vec::from_iter(object.id().kind().compared_fields());
+                let fields = Vec::from_iter(object.id().kind().diffed_fields());
                 self.write_fields(&object, &fields, depth, line_start, out);
             }
             // The name or the id of a topic, or our version.
@@ -287,12 +287,12 @@ fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Co
 }
 
 fn write_rows(tree: &Tree<'_>, nodes: &[Node], format: RowFormat, out: &mut dyn Write) -> io::Result<()> {
-    let mut rows = entries::begin_node_rows(format, out)?;
+    let mut rows = entries::begin_tree_entry_rows(format, out)?;
     let derived = DerivedState::new(tree.state());
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {
             let fields = (!node.is_directory()).then(|| tree.fields(node, &derived));
-            rows.write(&NodeJson { fields, ..NodeJson::new(tree, node, path) }, out)
+            rows.write(&TreeEntryJson { fields, ..TreeEntryJson::new(tree, node, path) }, out)
         })?;
     }
     rows.end(&(), out)

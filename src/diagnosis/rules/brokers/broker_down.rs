@@ -6,7 +6,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
     title: "Brokers that are down",
-    summary: Summary::WithNames("broker", "{is|are} down"),
+    summary: SummaryTemplate::WithNames("broker", "{is|are} down"),
     meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
               all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
               refuse producers with acks=all when fewer than min.insync.replicas are left.",
@@ -30,7 +30,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
-        let placement = context.placement(broker.id);
+        let placement = context.broker_partition_counts(broker.id);
         if is_stale_broker(context, broker, &placement) {
             continue;
         }
@@ -57,7 +57,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leaderships).sum(), None);
     if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
-        violations.set_summary_template(Summary::WithNames(
+        violations.set_summary_template(SummaryTemplate::WithNames(
             "broker",
             "{is down|are down, and none of them by a controlled shutdown}",
         ));
@@ -101,9 +101,10 @@ fn downtime_verb_and_phrase(context: &Context<'_>, broker: &Broker, starting: bo
 /// Adds the fix steps, including the case of a lost disk.
 fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'_>>, violations: &mut Violations<'_>) {
     let disks = if ids.len() == 1 { "its disk" } else { "their disks" };
-    let behind: Vec<i32> = ids.iter().copied().filter(|id| context.placement(*id).pending_truncations > 0).collect();
+    let behind: Vec<i32> =
+        ids.iter().copied().filter(|id| context.broker_partition_counts(*id).pending_truncations > 0).collect();
     let name = |id: &i32| {
-        let placement = context.placement(*id);
+        let placement = context.broker_partition_counts(*id);
         placement.first_pending_truncation.filter(|_| placement.pending_truncations == 1).map(|name| name.to_string())
     };
     if let Some(first) = behind.first().map(name) {
@@ -191,7 +192,7 @@ fn is_restarting(
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 
-fn describe_impact(placement: &BrokerPlacement<'_>) -> String {
+fn describe_impact(placement: &BrokerPartitionCounts<'_>) -> String {
     let offline = placement.first_offline_until_start.map(|name| match placement.offline_until_start {
         1 => format!("{name} is offline"),
         many => format!("{} partitions are offline, the first is {name}", Thousands(many)),

@@ -3,7 +3,7 @@ use crate::history::log_activity::{Flapping, NodeRegistrations};
 
 pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::State(check), {
     title: "Brokers and controllers that keep re-registering",
-    summary: Summary::WithNames("node", "{keeps|keep} re-registering"),
+    summary: SummaryTemplate::WithNames("node", "{keeps|keep} re-registering"),
     meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
               alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
               apart, or when an earlier process comes back. After a quick restart, DUPLICATE_BROKER_REGISTRATION is \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("future-broker-epoch", Severity::Info, Check::State(check), {
     title: "Brokers with an epoch from the future",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "broker",
         "{has an epoch|have epochs} above the offset(s) of {its registration|their registrations}",
     ),

@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check::State(check), {
     title: "Nodes that share an address",
-    summary: Summary::WithNames("node", "{has|have} the same address as another node"),
+    summary: SummaryTemplate::WithNames("node", "{has|have} the same address as another node"),
     meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
               or clients reach the wrong one. Voters that all use localhost or one load balancer cannot reach each \
               other, and elect no leader.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
     title: "Brokers that are registered but seem to be gone",
-    summary: Summary::WithNames("broker", "{is|are} registered but {seems|seem} to be gone"),
+    summary: SummaryTemplate::WithNames("broker", "{is|are} registered but {seems|seem} to be gone"),
     meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
               on it. Its registration stays, and still decides which upgrades are accepted.",
     advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
@@ -17,7 +17,7 @@ const MIN_DOWNTIME_MS: i64 = 86_400_000;
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (mut with_replicas, mut is_any_down) = (Vec::new(), false);
     for broker in context.registered_brokers() {
-        let placement = context.placement(broker.id);
+        let placement = context.broker_partition_counts(broker.id);
         if is_stale_broker(context, broker, &placement) {
             let detail = format!(
                 "{}; fenced {}",
@@ -46,12 +46,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.
-pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPlacement<'_>) -> bool {
+pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPartitionCounts<'_>) -> bool {
     let downtime = || context.cluster_uptime_ms_since(broker.fenced_change_record);
     broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
 }
 
-fn describe_replicas(placement: &BrokerPlacement<'_>) -> String {
+fn describe_replicas(placement: &BrokerPartitionCounts<'_>) -> String {
     match (placement.first_partition, placement.replicas) {
         (None, _) => "safe to unregister: it has no replicas".to_owned(),
         (Some(first), 0) => format!("a reassignment of {first} still includes it"),

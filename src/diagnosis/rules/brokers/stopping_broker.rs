@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::State(check), {
     title: "Brokers in controlled shutdown",
-    summary: Summary::WithNames("broker", "{is|are} in controlled shutdown"),
+    summary: SummaryTemplate::WithNames("broker", "{is|are} in controlled shutdown"),
     meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
               that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
     advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
@@ -19,7 +19,7 @@ pub(super) fn ms_in_shutdown(context: &Context<'_>, broker: &Broker) -> Option<i
         .then(|| context.cluster_uptime_ms_since(broker.shutdown_change_record))
 }
 
-pub(super) fn describe_leaderships(placement: &BrokerPlacement<'_>) -> String {
+pub(super) fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> String {
     match placement.leaderships {
         0 => "no longer leads any partition".to_owned(),
         count => format!("still leads {}", counted(Thousands(count), "partition", "partitions")),
@@ -38,7 +38,7 @@ pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> b
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         if ms_in_shutdown(context, broker).is_some_and(|ms_in_shutdown| ms_in_shutdown < STUCK_AFTER_MS) {
-            let detail = describe_leaderships(&context.placement(broker.id));
+            let detail = describe_leaderships(&context.broker_partition_counts(broker.id));
             violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
         }
     }

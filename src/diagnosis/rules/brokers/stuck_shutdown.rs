@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stuck-shutdown", Severity::Warning, Check::State(check), {
     title: "Brokers stuck in controlled shutdown",
-    summary: Summary::WithNames("broker", "{has|have} been in controlled shutdown for ten minutes or more"),
+    summary: SummaryTemplate::WithNames("broker", "{has|have} been in controlled shutdown for ten minutes or more"),
     meaning: "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the broker stops and \
               is fenced. This one was never fenced: either it hangs but still sends heartbeats, or it stopped and \
               cannot register again.",
@@ -18,7 +18,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let Some(duration) = ms_in_shutdown(context, broker).filter(|duration| *duration >= STUCK_AFTER_MS) else {
             continue;
         };
-        let placement = context.placement(broker.id);
+        let placement = context.broker_partition_counts(broker.id);
         let in_sync = match placement.in_sync {
             0 => String::new(),
             count => format!("; in sync with {}", counted(Thousands(count), "partition", "partitions")),

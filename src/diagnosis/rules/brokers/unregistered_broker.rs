@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHECK, {
     title: "Replicas on brokers that are not registered",
-    summary: Summary::WithNames("broker", "{has|have} replicas, but {is|are} not registered"),
+    summary: SummaryTemplate::WithNames("broker", "{has|have} replicas, but {is|are} not registered"),
     meaning: "The broker was unregistered, or never registered, but partitions still list it as a replica, a member \
               of the ISR, or even the leader. Kafka does not take an unregistered broker out of partitions.",
     advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \
@@ -28,7 +28,7 @@ fn add_upgrade_fix(context: &Context<'_>, kept: &CollectedChanges, violations: &
         let mut features = context.image().records().broker_record(record).into_iter().flat_map(|r| r.features.iter());
         features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
     };
-    let needed = last.iter().filter(|(id, _)| context.placements.contains_key(id));
+    let needed = last.iter().filter(|(id, _)| context.partition_counts_by_broker.contains_key(id));
     let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
     let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
     if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty()) {
@@ -43,7 +43,7 @@ fn add_upgrade_fix(context: &Context<'_>, kept: &CollectedChanges, violations: &
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     add_upgrade_fix(context, kept, violations);
     let (mut ids, mut offline, mut led, mut first) = (Vec::new(), 0u64, 0, None);
-    for (&id, placement) in &context.placements {
+    for (&id, placement) in &context.partition_counts_by_broker {
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
             violations.add(Id::Broker(id), None, describe(placement));
             led += placement.leaderships;
@@ -70,7 +70,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     violations.add_fix_when("if a disk is lost", action);
 }
 
-fn describe(placement: &BrokerPlacement<'_>) -> String {
+fn describe(placement: &BrokerPartitionCounts<'_>) -> String {
     let Some(first) = placement.first_partition else { return "it has no replicas".to_owned() };
     let counts = [
         (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::State(check), {
     title: "Connection limits that lock the cluster's own nodes out",
-    summary: Summary::WithCount("connection limit(s) {is|are} too low for the cluster's own nodes"),
+    summary: SummaryTemplate::WithCount("connection limit(s) {is|are} too low for the cluster's own nodes"),
     meaning: "Controllers obey these dynamic broker configs, too. Every node needs one connection to the active \
               controller for the metadata log, and another for its heartbeats. Existing connections may keep the \
               cluster going. After a restart no broker registers, and Kafka's tools cannot connect to undo the change.",

@@ -3,7 +3,7 @@ use crate::kafka::configs::{Scope, exact_definition, survives_kafka_replay};
 
 pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::State(check), {
     title: "Configs that Kafka 4.2 and later drop",
-    summary: Summary::WithCount("config(s) {is|are} dropped by Kafka 4.2 and later"),
+    summary: SummaryTemplate::WithCount("config(s) {is|are} dropped by Kafka 4.2 and later"),
     meaning: "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all broker logger \
               configs. These have no effect, and disappear with the next snapshot. Kafka 4.0 and 4.1 keep them, but \
               reject any config change to a topic that has an unknown key.",

@@ -3,7 +3,7 @@ use crate::model::availability::MIN_ISR_KEY;
 
 pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State(check), {
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
-    summary: Summary::WithCount("setting(s) of min.insync.replicas {breaks|break} eligible leader replicas"),
+    summary: SummaryTemplate::WithCount("setting(s) of min.insync.replicas {breaks|break} eligible leader replicas"),
     meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
               replicas can lead without loss. This needs a cluster-wide default and no per-broker values. Otherwise a \
               broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \

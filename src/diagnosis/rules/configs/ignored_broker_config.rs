@@ -3,7 +3,7 @@ use crate::kafka::configs::why_broker_ignores;
 
 pub(crate) const RULE: Rule = rule!("ignored-broker-config", Severity::Warning, Check::State(check), {
     title: "Dynamic configs that brokers ignore",
-    summary: Summary::WithCount("dynamic broker config(s) {has|have} no effect"),
+    summary: SummaryTemplate::WithCount("dynamic broker config(s) {has|have} no effect"),
     meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
               the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
               Checked against Kafka 4.4.",

@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("ip-quota-by-name", Severity::Warning, Check::State(check), {
     title: "IP quotas set for a host name",
-    summary: Summary::WithCount("quota(s) {is for a host name|are for host names}, not for {an address|addresses}"),
+    summary: SummaryTemplate::WithCount("quota(s) {is for a host name|are for host names}, not for {an address|addresses}"),
     meaning: "A broker resolves the name at startup. If that fails, it logs one line and stops loading quotas, so \
               some unrelated quotas are not enforced either.",
     advice: "Set the quota for the address with kafka-configs.sh. Then delete the host name's quota while the name \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("orphan-broker-config", Severity::Info, Check::State(check), {
     title: "Configs of nodes that are not registered",
-    summary: Summary::WithCount("config(s) {belongs to a node that is|belong to nodes that are} not registered"),
+    summary: SummaryTemplate::WithCount("config(s) {belongs to a node that is|belong to nodes that are} not registered"),
     meaning: "Unregistering a broker does not remove its dynamic configs. A new broker with the same id inherits \
               them, passwords and throttles included.",
     advice: "If the id will not be used again, delete them.",

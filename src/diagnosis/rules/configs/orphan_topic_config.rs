@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Check::State(check), {
     title: "Configs of topics that do not exist",
-    summary: Summary::WithCount("config(s) {belongs to a topic that does|belong to topics that do} not exist"),
+    summary: SummaryTemplate::WithCount("config(s) {belongs to a topic that does|belong to topics that do} not exist"),
     meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
               batch. A later topic with the same name inherits these configs.",
     advice: "Create a topic of that name and delete it again, or create it and delete the configs.",

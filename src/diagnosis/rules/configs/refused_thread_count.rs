@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, CHECK, {
     title: "Dynamic thread counts that a broker refuses at its next start",
-    summary: Summary::WithCount("dynamic thread count(s) {is|are} refused at the next start"),
+    summary: SummaryTemplate::WithCount("dynamic thread count(s) {is|are} refused at the next start"),
     meaning: "A broker at most doubles or halves a thread count in one step. At its start it goes from the value in \
               its file straight to the last dynamic one. If that is too far, it drops all dynamic configs that are set \
               in the same place. From 4.1 on it starts with the values in its newest snapshot instead.",

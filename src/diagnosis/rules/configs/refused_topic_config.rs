@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Check::State(check), {
     title: "Topic configs that keep brokers from starting",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "topic config(s) {has a value|have values} that {keeps|keep} every broker from starting",
     ),
     meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-controller", Severity::Info, Check::State(check), {
     title: "Controllers that are decommissioned",
-    summary: Summary::WithNames("controller", "{is|are} decommissioned"),
+    summary: SummaryTemplate::WithNames("controller", "{is|are} decommissioned"),
     meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
               nothing removes a registration below metadata.version 4.4-IV2 (33). Patched Kafka ignores the \
               controller when it decides on an upgrade; stock Kafka still checks what it supports.",

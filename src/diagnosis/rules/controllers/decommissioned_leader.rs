@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers that led the quorum",
-    summary: Summary::WithNames("controller", "led the quorum although {it was|they were} decommissioned"),
+    summary: SummaryTemplate::WithNames("controller", "led the quorum although {it was|they were} decommissioned"),
     meaning: "A controller that leads is a voter and in use, but patched Kafka ignores it when it decides on an \
               upgrade: a level may be finalized that this voter cannot read.",
     advice: "Do not raise any feature. Restart the controller: it then registers again and counts again. To retire \

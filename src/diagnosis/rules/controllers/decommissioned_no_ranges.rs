@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-no-ranges", Severity::Warning, Check::State(check), {
     title: "Decommissioned controllers without feature ranges",
-    summary: Summary::WithCount("decommissioned controller(s) {lists|list} no supported features"),
+    summary: SummaryTemplate::WithCount("decommissioned controller(s) {lists|list} no supported features"),
     meaning: "No known patch writes the feature __decommissioned_controller alone: it keeps the ranges of the \
               others, or opens them. Kafka reads a feature that is not listed as 0 to 0, so this registration \
               blocks every upgrade while stock Kafka leads.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-static-voter", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers among the static voters",
-    summary: Summary::WithCount("decommissioned controller(s) {is a static voter|are static voters}"),
+    summary: SummaryTemplate::WithCount("decommissioned controller(s) {is a static voter|are static voters}"),
     meaning: "Each id in controller.quorum.voters of the active controller must have a valid registration. Patched \
               Kafka ignores a decommissioned one, and refuses every upgrade with \"has not registered\", even where \
               stock Kafka accepts it.",

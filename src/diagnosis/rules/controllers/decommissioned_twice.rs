@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-twice", Severity::Warning, Check::State(check), {
     title: "Controllers that were decommissioned twice",
-    summary: Summary::WithNames("controller", "{was|were} decommissioned twice without registering in between"),
+    summary: SummaryTemplate::WithNames("controller", "{was|were} decommissioned twice without registering in between"),
     meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
               that something else wrote one, or that the leader did not know of the first.",
     advice: "Compare both records: the later one wins, and its feature ranges may differ.",
@@ -11,10 +11,10 @@ pub(crate) const RULE: Rule = rule!("decommissioned-twice", Severity::Warning, C
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in
-        context.decommissions.iter().filter(|(_, period)| period.last_record != period.first_record)
+        context.decommissions.iter().filter(|(_, period)| period.last_decommission_record != period.first_record)
     {
-        let again = context.format_at(decommission.last_record);
+        let again = context.format_at(decommission.last_decommission_record);
         let detail = format!("{}, and again {again}", context.describe_decommission(decommission));
-        violations.add(Id::Controller(id), decommission.last_record, detail);
+        violations.add(Id::Controller(id), decommission.last_decommission_record, detail);
     }
 }

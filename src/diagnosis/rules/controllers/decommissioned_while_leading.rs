@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-while-leading", Severity::Error, Check::State(check), {
     title: "Controllers that were decommissioned while they led",
-    summary: Summary::WithNames("controller", "{was|were} decommissioned while {it|they} led the quorum"),
+    summary: SummaryTemplate::WithNames("controller", "{was|were} decommissioned while {it|they} led the quorum"),
     meaning: "The active controller writes this record, and must never write one about itself. A patched Kafka \
               refuses to, so something else wrote it.",
     advice: "Do not raise any feature before you have restarted the controller: it then registers again and counts \

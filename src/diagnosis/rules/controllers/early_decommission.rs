@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("early-decommission", Severity::Warning, Check::State(check), {
     title: "Controllers that were decommissioned below metadata.version 3.7-IV0",
-    summary: Summary::WithNames("controller", "{was|were} decommissioned below metadata.version 3.7-IV0 (15)"),
+    summary: SummaryTemplate::WithNames("controller", "{was|were} decommissioned below metadata.version 3.7-IV0 (15)"),
     meaning: "Below metadata.version 3.7-IV0 controllers do not register: snapshots cannot hold the record, and a \
               patched Kafka does not write it.",
     advice: "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 or above, \

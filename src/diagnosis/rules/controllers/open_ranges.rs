@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::State(check), {
     title: "Controllers that claim to support every level",
-    summary: Summary::WithNames("controller", "{claims|claim} to support every level, but {is|are} not decommissioned"),
+    summary: SummaryTemplate::WithNames("controller", "{claims|claim} to support every level, but {is|are} not decommissioned"),
     meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
               longer blocks upgrades, but nothing records why. A controller that is still in use would accept a \
               level that it cannot read.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removable-controller", Severity::Warning, Check::State(check), {
     title: "Decommissioned controllers whose registration can be removed",
-    summary: Summary::WithNames("controller", "{is|are} decommissioned but still registered"),
+    summary: SummaryTemplate::WithNames("controller", "{is|are} decommissioned but still registered"),
     meaning: "From metadata.version 4.4-IV2 (33) on a registration can be deleted. Until that is done, stock Kafka \
               checks whether this controller supports the next level.",
     advice: "Take the id out of controller.quorum.voters on every node, then unregister the controller.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check::State(check), {
     title: "Controllers that came back after they were decommissioned",
-    summary: Summary::WithCount("decommissioned controller(s) {has|have} registered again"),
+    summary: SummaryTemplate::WithCount("decommissioned controller(s) {has|have} registered again"),
     meaning: "A controller that was decommissioned started again. Its new registration counts again when an upgrade \
               is decided.",
     advice: "If that was not intended, stop it, take the id out of controller.quorum.voters and decommission it \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check::State(check), {
     title: "Controllers that are registered but not voters",
-    summary: Summary::WithNames("controller", "{is|are} registered but not {a voter|voters}"),
+    summary: SummaryTemplate::WithNames("controller", "{is|are} registered but not {a voter|voters}"),
     meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
               and its supported feature ranges can still block an upgrade.",
     advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
@@ -19,14 +19,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
     let nodes = context.cluster_features();
     let voter_nodes = nodes.controllers.values().filter(|node| voters.contains(&NodeId(node.id)));
-    let newest = nodes.brokers.values().chain(voter_nodes).map(|node| node.range(METADATA_VERSION).1).min();
+    let newest = nodes.brokers.values().chain(voter_nodes).map(|node| node.supported_range(METADATA_VERSION).1).min();
     let (mut blocking, mut stale_ids) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.decommission_record.is_some() {
             continue;
         }
-        let own = nodes.controllers.get(&controller.id).map(|node| node.range(METADATA_VERSION).1);
+        let own = nodes.controllers.get(&controller.id).map(|node| node.supported_range(METADATA_VERSION).1);
         blocking += usize::from(own < newest);
         let since = context.format_since(controller.registration);
         let detail = format!("registered {since}; voters are {}", voters.iter().join(", "));
@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if blocking == 0 {
         violations.set_severity(Severity::Info);
     } else if blocking == stale_ids.len() {
-        violations.set_summary_template(Summary::WithNames(
+        violations.set_summary_template(SummaryTemplate::WithNames(
             "controller",
             "{blocks|block} upgrades, although {it is not a voter|they are not voters}",
         ));

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unknown-controller-tag", Severity::Warning, Check::State(check), {
     title: "Controller registrations with an unknown tagged field",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "controller registration(s) {has a tagged field|have tagged fields} that no known release writes",
     ),
     meaning: "A fork may have decommissioned the controller in this way. Stock Kafka skips the field and does not \

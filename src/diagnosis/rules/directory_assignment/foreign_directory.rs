@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("foreign-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory of another broker",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "partition",
         "{has a replica in a log directory|have replicas in log directories} of {another broker|other brokers}",
     ),

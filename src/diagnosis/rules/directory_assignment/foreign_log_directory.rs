@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("foreign-log-directory", Severity::Error, Check::State(check), {
     title: "A log directory that another broker has registered",
-    summary: Summary::WithCount("log {directory is|directories are} registered by another broker"),
+    summary: SummaryTemplate::WithCount("log {directory is|directories are} registered by another broker"),
     meaning: "The disk is in the wrong machine, or node.id is wrong. As long as the other broker has this \
               directory.id, the controllers refuse the registration, and the broker does not come up.",
     advice: "Put the disk back into the machine of the broker that registered it, or correct node.id.",

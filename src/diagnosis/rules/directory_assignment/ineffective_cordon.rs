@@ -4,7 +4,7 @@ const CORDON_KEY: &str = "cordoned.log.dirs";
 
 pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Check::State(check), {
     title: "Cordoned log directories that still take replicas",
-    summary: Summary::WithNames("broker", "{cordons|cordon} log directories without effect"),
+    summary: SummaryTemplate::WithNames("broker", "{cordons|cordon} log directories without effect"),
     meaning: "Brokers report cordoned.log.dirs to the controller from metadata.version 4.3-IV0 on. Below that it \
               keeps placing new replicas on the directory that somebody wants to empty.",
     advice: "Raise metadata.version to 4.3-IV0 or later, or move new replicas by hand until the directory is \

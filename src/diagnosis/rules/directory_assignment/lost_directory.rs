@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory that failed",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "partition",
         "{has a replica in a log directory|have replicas in log directories} that failed",
     ),

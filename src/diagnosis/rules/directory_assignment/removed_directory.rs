@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory that their broker does not have",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "partition",
         "{has a replica in a log directory|have replicas in log directories} that {its broker does|their brokers do} \
          not have",

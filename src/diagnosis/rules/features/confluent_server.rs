@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("confluent-server", Severity::Info, Check::State(check), {
     title: "A cluster that runs Confluent Server",
-    summary: Summary::WithCount("cluster(s) {runs|run} Confluent Server"),
+    summary: SummaryTemplate::WithCount("cluster(s) {runs|run} Confluent Server"),
     meaning: "Confluent Server has features and record types of its own. kraftlens shows these records, but does not \
               know what they do. Apache Kafka does not start on such a log.",
     advice: "Nothing, as long as Confluent Server runs it.",

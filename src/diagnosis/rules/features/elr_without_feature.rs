@@ -3,7 +3,7 @@ use crate::kafka::admin_commands::UpgradeType;
 
 pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CHECK, {
     title: "Eligible leader replicas while the feature is off",
-    summary: Summary::WithNames("partition", "{has|have} eligible leader replicas, but the feature is off"),
+    summary: SummaryTemplate::WithNames("partition", "{has|have} eligible leader replicas, but the feature is off"),
     meaning: "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes that start \
               from it do not know who may lead without loss, others still do.",
     advice: "Bring the partitions back into their ISR before a controller restarts, or turn the feature on again.",

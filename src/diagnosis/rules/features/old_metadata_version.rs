@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("old-metadata-version", Severity::Warning, Check::State(check), {
     title: "A metadata.version that Kafka 4.x does not start on",
-    summary: Summary::WithCount("metadata.version(s) {is|are} too old for Kafka 4.x"),
+    summary: SummaryTemplate::WithCount("metadata.version(s) {is|are} too old for Kafka 4.x"),
     meaning: "Kafka 4.0 and later read metadata.version 3.3-IV3 (7) and newer. On an older one no node starts.",
     advice: "Raise it on 3.x before you upgrade to 4.x.",
     kafka_references: "MetadataVersion.MINIMUM_VERSION",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check::State(check), {
     title: "Registrations that list a feature twice",
-    summary: Summary::WithCount("registration(s) {lists|list} a feature more than once"),
+    summary: SummaryTemplate::WithCount("registration(s) {lists|list} a feature more than once"),
     meaning: "Kafka makes a map of the list, in which the last entry of a name counts; a reader that takes \
               the first sees another range. No release writes such a list by itself.",
     advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \

@@ -4,7 +4,7 @@ use crate::predict::upgrade::RegisteredNode;
 
 pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Check::State(check), {
     title: "Nodes that do not support a finalized feature",
-    summary: Summary::WithNames("node", "{does|do} not support a finalized feature"),
+    summary: SummaryTemplate::WithNames("node", "{does|do} not support a finalized feature"),
     meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
               raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
               are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
@@ -45,12 +45,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// Describes the mismatch if the node does not support `level`.
 fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<String> {
-    let (min, max) = node.range(name);
+    let (min, max) = node.supported_range(name);
     if (min..=max).contains(&level) {
         return None;
     }
     // A registration that omits a feature of its release was not written by Kafka and proves nothing.
-    let release = levels::first_production_release(node.range(METADATA_VERSION).1);
+    let release = levels::first_production_release(node.supported_range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
     if !node.supported_ranges.contains_key(name) && knows.is_some() {
         return None;

@@ -3,7 +3,7 @@
 use super::acls::Acls;
 use super::broker_index::BrokerIndex;
 use super::decommissions::{DecommissionHistory, DecommissionPeriod};
-use super::placement::{BrokerPlacement, PartitionImpact};
+use super::placement::{BrokerPartitionCounts, PartitionImpact};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::Utc;
@@ -15,7 +15,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config};
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
-use crate::model::availability::{MinIsr, UncleanElectionPolicy};
+use crate::model::availability::{MinIsrResolver, UncleanElectionPolicy};
 use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs};
 use crate::model::nodes::{EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
@@ -37,7 +37,7 @@ pub struct Context<'a> {
     /// The values in force.
     pub configs: EffectiveConfigs<'a>,
     /// The min.insync.replicas in force.
-    pub min_isr: MinIsr<'a>,
+    pub min_isr: MinIsrResolver<'a>,
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElectionPolicy<'a>,
     /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
@@ -49,7 +49,7 @@ pub struct Context<'a> {
     /// Whether eligible leader replicas are enabled.
     pub elr_enabled: bool,
     /// Counts for every broker that a partition references, registered or not. Empty during the partition pass.
-    pub placements: BTreeMap<i32, BrokerPlacement<'a>>,
+    pub partition_counts_by_broker: BTreeMap<i32, BrokerPartitionCounts<'a>>,
     /// Partitions affected by brokers that are down. Empty during the partition pass.
     pub down_broker_impact: PartitionImpact,
     /// Partitions affected by brokers that share an address. Empty during the partition pass.
@@ -59,7 +59,7 @@ pub struct Context<'a> {
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
     /// The static configs that brokers report, beside their dynamic ones.
-    pub(crate) reported_configs: BrokerConfigs<'a>,
+    pub(crate) broker_reported_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: Acls<'a>,
     features: OnceLock<ClusterFeatures>,
@@ -82,18 +82,18 @@ impl<'a> Context<'a> {
             server_properties: properties,
             now,
             configs,
-            min_isr: MinIsr::from_configs(configs),
+            min_isr: MinIsrResolver::from_configs(configs),
             unclean_elections: UncleanElectionPolicy::new(configs),
             missing_records_defect: state.image().log().find_record_loss_defect(),
             node_and_directory_id: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
-            placements: BTreeMap::new(),
+            partition_counts_by_broker: BTreeMap::new(),
             down_broker_impact: PartitionImpact::default(),
             shared_address_impact: PartitionImpact::default(),
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
-            reported_configs: BrokerConfigs::new(state.image(), &[]),
+            broker_reported_configs: BrokerConfigs::new(state.image(), &[]),
             acls: Acls::default(),
             features: OnceLock::new(),
             activity: OnceLock::new(),
@@ -166,8 +166,8 @@ impl<'a> Context<'a> {
     }
 
     /// The counts of the partitions that reference a broker.
-    pub(crate) fn placement(&self, broker: i32) -> BrokerPlacement<'a> {
-        self.placements.get(&broker).copied().unwrap_or_default()
+    pub(crate) fn broker_partition_counts(&self, broker: i32) -> BrokerPartitionCounts<'a> {
+        self.partition_counts_by_broker.get(&broker).copied().unwrap_or_default()
     }
 
     /// The finalized metadata.version; 0 if there is none.
@@ -183,8 +183,8 @@ impl<'a> Context<'a> {
     /// Our own command that shows the history of an object in this log.
     pub(crate) fn history_command(&self, object: &Id) -> Command {
         let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
-        let selector = object.selector_text(object.reachable_topic_name(self.image()));
-        Command::without_cluster(["kraftlens", "history", &path, &selector])
+        let selector = object.selector_text(object.topic_name_unless_taken(self.image()));
+        Command::needing_no_cluster(["kraftlens", "history", &path, &selector])
     }
 
     /// Whether any broker is fenced. If so, the rule that reports it also counts the partitions in

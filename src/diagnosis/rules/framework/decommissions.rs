@@ -13,7 +13,7 @@ pub(crate) struct DecommissionPeriod {
     /// The metadata.version finalized at that time, if any.
     pub metadata_version: Option<i16>,
     /// The last consecutive registration with the entry.
-    pub last_record: RecordRef,
+    pub last_decommission_record: RecordRef,
     /// The record that ended the period: a registration without the entry, or an unregistration.
     pub ended_by: Option<RecordRef>,
 }
@@ -45,7 +45,7 @@ impl DecommissionHistory {
         let existing = self.by_controller.get_mut(&id);
         let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.ended_by.is_none()));
         match (open, is_decommissioned) {
-            (Some(open), true) => open.last_record = record,
+            (Some(open), true) => open.last_decommission_record = record,
             (Some(open), false) => open.ended_by = Some(record),
             (None, true) => {
                 let periods = self.by_controller.entry(id).or_default();
@@ -55,7 +55,7 @@ impl DecommissionHistory {
                 periods.push_back(DecommissionPeriod {
                     first_record: record,
                     metadata_version: self.metadata_version,
-                    last_record: record,
+                    last_decommission_record: record,
                     ended_by: None,
                 });
             }

@@ -21,10 +21,10 @@ pub(crate) use fixes::{
     IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers, delete_config_fix,
     retire_controller_fix, unregister_broker_fix,
 };
-pub(crate) use partition_context::{MissingReplicaCause, PartitionContext};
-pub(crate) use placement::{BrokerPlacement, PartitionImpact, PartitionName};
+pub(crate) use partition_context::{DegradationCause, PartitionContext};
+pub(crate) use placement::{BrokerPartitionCounts, PartitionImpact, PartitionName};
 pub(crate) use rule::{Check, CollectedChanges, Rule, rule};
-pub(crate) use violations::{AcceptedObjects, Summary, Violations};
+pub(crate) use violations::{AcceptedObjects, SummaryTemplate, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 pub(crate) use crate::base::problem::{Code, ConsequenceKind, Fix, RuleCode, Severity};

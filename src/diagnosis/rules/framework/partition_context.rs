@@ -24,14 +24,14 @@ pub struct PartitionContext<'a> {
     pub min_isr: (i32, ConfigSource),
     /// A bit for each `DirectoryStatus` that one of its replicas is in.
     dir_status_bits: u8,
-    missing_replica_cause: OnceCell<MissingReplicaCause>,
+    degradation_cause: OnceCell<DegradationCause>,
 }
 
 /// Why replicas of a partition are missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MissingReplicaCause {
+pub(crate) enum DegradationCause {
     /// No replica is missing.
-    NoneMissing,
+    NotDegraded,
     /// Their brokers are down, which is reported as the cause.
     BrokerDown,
     /// Their brokers are unreachable because they registered another broker's address.
@@ -54,7 +54,7 @@ impl<'a> PartitionContext<'a> {
         let view = context.image().records().partition_view(state);
         let dir_status_bits = context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
-        Self { context, topic, state, view, min_isr, dir_status_bits, missing_replica_cause: OnceCell::new() }
+        Self { context, topic, state, view, min_isr, dir_status_bits, degradation_cause: OnceCell::new() }
     }
 
     /// Its topic and number.
@@ -64,16 +64,16 @@ impl<'a> PartitionContext<'a> {
 
     /// Why replicas or the leader are missing.
     #[inline]
-    pub(crate) fn missing_replica_cause(&self) -> MissingReplicaCause {
+    pub(crate) fn degradation_cause(&self) -> DegradationCause {
         if !self.state.is_offline() && !self.state.is_under_replicated() {
-            return MissingReplicaCause::NoneMissing;
+            return DegradationCause::NotDegraded;
         }
         *self
-            .missing_replica_cause
+            .degradation_cause
             .get_or_init(|| if self.state.is_offline() { self.offline_cause() } else { self.under_replication_cause() })
     }
 
-    fn offline_cause(&self) -> MissingReplicaCause {
+    fn offline_cause(&self) -> DegradationCause {
         let LeaderCandidates { electable, electable_once_active, out_of_sync_active, last_known_leader } =
             self.leader_candidates();
         let is_stuck = electable.is_empty()
@@ -87,21 +87,21 @@ impl<'a> PartitionContext<'a> {
         } else {
             electable_once_active.into_iter().any(is_away)
         };
-        if is_stuck && waits { MissingReplicaCause::BrokerDown } else { MissingReplicaCause::Unexplained }
+        if is_stuck && waits { DegradationCause::BrokerDown } else { DegradationCause::Unexplained }
     }
 
-    fn under_replication_cause(&self) -> MissingReplicaCause {
+    fn under_replication_cause(&self) -> DegradationCause {
         let brokers = &self.context.brokers;
         // A broker in controlled shutdown is not a problem yet.
         let is_away = |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
-        let mut cause = MissingReplicaCause::BrokerDown;
+        let mut cause = DegradationCause::BrokerDown;
         for id in self.out_of_sync_replicas().filter(|id| !is_away(*id)) {
             if brokers.shares_address(id) {
-                cause = MissingReplicaCause::SharedAddress;
+                cause = DegradationCause::SharedAddress;
             } else if !self.context.was_just_unfenced_after(id, self.topic.record()) {
-                return MissingReplicaCause::Unexplained;
+                return DegradationCause::Unexplained;
             } else if !self.out_of_sync_replicas().any(is_away) {
-                cause = MissingReplicaCause::CatchingUp;
+                cause = DegradationCause::CatchingUp;
             }
         }
         cause
@@ -109,8 +109,8 @@ impl<'a> PartitionContext<'a> {
 
     /// Whether an unclean election will pick one of these live replicas, which lack records.
     // Kafka: ReplicationControlManager.maybeElectUncleanLeaders runs every few minutes.
-    pub(crate) fn will_elect_unclean(&self, unclean: &[i32]) -> bool {
-        !unclean.is_empty() && self.context.unclean_elections.is_enabled(self.topic)
+    pub(crate) fn will_elect_unclean(&self, out_of_sync_active: &[i32]) -> bool {
+        !out_of_sync_active.is_empty() && self.context.unclean_elections.is_enabled(self.topic)
     }
 
     /// `2 of 3 in sync`.

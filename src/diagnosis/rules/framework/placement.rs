@@ -15,7 +15,7 @@ impl fmt::Display for PartitionName<'_> {
 
 /// Counts of the partitions that reference a broker.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct BrokerPlacement<'a> {
+pub struct BrokerPartitionCounts<'a> {
     /// Partitions with a replica on it.
     pub replicas: u64,
     /// Partitions that have it in the ISR.
@@ -40,9 +40,9 @@ pub struct BrokerPlacement<'a> {
     pub first_pending_truncation: Option<PartitionName<'a>>,
 }
 
-impl<'a> BrokerPlacement<'a> {
+impl<'a> BrokerPartitionCounts<'a> {
     /// Merges the counts from later partitions.
-    pub(crate) fn merge(&mut self, next: BrokerPlacement<'a>) {
+    pub(crate) fn merge(&mut self, next: BrokerPartitionCounts<'a>) {
         self.replicas += next.replicas;
         self.in_sync += next.in_sync;
         self.leaderships += next.leaderships;

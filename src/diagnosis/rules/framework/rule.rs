@@ -1,6 +1,6 @@
 //! The definition of a rule.
 
-use super::{Context, PartitionContext, Summary, Violations};
+use super::{Context, PartitionContext, SummaryTemplate, Violations};
 use crate::base::problem::{Code, ConsequenceKind, RuleCode};
 use crate::image::Change;
 use crate::source::RecordRef;
@@ -13,7 +13,7 @@ pub struct Rule {
     /// A few words, without a full stop: "Partitions without a leader".
     pub title: &'static str,
     /// How its problem is put in one line.
-    pub summary: Summary,
+    pub summary: SummaryTemplate,
     /// What it means for the cluster, in complete sentences. Mentions if Kafka's tools count differently.
     pub meaning: &'static str,
     /// What to do in general, in complete sentences. It may name a tool, but command lines belong in fixes.

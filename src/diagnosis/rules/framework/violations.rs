@@ -14,7 +14,7 @@ use std::path::Path;
 
 /// How a rule's problem is summarized. In the phrase, `(s)` is a plural ending and `{is|are}` a singular and a plural.
 #[derive(Clone, Copy, Debug)]
-pub enum Summary {
+pub enum SummaryTemplate {
     /// The count, then the phrase: "ACL(s) {is|are} shadowed".
     WithCount(&'static str),
     /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "{is|are} down", that is
@@ -22,7 +22,7 @@ pub enum Summary {
     WithNames(&'static str, &'static str),
 }
 
-impl Summary {
+impl SummaryTemplate {
     /// The phrase in the singular or the plural.
     pub(crate) fn phrase(self, is_one: bool) -> String {
         let (Self::WithCount(template) | Self::WithNames(_, template)) = self;
@@ -57,13 +57,13 @@ pub struct Violations<'a> {
     image: &'a Image,
     max_listed: usize,
     baseline: Option<&'a AcceptedObjects>,
-    baselined: u64,
+    baselined_by_path_count: u64,
     affected: AffectedObjects,
     consequences: Vec<Consequence>,
     fixes: Vec<Fix>,
     severity: Severity,
     summary_if_one: Option<String>,
-    summary_template: Summary,
+    summary_template: SummaryTemplate,
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
 }
@@ -83,7 +83,7 @@ impl<'a> Violations<'a> {
             image,
             max_listed,
             baseline,
-            baselined: 0,
+            baselined_by_path_count: 0,
             affected: AffectedObjects::default(),
             consequences: Vec::new(),
             fixes: Vec::new(),
@@ -107,7 +107,7 @@ impl<'a> Violations<'a> {
         let (image, mut id) = (self.image, None);
         let is_counted = self.add_lazy_by_path(|| {
             let (object, record, detail) = describe();
-            let topic = object.reachable_topic_name(image);
+            let topic = object.topic_name_unless_taken(image);
             let label = match object {
                 Id::Partition(..) => object.name(topic),
                 _ => object.describe(topic),
@@ -131,7 +131,7 @@ impl<'a> Violations<'a> {
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED_OBJECTS as u64 {
             let ((name, path), record, description) = describe();
             if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
-                self.baselined += 1;
+                self.baselined_by_path_count += 1;
                 return false;
             }
             if room {
@@ -166,7 +166,7 @@ impl<'a> Violations<'a> {
 
     /// Appends the objects of `next` and merges its labeled counts.
     pub(crate) fn merge(&mut self, next: Self) {
-        self.baselined += next.baselined;
+        self.baselined_by_path_count += next.baselined_by_path_count;
         self.affected.count += next.affected.count;
         let room = self.max_listed - self.affected.first_objects.len();
         self.affected.first_objects.extend(next.affected.first_objects.into_iter().take(room));
@@ -254,19 +254,19 @@ impl<'a> Violations<'a> {
     }
 
     /// Overrides the rule's summary.
-    pub(crate) fn set_summary_template(&mut self, template: Summary) {
+    pub(crate) fn set_summary_template(&mut self, template: SummaryTemplate) {
         self.summary_template = template;
     }
 
     /// How many the baseline accepted.
     pub(crate) fn baselined_count(&self) -> u64 {
-        self.baselined + if self.is_within_baseline() { self.affected.count } else { 0 }
+        self.baselined_by_path_count + if self.is_within_baseline() { self.affected.count } else { 0 }
     }
 
     /// Whether the count is within the limit of a baseline that could not list every object.
     fn is_within_baseline(&self) -> bool {
         let max_count = self.baseline.and_then(|baseline| baseline.max_count);
-        max_count.is_some_and(|max_count| self.affected.count + self.baselined <= max_count)
+        max_count.is_some_and(|max_count| self.affected.count + self.baselined_by_path_count <= max_count)
     }
 
     /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
@@ -289,11 +289,12 @@ impl<'a> Violations<'a> {
     fn summary(&self) -> String {
         let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
         let (phrase, s) = (self.summary_template.phrase(is_one), if is_one { "" } else { "s" });
-        let Summary::WithNames(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
+        let SummaryTemplate::WithNames(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
         // Brokers and controllers are only named if they are not mixed.
         let kind =
             self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));
-        let names: Vec<String> = self.first_ids.iter().map(|id| id.name(id.reachable_topic_name(self.image))).collect();
+        let names: Vec<String> =
+            self.first_ids.iter().map(|id| id.name(id.topic_name_unless_taken(self.image))).collect();
         let total = self.image.topics().partition_count() as u64;
         let subject = match kind.filter(|_| names.len() as u64 == self.affected.count) {
             Some(Kind::Partition) => join_and(&names),

@@ -3,7 +3,7 @@ use crate::image::TransactionEnd;
 
 pub(crate) const RULE: Rule = rule!("aborted-transaction", Severity::Info, Check::State(check), {
     title: "Metadata transactions that were aborted",
-    summary: Summary::WithCount("metadata transaction(s) {was|were} aborted"),
+    summary: SummaryTemplate::WithCount("metadata transaction(s) {was|were} aborted"),
     meaning: "A metadata transaction groups records that must apply together. These were aborted, usually by a \
               controller failover, and have no effect.",
     advice: "Nothing: the new controller redoes what is needed. The objects in these transactions never existed.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check::State(check), {
     title: "Logs with an overdue snapshot",
-    summary: Summary::WithCount("log(s) {is|are} long overdue for a snapshot"),
+    summary: SummaryTemplate::WithCount("log(s) {is|are} long overdue for a snapshot"),
     meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
               3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one old segments are never \
               deleted: the disk fills, and starts take longer and longer. Only complete directories are checked; a copy \

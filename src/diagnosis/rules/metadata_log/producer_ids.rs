@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("producer-ids", Severity::Warning, CHECK, {
     title: "Producer ID blocks out of sequence",
-    summary: Summary::WithCount("producer ID block(s) {is|are} out of sequence"),
+    summary: SummaryTemplate::WithCount("producer ID block(s) {is|are} out of sequence"),
     meaning: "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of 1000 was not \
               written by Kafka.",
     advice: "Find out where the log was restored or written by hand.",

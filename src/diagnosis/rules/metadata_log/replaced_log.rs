@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("replaced-log", Severity::Warning, Check::State(check), {
     title: "A log that is older than the snapshot of its only voter",
-    summary: Summary::WithCount("log(s) {is|are} older than {its snapshot|their snapshots}"),
+    summary: SummaryTemplate::WithCount("log(s) {is|are} older than {its snapshot|their snapshots}"),
     meaning: "The node is the only voter: it writes its snapshots from its own log, and has nobody to fetch one from. \
               So the log was cut, or replaced by an older one. What came after the snapshot is lost.",
     advice: "Look for a newer copy of the log before the node starts: Kafka deletes the old segments then, and \

@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-dual-write", Severity::Info, Check::State(check), {
     title: "A migration from ZooKeeper that is still in dual-write mode",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "migration(s) from ZooKeeper {has|have} copied the metadata, but {is|are} not finalized",
     ),
     meaning: "The metadata is here, and every change is written to ZooKeeper, too, so you can still roll back. Kafka \

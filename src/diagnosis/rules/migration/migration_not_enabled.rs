@@ -1,9 +1,9 @@
-use super::migration_pending::{LAST_MIGRATION_LEVEL, is_zk_broker};
+use super::migration_pending::{MAX_LEVEL_WITH_ZK_MIGRATION, is_zk_broker};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
     title: "Brokers in ZooKeeper mode whose migration cannot start",
-    summary: Summary::WithNames("broker", "{expects|expect} a migration from ZooKeeper that cannot start"),
+    summary: SummaryTemplate::WithNames("broker", "{expects|expect} a migration from ZooKeeper that cannot start"),
     meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
               migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A broker that is \
               restarted in KRaft mode finds none of its partitions here, treats them all as strays, and renames or \
@@ -19,7 +19,7 @@ pub(super) fn migration_never_began(context: &Context<'_>) -> bool {
     let level = context.cluster_features().metadata_version;
     match context.image().zk_migration() {
         Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
-        None => level.is_some_and(|level| level <= LAST_MIGRATION_LEVEL),
+        None => level.is_some_and(|level| level <= MAX_LEVEL_WITH_ZK_MIGRATION),
     }
 }
 

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHECK, {
     title: "A migration from ZooKeeper that has not copied anything yet",
-    summary: Summary::WithCount("migration(s) from ZooKeeper {is|are} not finished"),
+    summary: SummaryTemplate::WithCount("migration(s) from ZooKeeper {is|are} not finished"),
     meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
               registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
               ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",
@@ -18,12 +18,13 @@ const CHECK: Check =
     Check::State(|context, violations| report_migration_state(context, violations, ZkMigrationState::PRE_MIGRATION));
 
 /// The highest level of the releases that can migrate. Later ones do not record the migration state.
-pub(super) const LAST_MIGRATION_LEVEL: i16 = 21;
+pub(super) const MAX_LEVEL_WITH_ZK_MIGRATION: i16 = 21;
 
 pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Violations<'_>, wanted: ZkMigrationState) {
     let image = context.image();
     let level = context.metadata_version();
-    let migration = image.zk_migration().filter(|(state, _)| *state == wanted.0 && level <= LAST_MIGRATION_LEVEL);
+    let migration =
+        image.zk_migration().filter(|(state, _)| *state == wanted.0 && level <= MAX_LEVEL_WITH_ZK_MIGRATION);
     let Some((_, record_ref)) = migration else { return };
     let mut detail = wanted.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {

@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("shared-node-id", Severity::Error, Check::State(check), {
     title: "Controllers that have the id of a broker in ZooKeeper mode",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "broker",
         "{has|have} the id(s) of {a controller|controllers}, and will not start in KRaft mode",
     ),

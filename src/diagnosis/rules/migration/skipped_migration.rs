@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHECK, {
     title: "A migration from ZooKeeper that skipped its steps",
-    summary: Summary::WithCount("migration(s) from ZooKeeper skipped {its|their} steps"),
+    summary: SummaryTemplate::WithCount("migration(s) from ZooKeeper skipped {its|their} steps"),
     meaning: "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, to \
               POST_MIGRATION. Here one of these steps is missing.",
     advice: "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the cluster. Check what \

@@ -4,7 +4,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("zk-broker-after-migration", Severity::Error, Check::State(check), {
     title: "Brokers that a migration from ZooKeeper left behind",
-    summary: Summary::WithNames("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
+    summary: SummaryTemplate::WithNames("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
     meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
               serves stale metadata, and its replicas fall behind.",
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \
@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut left = Vec::new();
     for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
         let registered = context.format_at(broker.registration);
-        let held = match context.placement(broker.id).replicas {
+        let held = match context.broker_partition_counts(broker.id).replicas {
             0 => String::new(),
             1 => "; it holds a replica".to_owned(),
             held => format!("; it holds {held} replicas"),

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("at-min-isr", Severity::Info, CHECK, {
     title: "Partitions that can lose no more replicas",
-    summary: Summary::WithNames("partition", "{has|have} exactly min.insync.replicas replicas in sync"),
+    summary: SummaryTemplate::WithNames("partition", "{has|have} exactly min.insync.replicas replicas in sync"),
     meaning: "If one more broker stops, even for a restart, writes with acks=all fail. kafka-topics \
               --at-min-isr-partitions also counts partitions with a single replica and those without a leader, which \
               are left out here.",

@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, {
     title: "Partitions whose epochs went backwards",
-    summary: Summary::WithNames("partition", "{has an epoch|have epochs} that went backwards"),
+    summary: SummaryTemplate::WithNames("partition", "{has an epoch|have epochs} that went backwards"),
     meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
               and do not follow it. No controller writes this: the log may contain records from another cluster or an \
               older copy.",

@@ -3,7 +3,7 @@ use crate::model::availability::has_duplicates;
 
 pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK, {
     title: "Partitions in an invalid state",
-    summary: Summary::WithNames("partition", "{is|are} in an invalid state"),
+    summary: SummaryTemplate::WithNames("partition", "{is|are} in an invalid state"),
     meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \
               No controller writes this. Brokers do not validate it, so their behavior is undefined.",
     advice: "Find out from the partition's history what wrote the record. A reassignment with \

@@ -4,7 +4,7 @@ use crate::model::availability::LeaderCandidates;
 
 pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check::State(check), {
     title: "Partitions that are offline though brokers are up",
-    summary: Summary::WithNames("partition", "{has|have} no leader"),
+    summary: SummaryTemplate::WithNames("partition", "{has|have} no leader"),
     meaning: "Clients cannot read or write them, and starting a broker is not enough. Partitions that only need a \
               broker to come back are reported under broker-down.",
     advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes back, elect \

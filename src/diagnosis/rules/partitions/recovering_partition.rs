@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("recovering-partition", Severity::Warning, CHECK, {
     title: "Partitions that are recovering from an unclean election",
-    summary: Summary::WithNames("partition", "{is|are} recovering from an unclean election"),
+    summary: SummaryTemplate::WithNames("partition", "{is|are} recovering from an unclean election"),
     meaning: "Its leader was elected although it lacked records, and has not yet reported that it has recovered. \
               Records that only other replicas had are lost.",
     advice: "Inform the topic owners: consumers may see the same offsets again with different records.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unavailable-partition", Severity::Error, CHECK, {
     title: "Partitions whose leader is down",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "partition",
         "{is|are} led by {a broker|brokers} that {is|are} fenced or not registered",
     ),

@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
     title: "Past unclean elections",
-    summary: Summary::WithNames("partition", "had {an unclean election|unclean elections}"),
+    summary: SummaryTemplate::WithNames("partition", "had {an unclean election|unclean elections}"),
     meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
               still in the log, if the partition has recovered since.",
     advice: "Inform the topic owners, with the time. Topics that must not lose data need \

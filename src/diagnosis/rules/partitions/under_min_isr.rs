@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
     title: "Partitions with fewer in-sync replicas than min.insync.replicas",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "partition",
         "{is|are} below min.insync.replicas and {refuses|refuse} writes with acks=all",
     ),
@@ -17,10 +17,7 @@ pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
         partition.rejects_acks_all()
-            && matches!(
-                partition.missing_replica_cause(),
-                MissingReplicaCause::NoneMissing | MissingReplicaCause::Unexplained
-            )
+            && matches!(partition.degradation_cause(), DegradationCause::NotDegraded | DegradationCause::Unexplained)
     },
     describe: |partition| {
         let required = partition.required_isr_count();

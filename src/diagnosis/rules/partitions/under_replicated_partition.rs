@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warning, CHECK, {
     title: "Partitions with replicas that are out of sync though their brokers are up",
-    summary: Summary::WithNames("partition", "{has|have} replicas that are out of sync"),
+    summary: SummaryTemplate::WithNames("partition", "{has|have} replicas that are out of sync"),
     meaning: "They have fewer complete copies than they should, so the next failure is more dangerous. Replicas that \
               a reassignment adds do not count, nor do those on brokers that are down: see broker-down.",
     advice: "Check the server logs of the lagging broker and of the leader: the disk or the network does not keep up, \
@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warn
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !partition.state.is_offline() && partition.missing_replica_cause() == MissingReplicaCause::Unexplained
+        !partition.state.is_offline() && partition.degradation_cause() == DegradationCause::Unexplained
     },
     describe: |partition| {
         let missing = partition.context.brokers.describe_ids(partition.out_of_sync_replicas());

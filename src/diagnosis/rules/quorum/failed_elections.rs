@@ -3,7 +3,7 @@ use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check::State(check), {
     title: "Controllers that repeatedly failed to elect a leader",
-    summary: Summary::WithCount("controller(s) repeatedly failed to elect a leader"),
+    summary: SummaryTemplate::WithCount("controller(s) repeatedly failed to elect a leader"),
     meaning: "Every election raises the epoch in quorum-state, and every leader writes a record to the log. Many \
               epochs without such a record mean that this controller could not reach a majority, or their leader, \
               for a long time.",

@@ -3,7 +3,7 @@ use crate::history::shutdown::has_broker_files;
 
 pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
     title: "A single node that is started again and again, and never comes up",
-    summary: Summary::WithCount("node(s) {was|were} started repeatedly and never came up"),
+    summary: SummaryTemplate::WithCount("node(s) {was|were} started repeatedly and never came up"),
     meaning: "The only voter is elected once at each start, so its epochs count its starts. In three or more in a \
               row the controller never became active, or the broker of the same node never registered. A broker gives \
               up after initial.broker.registration.timeout.ms (a minute), and stops the process.",

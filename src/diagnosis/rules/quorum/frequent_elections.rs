@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Check::State(check), {
     title: "Frequent controller elections",
-    summary: Summary::WithCount("period(s) in which the active controller kept changing"),
+    summary: SummaryTemplate::WithCount("period(s) in which the active controller kept changing"),
     meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
               leader, no topic is created. Reported after six elections at most 15 minutes apart. Elections around a \
               controller restart do not count.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("leader-not-a-voter", Severity::Warning, Check::State(check), {
     title: "Quorum leaders that are not voters",
-    summary: Summary::WithCount("{epoch has a leader that is not a voter|epochs have leaders that are not voters}"),
+    summary: SummaryTemplate::WithCount("{epoch has a leader that is not a voter|epochs have leaders that are not voters}"),
     meaning: "Only a voter can be elected, and a leader begins its epoch with a record of all voters, including \
               itself. Kafka does not write this: the log was edited, or spliced from several logs.",
     advice: "Compare the copies of all controllers (kraftlens compare) before any of them is started, and keep one \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("leader-without-followers", Severity::Error, Check::State(check), {
     title: "A leader that wins every election, but that no voter follows",
-    summary: Summary::WithCount("leader(s) {is|are} elected, but no voter fetches from {it|them}"),
+    summary: SummaryTemplate::WithCount("leader(s) {is|are} elected, but no voter fetches from {it|them}"),
     meaning: "A candidate connects to the voters for their votes, but they must connect to the leader to fetch. If \
               only the first works, the leader resigns after a few seconds and is elected again. It never becomes the \
               active controller, and nothing is committed.",

@@ -4,7 +4,7 @@ use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::State(check), {
     title: "A node that kept running after too many voters were stopped",
-    summary: Summary::WithCount("quorum(s) lost {its|their} majority"),
+    summary: SummaryTemplate::WithCount("quorum(s) lost {its|their} majority"),
     meaning: "Stopping a combined node also stops a voter. Without a majority of the voters there is no active \
               controller: no partition gets a new leader, and no broker can start. The log just ends, as after a \
               shutdown, but the files of this node show that it was not stopped.",

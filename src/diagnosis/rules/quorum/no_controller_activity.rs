@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Check::State(check), {
     title: "Periods without an active controller",
-    summary: Summary::WithCount("period(s) without an active controller"),
+    summary: SummaryTemplate::WithCount("period(s) without an active controller"),
     meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
               minute or more without a record means that the controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",

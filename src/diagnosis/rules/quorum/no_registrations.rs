@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check::State(check), {
     title: "A leader with which no node has registered",
-    summary: Summary::WithCount("leader(s) {has|have} received no registration at all"),
+    summary: SummaryTemplate::WithCount("leader(s) {has|have} received no registration at all"),
     meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
               registered. So all of them fail to reach the address that the leader advertises, often because a host \
               name did not resolve when they started. The disks are intact.",

@@ -3,7 +3,7 @@ use crate::kafka::codes::AclPatternType;
 
 pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State(check), {
     title: "ACLs on topics and tokens that do not exist",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "ACL(s) {refers|refer} to {a topic or token that does|topics or tokens that do} not exist",
     ),
     meaning: "ACLs survive the deletion of a topic, and apply to any later topic with the same name. They may also \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Check::State(check), {
     title: "ACLs that shut everyone out",
-    summary: Summary::WithCount("ACL(s) {denies|deny} everyone every operation on a whole resource type"),
+    summary: SummaryTemplate::WithCount("ACL(s) {denies|deny} everyone every operation on a whole resource type"),
     meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
               on them have no effect.",
     advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \

@@ -3,7 +3,7 @@ use crate::kafka::codes::ScramMechanism;
 
 pub(crate) const RULE: Rule = rule!("invalid-scram", Severity::Warning, Check::State(check), {
     title: "SCRAM credentials that are weak or unusable",
-    summary: Summary::WithCount("SCRAM credential(s) {is|are} weak or unusable"),
+    summary: SummaryTemplate::WithCount("SCRAM credential(s) {is|are} weak or unusable"),
     meaning: "Kafka accepts no fewer than 4096 iterations: with fewer, passwords are guessed faster from a copy of this \
               log. No password fits keys that do not have 32 bytes with SHA-256, or 64 with SHA-512. Nobody can log in \
               with an unknown mechanism, and no tool lists it. A broker that starts stops reading credentials at the \

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("misnamed-cluster-acl", Severity::Warning, Check::State(check), {
     title: "Cluster ACLs with the wrong resource name",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "cluster ACL(s) never {matches|match}, because {its|their} resource name(s) {is|are} wrong",
     ),
     meaning: "For cluster operations the authorizer always uses the name kafka-cluster, whatever the cluster is \

@@ -3,7 +3,7 @@ use crate::image::State;
 
 pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning, CHECK, {
     title: "SCRAM users that formatting asked for, but that do not exist",
-    summary: Summary::WithCount("SCRAM user(s) that formatting asked for {does|do} not exist"),
+    summary: SummaryTemplate::WithCount("SCRAM user(s) that formatting asked for {does|do} not exist"),
     meaning: "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user given to \
               --add-scram on another node, or at a later time, is silently ignored. If the beginning of the log is gone, \
               the user may also have been deleted, and this is only a note.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::State(check), {
     title: "ACLs that let everyone in everywhere",
-    summary: Summary::WithCount("ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type"),
+    summary: SummaryTemplate::WithCount("ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type"),
     meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
               more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
               grant themselves any permission.",

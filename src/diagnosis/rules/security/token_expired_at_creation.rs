@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("token-expired-at-creation", Severity::Warning, Check::State(check), {
     title: "Delegation tokens that expired before they were issued",
-    summary: Summary::WithCount("delegation token(s) expired before {it was|they were} issued"),
+    summary: SummaryTemplate::WithCount("delegation token(s) expired before {it was|they were} issued"),
     meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
               the controllers differ.",
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \

@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Check::State(check), {
     title: "ACLs that can never match a client address",
-    summary: Summary::WithCount("ACL(s) {has a host|have hosts} that never {matches|match} a client"),
+    summary: SummaryTemplate::WithCount("ACL(s) {has a host|have hosts} that never {matches|match} a client"),
     meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name never \
               matches, nor does a short form of an IPv6 address. Such a DENY has no effect. Ranges (10.0.0.0/8) are \
               matched by brokers of 4.4 and later, and may be added from metadata.version 4.4-IV1 (32) on: an older \

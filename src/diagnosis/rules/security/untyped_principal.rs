@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("untyped-principal", Severity::Error, Check::State(check), {
     title: "ACLs whose principal has no type",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "ACL(s) {has a principal|have principals} without a type, so requests for {its resource|their resources} fail",
     ),
     meaning: "A principal is a type and a name, as in User:alice. Without the colon the authorizer throws an \

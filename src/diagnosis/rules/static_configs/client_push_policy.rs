@@ -2,21 +2,21 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("client-push-policy", Severity::Warning, Check::State(check), {
     title: "Brokers with a different client config policy",
-    summary: Summary::WithNames("broker", "{has|have} a different client config policy than the others"),
+    summary: SummaryTemplate::WithNames("broker", "{has|have} a different client config policy than the others"),
     meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
               brokers differ in this setting, the result depends on which broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",
     kafka_references: "client.configs.policy.class.name",
 });
 
-pub(super) const PUSH_POLICY_KEY: &str = "client.configs.policy.class.name";
-pub(super) const PUSH_SIZE_KEY: &str = "client.configs.max.bytes";
+pub(super) const CLIENT_CONFIGS_POLICY_KEY: &str = "client.configs.policy.class.name";
+pub(super) const CLIENT_CONFIGS_MAX_BYTES_KEY: &str = "client.configs.max.bytes";
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
-pub(super) fn client_push_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
-    let policy = |id: i32| match context.redacted_broker_config(id, PUSH_POLICY_KEY) {
+pub(super) fn client_config_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
+    let policy = |id: i32| match context.redacted_broker_config(id, CLIENT_CONFIGS_POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
-        None => (context.reported_configs.knows_static_configs(id) || context.server_properties.is_some())
+        None => (context.broker_reported_configs.knows_static_configs(id) || context.server_properties.is_some())
             .then_some((id, None)),
     };
     context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()
@@ -42,5 +42,5 @@ pub(super) fn format_others_have(count: usize) -> String {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    report_outliers(context, violations, &client_push_policies(context));
+    report_outliers(context, violations, &client_config_policies(context));
 }

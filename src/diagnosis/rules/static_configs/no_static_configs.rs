@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-static-configs", Severity::Info, Check::State(check), {
     title: "Brokers that do not report their configuration files while others do",
-    summary: Summary::WithNames("broker", "{does|do} not report {its|their} configuration file(s) while others do"),
+    summary: SummaryTemplate::WithNames("broker", "{does|do} not report {its|their} configuration file(s) while others do"),
     meaning: "They registered below version 5 of RegisterBrokerRecord (a draft), because their software does not \
               know it or because they have not registered since metadata.version allowed it. Only their files say \
               what they run with.",
@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("no-static-configs", Severity::Info, Check::
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let reports = |id: i32| context.reported_configs.reported_static_configs(id).is_some();
+    let reports = |id: i32| context.broker_reported_configs.reported_static_configs(id).is_some();
     if !context.registered_brokers().any(|broker| reports(broker.id)) {
         return;
     }

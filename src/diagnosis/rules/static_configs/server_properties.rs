@@ -10,7 +10,7 @@ use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
     title: "A server.properties that keeps the node out of its quorum",
-    summary: Summary::WithCount("setting(s) in server.properties {is|are} wrong"),
+    summary: SummaryTemplate::WithCount("setting(s) in server.properties {is|are} wrong"),
     meaning: "With this server.properties the node does not start, or does not find or join the other voters. Nothing \
               is lost or damaged. The file is judged as it is, without `--override` options. Types, ranges and the \
               usual mistakes in listeners, roles and voters are found, but not all that Kafka refuses.",

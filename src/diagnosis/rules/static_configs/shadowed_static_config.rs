@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
     title: "Static configs that a dynamic config overrides",
-    summary: Summary::WithCount("static config(s) {is|are} overridden by {a dynamic config|dynamic configs}"),
+    summary: SummaryTemplate::WithCount("static config(s) {is|are} overridden by {a dynamic config|dynamic configs}"),
     meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
               Reported when the file's value is neither Kafka's default nor what most other brokers use.",
     advice: "Keep one of the two. To make the file apply again, delete the dynamic config with kafka-configs.sh.",
@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let configs = &context.reported_configs;
+    let configs = &context.broker_reported_configs;
     let dynamic =
         context.image().configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
     let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();

@@ -4,7 +4,7 @@ use crate::model::effective_configs::ConfigValue;
 
 pub(crate) const RULE: Rule = rule!("static-config-by-release", Severity::Info, Check::State(check), {
     title: "Static configs that differ between Kafka releases",
-    summary: Summary::WithCount("config(s) {differs|differ} only between brokers on different releases"),
+    summary: SummaryTemplate::WithCount("config(s) {differs|differ} only between brokers on different releases"),
     meaning: "Brokers on the same release agree, so the difference comes from the software, usually a new default. A \
               broker's release is inferred from the highest metadata.version it supports.",
     advice: "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in server.properties.",

@@ -1,13 +1,13 @@
-use super::client_push_policy::{PUSH_POLICY_KEY, PUSH_SIZE_KEY, format_others_have};
+use super::client_push_policy::{CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, format_others_have};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
-use crate::model::effective_configs::{ConfigAgreement, KeyComparison, ValueGroup};
+use crate::model::effective_configs::{BrokersWithValue, ConfigAgreement, KeyComparison};
 use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
     title: "Brokers whose configuration files differ from the others",
-    summary: Summary::WithCount("static config(s) {differs|differ} from most other brokers"),
+    summary: SummaryTemplate::WithCount("static config(s) {differs|differ} from most other brokers"),
     meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
               Only brokers on the same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
               dynamically overridden ones are ignored, and secrets are not compared.",
@@ -17,12 +17,12 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
 });
 
 /// For each release, by its highest metadata.version: its brokers grouped by value, the largest group first.
-type ValuesByRelease = BTreeMap<i16, Vec<ValueGroup>>;
+type ValuesByRelease = BTreeMap<i16, Vec<BrokersWithValue>>;
 
 /// The reported keys whose static values are in force and differ between brokers. Leaves out keys that are per node by
 /// nature, and those of client config push, which have their own rules.
 pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
-    let configs = &context.reported_configs;
+    let configs = &context.broker_reported_configs;
     let reports: Vec<_> =
         context.registered_brokers().filter_map(|broker| configs.reported_static_configs(broker.id)).collect();
     let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();
@@ -34,9 +34,9 @@ pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, 
         let mut settings = reports.iter().filter_map(|report| report.get(key));
         settings.any(|setting| setting.is_masked()) && !is_secret_static_config(key, "")
     };
-    let keys = keys
-        .into_iter()
-        .filter(|key| ![PUSH_POLICY_KEY, PUSH_SIZE_KEY].contains(&&***key) && differs(key) && !is_masked(key));
+    let keys = keys.into_iter().filter(|key| {
+        ![CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY].contains(&&***key) && differs(key) && !is_masked(key)
+    });
     let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
     let comparisons =
         comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overriding_synonym.is_none());
@@ -46,12 +46,12 @@ pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, 
 fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> ValuesByRelease {
     let overridden: HashSet<&i32> = comparison.dynamic_overrides.values().flatten().collect();
     let mut releases = ValuesByRelease::new();
-    for ValueGroup { value, brokers } in &comparison.static_groups {
+    for BrokersWithValue { value, brokers } in &comparison.static_groups {
         for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
             let groups = releases.entry(context.brokers.max_metadata_version(broker)).or_default();
             match groups.last_mut().filter(|group| group.value == *value) {
                 Some(group) => group.brokers.push(broker),
-                None => groups.push(ValueGroup { value: value.clone(), brokers: vec![broker] }),
+                None => groups.push(BrokersWithValue { value: value.clone(), brokers: vec![broker] }),
             }
         }
     }

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::State(check), {
     title: "A topic with the name of the metadata log",
-    summary: Summary::WithNames("topic", "{has|have} the name of the metadata log"),
+    summary: SummaryTemplate::WithNames("topic", "{has|have} the name of the metadata log"),
     meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
               same directory as the metadata log, so it can never hold data. The metadata is intact.",
     advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \

@@ -3,7 +3,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("topic-name-collision", Severity::Warning, Check::State(check), {
     title: "Topics whose names collide in metrics",
-    summary: Summary::WithNames(
+    summary: SummaryTemplate::WithNames(
         "topic",
         "{has a name that collides with another topic's|have names that collide with other topics}",
     ),

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unreplicated-offsets", Severity::Warning, Check::State(check), {
     title: "Internal topics with a single replica",
-    summary: Summary::WithNames("topic", "{has|have} only one replica"),
+    summary: SummaryTemplate::WithNames("topic", "{has|have} only one replica"),
     meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
               topics are replicated. This is a warning if other topics are replicated and one broker holds all \
               partitions. Clusters with a single broker are not checked.",

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Check::State(check), {
     title: "The disk of a controller that is no longer a voter",
-    summary: Summary::WithCount("controller(s) {is|are} no longer {a voter|voters}"),
+    summary: SummaryTemplate::WithCount("controller(s) {is|are} no longer {a voter|voters}"),
     meaning: "The node was removed from the voters, and its own log records this. In a dynamic quorum it only follows \
               the leader when it starts, and registers again: upgrades are then refused until it supports them. In a \
               static quorum it asks for votes, as long as its own file has it in controller.quorum.voters.",

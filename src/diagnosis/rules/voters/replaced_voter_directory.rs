@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("replaced-voter-directory", Severity::Error, Check::State(check), {
     title: "A metadata directory that is not the voter's",
-    summary: Summary::WithCount(
+    summary: SummaryTemplate::WithCount(
         "metadata {directory does|directories do} not have the directory.id(s) of {its voter|their voters}",
     ),
     meaning: "In a dynamic quorum a voter is identified by its node id and directory id. On another disk the node is \

@@ -3,7 +3,7 @@ use crate::image::{Voter, VoterSet};
 
 pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check::State(check), {
     title: "Several voters that changed at once",
-    summary: Summary::WithCount("voter(s) changed together with others"),
+    summary: SummaryTemplate::WithCount("voter(s) changed together with others"),
     meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
               several change in one record, both groups may elect a leader. The record was written by hand or by a \
               tool that restores clusters.",

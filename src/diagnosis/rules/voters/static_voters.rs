@@ -3,7 +3,7 @@ use crate::predict::upgrade::VoterSource;
 
 pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::State(check), {
     title: "Static voters that are not the voters of the quorum",
-    summary: Summary::WithCount("{mismatch|mismatches} between controller.quorum.voters and the log"),
+    summary: SummaryTemplate::WithCount("{mismatch|mismatches} between controller.quorum.voters and the log"),
     meaning: "With kraft.version 1 the voters are in the log, and Raft ignores controller.quorum.voters. The \
               controller still requires a registration for each id in it when it decides on an upgrade: one that is \
               gone blocks every upgrade. In a static quorum nodes with different voter lists can elect two leaders. \
@@ -35,7 +35,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
     if quorum.voters().is_none() && in_list != voters {
         violations.set_severity(Severity::Error);
-        violations.set_summary_template(Summary::WithCount(
+        violations.set_summary_template(SummaryTemplate::WithCount(
             "voter(s) {differs|differ} between controller.quorum.voters and the log: older releases refuse to \
              {start|start, and newer ones can elect two leaders}",
         ));

@@ -2,7 +2,7 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Check::State(check), {
     title: "Voters that did not register",
-    summary: Summary::WithCount("voter(s) {is|are} not registered as {a controller|controllers}"),
+    summary: SummaryTemplate::WithCount("voter(s) {is|are} not registered as {a controller|controllers}"),
     meaning: "From metadata.version 3.7-IV0 on every controller registers when it starts. One that has not has been \
               down since, or cannot reach the active controller. The quorum may have lost a member without anybody \
               noticing, and in a static quorum upgrades are refused.",

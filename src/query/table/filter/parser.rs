@@ -17,12 +17,13 @@ const MAX_REGEX_BYTES: usize = 1 << 20;
 type Result<T> = std::result::Result<T, FilterError>;
 
 pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression> {
-    let parsed = tokenize(text).and_then(|tokens| Parser { kind, tokens, position: 0, depth: 0 }.parse_all());
+    let parsed =
+        tokenize(text).and_then(|tokens| Parser { object_kind: kind, tokens, position: 0, depth: 0 }.parse_all());
     parsed.map_err(|error| FilterError { filter_text: text.to_owned(), ..error })
 }
 
 struct Parser {
-    kind: Kind,
+    object_kind: Kind,
     tokens: Vec<Token>,
     position: usize,
     depth: usize,
@@ -215,7 +216,7 @@ impl Parser {
     }
 
     fn field_or_word(&self, word: String) -> TermKind {
-        self.kind.field(&word).map_or(TermKind::Word(word), TermKind::Field)
+        self.object_kind.field(&word).map_or(TermKind::Word(word), TermKind::Field)
     }
 
     fn expect_field(&self, term: &Term) -> Result<&'static Field> {
@@ -224,22 +225,22 @@ impl Parser {
 
     fn not_a_field_error(&self, term: &Term) -> FilterError {
         let TermKind::Word(word) = &term.kind else { return expected_here_error(&term.span, "a field") };
-        let all = || format!("they have {}", self.kind.fields().map(|field| field.name).format(", "));
-        FilterError::new(&term.span, format!("{} have no field {word}", self.kind.plural()))
+        let all = || format!("they have {}", self.object_kind.fields().map(|field| field.name).format(", "));
+        FilterError::new(&term.span, format!("{} have no field {word}", self.object_kind.plural()))
             .with_hint(self.suggest_field(word).unwrap_or_else(all))
     }
 
     fn suggest_field(&self, word: &str) -> Option<String> {
-        Some(format!("did you mean {}", self.kind.field(word).err()?.nearest?))
+        Some(format!("did you mean {}", self.object_kind.field(word).err()?.nearest?))
     }
 
     /// A list field, and the type of its elements.
     fn expect_list(&self, term: &Term) -> Result<(&'static Field, FieldType)> {
         let field = self.expect_field(term)?;
         field.value_type.element_type().map(|element| (field, element)).ok_or_else(|| {
-            let lists = self.kind.fields().filter(|field| field.value_type.element_type().is_some());
+            let lists = self.object_kind.fields().filter(|field| field.value_type.element_type().is_some());
             let hint = match lists.map(|field| field.name).join(", ").as_str() {
-                "" => format!("{} have no list fields", self.kind.plural()),
+                "" => format!("{} have no list fields", self.object_kind.plural()),
                 names => format!("the list fields are {names}"),
             };
             wrong_type_error(field, &term.span, ", not a list").with_hint(hint)

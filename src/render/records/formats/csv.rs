@@ -19,9 +19,9 @@ impl RecordFormatter for CsvFormatter {
 
     fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let cells = [
-            context.log_offset().to_string(),
+            context.origin_offset().to_string(),
             context.batch.header.epoch.to_string(),
-            if context.log_time().0 < 0 { String::new() } else { Rfc3339(context.log_time()).to_string() },
+            if context.origin_time().0 < 0 { String::new() } else { Rfc3339(context.origin_time()).to_string() },
             context.batch.may_be_applied().to_string(),
             record_type_label(context),
             escape(&context.subject().selector_text()).into_owned(),
@@ -30,7 +30,7 @@ impl RecordFormatter for CsvFormatter {
         add_csv_row(cells, out);
     }
 
-    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String) {
         add_csv_row(["", "", "", "", "", "", &escape(&describe_divergence(divergence))], out);
     }
 }

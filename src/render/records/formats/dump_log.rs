@@ -23,17 +23,18 @@ pub(crate) struct DumpLogFormatter {
     /// Whether output goes to a terminal, so that control characters must be escaped.
     is_terminal: bool,
     /// Whether kafka-dump-log would have died by now.
-    has_reported_fatal: AtomicBool,
+    has_noted_dump_log_crash: AtomicBool,
 }
 
 impl DumpLogFormatter {
     pub(crate) fn new(reveal: bool, is_terminal: bool) -> Self {
-        Self { reveal, is_terminal, has_reported_fatal: AtomicBool::new(false) }
+        Self { reveal, is_terminal, has_noted_dump_log_crash: AtomicBool::new(false) }
     }
 
     /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends there.
-    fn report_fatal(&self, message: impl fmt::Display, out: &mut String) {
-        let end = if self.has_reported_fatal.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
+    fn note_dump_log_crash(&self, message: impl fmt::Display, out: &mut String) {
+        let end =
+            if self.has_noted_dump_log_crash.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
         out.push_str(&format!("{NOTE_PREFIX}{message}{end}\n"));
     }
 
@@ -60,7 +61,7 @@ impl DumpLogFormatter {
         {
             let before = out.len();
             write_record_prefix(template.schema, template.version, out);
-            match template.try_write_with_tag_mask(frame.body, out) {
+            match template.try_write_returning_tags(frame.body, out) {
                 Some(_) => return out.push_str("}\n"),
                 None => out.truncate(before),
             }
@@ -114,7 +115,7 @@ impl DumpLogFormatter {
     /// Reports a control record on which Kafka crashes mid-line.
     fn report_bad_control_record(&self, fault: &ControlRecordError, out: &mut String) {
         out.push('\n');
-        self.report_fatal(fault, out);
+        self.note_dump_log_crash(fault, out);
     }
 }
 
@@ -153,7 +154,7 @@ impl RecordFormatter for DumpLogFormatter {
                 out.push_str(&format!("Snapshot end offset: {end}, epoch: {epoch}\n"));
             }
             (None, FileKind::Bootstrap | FileKind::SnapshotWithoutId { .. }) => {
-                self.report_fatal("a snapshot whose name has no end offset", out);
+                self.note_dump_log_crash("a snapshot whose name has no end offset", out);
             }
         }
     }
@@ -196,7 +197,7 @@ impl RecordFormatter for DumpLogFormatter {
             batch.has_valid_crc(),
         ));
         if matches!(header.codec(), Codec::Unknown(_)) {
-            self.report_fatal(format_args!("codec {} of the line above", header.codec()), out);
+            self.note_dump_log_crash(format_args!("codec {} of the line above", header.codec()), out);
         }
         if header.magic < 2 {
             out.push_str(&format!("{NOTE_PREFIX}records of magic {} are not read here\n", header.magic));
@@ -205,10 +206,10 @@ impl RecordFormatter for DumpLogFormatter {
 
     fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let (batch, record) = (context.batch, context.record);
-        out.add("| offset: ").number(record.offset.0).add(" ").add(timestamp_type_name(batch));
-        out.add(": ").number(record.timestamp.0).add(" keySize: ").number(length_or_minus_one(record.key));
-        out.add(" valueSize: ").number(length_or_minus_one(record.value)).add(" sequence: ");
-        out.number(batch.header.sequence(record.offset_delta)).add(" headerKeys: [");
+        out.add("| offset: ").add_number(record.offset.0).add(" ").add(timestamp_type_name(batch));
+        out.add(": ").add_number(record.timestamp.0).add(" keySize: ").add_number(length_or_minus_one(record.key));
+        out.add(" valueSize: ").add_number(length_or_minus_one(record.value)).add(" sequence: ");
+        out.add_number(batch.header.sequence(record.offset_delta)).add(" headerKeys: [");
         let hidden = !self.reveal && !batch.has_valid_crc();
         for (n, (key, _)) in record.headers().enumerate() {
             out.push_str(if n > 0 { "," } else { "" });
@@ -224,13 +225,13 @@ impl RecordFormatter for DumpLogFormatter {
         }
     }
 
-    fn write_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn write_record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         match fault.kind {
             // Already reported with the batch.
             _ if matches!(batch.header.codec(), Codec::Unknown(_)) => {}
             // The batch may just exceed our size limit, so Kafka might still read it.
             RecordErrorKind::NotDecompressed => out.push_str(&format!("{NOTE_PREFIX}{fault}\n")),
-            _ => self.report_fatal(fault, out),
+            _ => self.note_dump_log_crash(fault, out),
         }
     }
 
@@ -245,13 +246,13 @@ impl RecordFormatter for DumpLogFormatter {
             _ => true,
         };
         if !quiet {
-            self.report_fatal(format_args!("no batch at position {}", file.tail_start), out);
+            self.note_dump_log_crash(format_args!("no batch at position {}", file.last_batch_end), out);
         }
         let name = self.escape_if_terminal(&file_name(&file.path)).into_owned();
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));
     }
 
-    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String) {
         out.add(NOTE_PREFIX).add(&describe_divergence(divergence)).add("\n");
     }
 }

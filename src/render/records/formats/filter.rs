@@ -23,7 +23,7 @@ impl RecordFilter {
     }
 
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
-        self.bounds.contains(context.log_offset(), Some(context.log_time()))
+        self.bounds.contains(context.origin_offset(), Some(context.origin_time()))
             && (self.types.is_empty() || self.types.contains(&RecordType::from_record(context.batch, context.record)))
             && self.object.as_ref().is_none_or(|query| context.matches(query))
     }

@@ -24,17 +24,17 @@ pub(crate) trait RecordFormatter: Sync {
         false
     }
     /// Called for each folded record.
-    fn fold(&mut self, _: Offset, _: Timestamp) {}
+    fn add_folded_record(&mut self, _: Offset, _: Timestamp) {}
     /// Called before a run of record lines.
     fn flush_folded(&mut self, _: &mut String) {}
     /// Called for an unreadable record, or records that do not match the batch header.
-    fn write_error(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
+    fn write_record_error(&mut self, _: &Batch<'_>, _: &RecordError, _: &mut String) {}
     /// Called for a byte-level defect, at its position between batches.
     fn write_defect(&mut self, _: &Defect, _: &mut String) {}
     /// Called at the end of a file, with the bytes after its last batch.
     fn end_file(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
     /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
-    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String);
+    fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String);
     /// Called after the last item.
     fn finish(&mut self, _: &mut String) {}
 }

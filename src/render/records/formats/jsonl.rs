@@ -45,9 +45,12 @@ impl RecordFormatter for JsonlFormatter {
         out.add("{\"kind\":\"batch\",\"file\":")
             .add(&self.file_path_json)
             .add(",\"position\":")
-            .number(batch.position().0);
-        out.add(",\"baseOffset\":").number(header.base_offset.0).add(",\"lastOffset\":").number(header.last_offset().0);
-        out.add(",\"epoch\":").number(header.epoch.0).add(",\"time\":");
+            .add_number(batch.position().0);
+        out.add(",\"baseOffset\":")
+            .add_number(header.base_offset.0)
+            .add(",\"lastOffset\":")
+            .add_number(header.last_offset().0);
+        out.add(",\"epoch\":").add_number(header.epoch.0).add(",\"time\":");
         add_time(out, header.max_timestamp);
         out.push_str(&format!(
             ",\"inSnapshot\":{},\"magic\":{},\"size\":{},\"count\":{},\"codec\":\"{}\",\
@@ -83,7 +86,7 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str("}\n");
     }
 
-    fn write_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn write_record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         let position = if batch.is_decompressed() { batch.position() } else { fault.position };
         out.push_str(&format!(
             "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
@@ -103,7 +106,7 @@ impl RecordFormatter for JsonlFormatter {
         out.add(&serde_json::to_string(&fields).unwrap_or_default()).add("\n");
     }
 
-    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String) {
         let (offset, begins) = (divergence.diverges_at, or_null(divergence.start_after_gap));
         out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
     }
@@ -116,7 +119,7 @@ fn or_null(value: Option<impl Display>) -> String {
 fn add_time(out: &mut String, time: Timestamp) {
     match time.0 {
         ..0 => out.add("null"),
-        _ => out.add("\"").time(time).add("\""),
+        _ => out.add("\"").add_rfc3339(time).add("\""),
     };
 }
 
@@ -152,8 +155,11 @@ impl RecordJson<'_, '_, '_> {
                 },
                 RecordContent::Control(_) => false,
             };
-        out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").number(position.0);
-        out.add(",\"offset\":").number(batch.origin_offset(record).0).add(",\"offsetInFile\":").number(record.offset.0);
+        out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").add_number(position.0);
+        out.add(",\"offset\":")
+            .add_number(batch.origin_offset(record).0)
+            .add(",\"offsetInFile\":")
+            .add_number(record.offset.0);
         let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
         out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
         match content.metadata_record() {
@@ -164,7 +170,7 @@ impl RecordJson<'_, '_, '_> {
                     self.write_object_selector(out);
                     out.truncate(out.rfind('-').unwrap_or_default());
                 });
-                out.add(topic).add("-").number(partition.partition_id).push('"');
+                out.add(topic).add("-").add_number(partition.partition_id).push('"');
             }
             _ => self.write_object_selector(out),
         }
@@ -181,7 +187,7 @@ impl RecordJson<'_, '_, '_> {
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
-            if let Some(tags) = template.try_write_with_tag_mask(frame.body, out.add(",\"data\":")) {
+            if let Some(tags) = template.try_write_returning_tags(frame.body, out.add(",\"data\":")) {
                 let write =
                     |out: &mut String| write_absent_fields(&template.schema.layout, template.version, tags, out);
                 return out.push_str(
@@ -211,9 +217,9 @@ impl RecordJson<'_, '_, '_> {
     fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, .. } = self.context;
         let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
-        out.add(",\"epoch\":").number(batch.origin_epoch().0).add(",\"time\":");
+        out.add(",\"epoch\":").add_number(batch.origin_epoch().0).add(",\"time\":");
         add_time(out, batch.origin_time(record));
-        out.add(",\"timestamp\":").number(record.timestamp.0);
+        out.add(",\"timestamp\":").add_number(record.timestamp.0);
         add_bool(out, ",\"inSnapshot\":", batch.in_snapshot());
         add_bool(out, ",\"control\":", is_control);
         add_bool(out, ",\"trusted\":", batch.is_trusted());
@@ -251,10 +257,10 @@ impl RecordJson<'_, '_, '_> {
             add_bytes(out.add(",\"key\":"), key, hidden);
         }
         if record.attributes != 0 {
-            out.add(",\"attributes\":").number(record.attributes);
+            out.add(",\"attributes\":").add_number(record.attributes);
         }
         if record.timestamp_delta != 0 {
-            out.add(",\"timestampDelta\":").number(record.timestamp_delta);
+            out.add(",\"timestampDelta\":").add_number(record.timestamp_delta);
         }
         let mut headers = record.headers().peekable();
         if headers.peek().is_none() {
@@ -282,12 +288,12 @@ impl RecordJson<'_, '_, '_> {
             format!("{} bytes left over", left.len())
         };
         let fault = match content {
-            D::Builtin(_) | D::SuppliedSchema(..) | D::SuppliedNewType(_) => None,
+            D::Builtin(_) | D::CustomSchema(..) | D::CustomSchemaNewType(_) => None,
             D::AssumedCompatible(_, decoded, _) => {
                 Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
             }
-            D::SuppliedIncompatible(_, fault) => Some(format!("not applied: {fault}")),
-            D::SuppliedTrailingBytes(decoded) => Some(write_leftover(decoded.leftover)),
+            D::CustomSchemaIncompatible(_, fault) => Some(format!("not applied: {fault}")),
+            D::CustomSchemaTrailingBytes(decoded) => Some(write_leftover(decoded.leftover)),
             D::Undecodable(error) => Some(match error {
                 ParseError::TrailingBytes(_, _, left) => write_leftover(left),
                 ParseError::Frame(fault) => fault.to_string(),
@@ -325,7 +331,7 @@ impl RecordJson<'_, '_, '_> {
         }
         match parsed.record {
             ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
-                out.add(",\"data\":{\"coordinatorEpoch\":").number(coordinator_epoch).add("}");
+                out.add(",\"data\":{\"coordinatorEpoch\":").add_number(coordinator_epoch).add("}");
             }
             ControlRecord::Unknown { .. } => self.write_raw_value(out.add(",\"fault\":\"unknown type\"")),
             _ => {
@@ -359,9 +365,9 @@ impl RecordJson<'_, '_, '_> {
 const UNREDACTED_WRITER: JsonWriter = JsonWriter { is_lossless: true, redact: None };
 
 /// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
-fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &mut String) {
+fn write_absent_fields(layout: &schema::Struct, version: i16, present_tag_mask: u32, out: &mut String) {
     let mut separator = ",\"defaults\":{\"";
-    let is_left_out = |tag| tags.checked_shr(tag).unwrap_or(0) & 1 == 0;
+    let is_left_out = |tag| present_tag_mask.checked_shr(tag).unwrap_or(0) & 1 == 0;
     for field in layout.fields.iter().filter(|field| field.is_tagged(version) && field.tag.is_none_or(is_left_out)) {
         out.add(separator).add(&field.json_name).add("\":");
         separator = ",\"";
@@ -380,7 +386,7 @@ fn write_absent_fields(layout: &schema::Struct, version: i16, tags: u32, out: &m
 fn write_unknown_tags(data: &Struct<'_>, redacts_unparsed_bytes: bool, out: &mut String) {
     let mut separator = ",\"unknownTags\":[";
     unknown_tags::for_each_unknown_tag(data, &mut |path, tag, bytes| {
-        out.add(separator).add("{\"in\":\"").add(&path.to_string()).add("\",\"tag\":").number(tag);
+        out.add(separator).add("{\"in\":\"").add(&path.to_string()).add("\",\"tag\":").add_number(tag);
         add_bytes(out.add(",\"bytes\":"), bytes, redacts_unparsed_bytes);
         out.push('}');
         separator = ",";
@@ -390,7 +396,7 @@ fn write_unknown_tags(data: &Struct<'_>, redacts_unparsed_bytes: bool, out: &mut
 
 fn add_number(out: &mut String, key: &str, number: Option<i16>) {
     match number {
-        Some(number) => out.add(key).number(number),
+        Some(number) => out.add(key).add_number(number),
         None => out.add(key).add("null"),
     };
 }

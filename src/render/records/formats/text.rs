@@ -9,15 +9,15 @@ use crate::image::DecodedRecord;
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType, file_name};
 use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
-use crate::render::formats::color::Paint;
+use crate::render::formats::color::Colorizer;
 use crate::render::records::{RecordContent, RecordContext, RecordLine};
 use std::fmt::{self, Write as _};
 
 pub(crate) struct TextFormatter {
-    paint: Paint,
+    paint: Colorizer,
     reveal: bool,
     /// Whether each NoOp record gets its own line.
-    shows_noops: bool,
+    shows_each_noop: bool,
     /// Whether bytes are shown as well.
     shows_raw_bytes: bool,
     /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
@@ -33,8 +33,8 @@ struct NoOpRun {
 }
 
 impl TextFormatter {
-    pub(crate) fn new(paint: Paint, reveal: bool, shows_noops: bool, raw: bool) -> Self {
-        Self { paint, reveal, shows_noops, shows_raw_bytes: raw, deferred_batch_line: None, noop_run: None }
+    pub(crate) fn new(paint: Colorizer, reveal: bool, shows_each_noop: bool, shows_raw_bytes: bool) -> Self {
+        Self { paint, reveal, shows_each_noop, shows_raw_bytes, deferred_batch_line: None, noop_run: None }
     }
 
     /// Writes the line of folded records, if there is one.
@@ -119,13 +119,13 @@ impl TextFormatter {
 
 impl RecordFormatter for TextFormatter {
     fn clone_for_thread(&self) -> Box<dyn RecordFormatter> {
-        Box::new(Self::new(self.paint, self.reveal, self.shows_noops, self.shows_raw_bytes))
+        Box::new(Self::new(self.paint, self.reveal, self.shows_each_noop, self.shows_raw_bytes))
     }
 
     fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
         self.flush_unfolded_batch_line(out);
         let line = self.batch_line(batch);
-        if !self.shows_noops && is_applied_and_trusted(batch) && holds_only_noops(batch) {
+        if !self.shows_each_noop && is_applied_and_trusted(batch) && holds_only_noops(batch) {
             self.deferred_batch_line = Some((line, false));
             return;
         }
@@ -155,10 +155,10 @@ impl RecordFormatter for TextFormatter {
     fn is_folded(&self, context: &RecordContext<'_, '_>) -> bool {
         let RecordContent::Metadata(DecodedRecord::Builtin(parsed)) = context.content else { return false };
         let is_noop = matches!(parsed, ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. });
-        is_noop && !self.shows_noops && is_applied_and_trusted(context.batch) && has_only_value(context)
+        is_noop && !self.shows_each_noop && is_applied_and_trusted(context.batch) && has_only_value(context)
     }
 
-    fn fold(&mut self, offset: Offset, time: Timestamp) {
+    fn add_folded_record(&mut self, offset: Offset, time: Timestamp) {
         let point = (offset, time);
         let run = self.noop_run.get_or_insert(NoOpRun { count: 0, first: point, last: point });
         run.count += 1;
@@ -175,7 +175,7 @@ impl RecordFormatter for TextFormatter {
         }
     }
 
-    fn write_error(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
+    fn write_record_error(&mut self, _: &Batch<'_>, fault: &RecordError, out: &mut String) {
         self.flush_folded(out);
         out.add(&self.paint.colorize(Tone::Error, format_args!("! {fault}"))).add("\n");
     }
@@ -195,7 +195,7 @@ impl RecordFormatter for TextFormatter {
         self.finish(out);
     }
 
-    fn write_divergence(&mut self, divergence: &Divergence, out: &mut String) {
+    fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String) {
         self.finish(out);
         out.add(&self.paint.colorize(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
     }

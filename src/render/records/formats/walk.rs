@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// The most records that are framed before they are formatted.
 const MAX_PENDING_RECORDS: usize = 1 << 16;
 /// Up to this many records are not worth other threads.
-const MAX_SERIAL_RECORDS: usize = 1 << 8;
+const MAX_SINGLE_THREAD_RECORDS: usize = 1 << 8;
 
 /// An output format and its destination.
 pub(crate) struct Printer<'o> {
@@ -49,7 +49,7 @@ pub(crate) struct WalkSummary {
 
 /// The bytes after the last batch of a file.
 fn bytes_after_last_batch<'l>(log: &'l Log, file: &LogFile) -> &'l [u8] {
-    slice_or_empty(log.buffers().bytes(file.buffer), file.tail_start.0, file.size)
+    slice_or_empty(log.buffers().bytes(file.buffer), file.last_batch_end.0, file.size)
 }
 
 /// A record's byte position and index in its batch, and the index of its transaction.
@@ -167,7 +167,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
                         self.summary.defects.push(batch.record_error_defect(fault));
                     }
                     if is_batch_printed {
-                        self.printer.emit(|formatter, out| formatter.write_error(batch, fault, out))?;
+                        self.printer.emit(|formatter, out| formatter.write_record_error(batch, fault, out))?;
                     }
                 }
             }
@@ -176,13 +176,18 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     }
 
     /// Formats records on all cores, and prints them in order.
-    fn print_records(&mut self, batch: &Batch<'l>, pending: &[PendingRecord], is_printed: &mut bool) -> io::Result<()> {
+    fn print_records(
+        &mut self,
+        batch: &Batch<'l>,
+        pending: &[PendingRecord],
+        has_printed_header: &mut bool,
+    ) -> io::Result<()> {
         let context = &self.context;
         let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count: shown, .. }| {
             self.summary.defects.extend(defects);
             self.summary.shown_count += shown;
             for part in parts {
-                if !std::mem::replace(is_printed, true) {
+                if !std::mem::replace(has_printed_header, true) {
                     printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
                 }
                 match part {
@@ -190,12 +195,12 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
                         printer.emit(|formatter, out| formatter.flush_folded(out))?;
                         printer.out.write_all(lines.as_bytes())?;
                     }
-                    ChunkPart::Folded(offset, time) => printer.formatter.fold(offset, time),
+                    ChunkPart::Folded(offset, time) => printer.formatter.add_folded_record(offset, time),
                 }
             }
             Ok(())
         };
-        if pending.len() > MAX_SERIAL_RECORDS && !batch.header.is_control() {
+        if pending.len() > MAX_SINGLE_THREAD_RECORDS && !batch.header.is_control() {
             let formatter = self.printer.formatter.clone_for_thread();
             let make = |rows| context.format_chunk(&*formatter, batch, pending, rows);
             return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));

@@ -40,7 +40,7 @@ struct RecordsView {
     resume_below: Option<RecordPosition>,
     task: Option<Task<RowChunk>>,
     /// Whether the view has just jumped.
-    has_jumped: bool,
+    needs_scroll_after_jump: bool,
     list: ListCursor,
     grid: Grid,
     visible_rows: Vec<GridRow>,
@@ -64,7 +64,7 @@ impl RecordsView {
     /// Shows the records around a place, the one after it selected.
     fn go_to(&mut self, position: RecordPosition) {
         self.task = None;
-        self.has_jumped = true;
+        self.needs_scroll_after_jump = true;
         self.rows.clear();
         self.list = ListCursor::with_header(1);
         self.grid = Grid::new(vec![
@@ -165,7 +165,7 @@ fn log(ctx: &Context) -> &Log {
 
 /// The record at an offset, or the next one if it is missing.
 pub(crate) fn record_at_or_after(log: &Log, offset: Offset) -> Option<RecordRef> {
-    let (beyond, parts) = log.split_index_and_straddlers(offset.plus(-1));
+    let (beyond, parts) = log.split_batches_at_offset(offset.plus(-1));
     let batches = parts.into_iter().chain(beyond..log.batch_count());
     let batches = batches.filter_map(|index| log.batch(index));
     let mut records = batches.take(2).flat_map(|batch| batch.records());
@@ -180,7 +180,7 @@ pub(crate) fn record_at(log: &Log, offset: Offset) -> Option<RecordRef> {
 }
 
 impl View for RecordsView {
-    fn commands(&self) -> &'static [Command] {
+    fn own_commands(&self) -> &'static [Command] {
         &[Command::ToggleShowAll]
     }
 
@@ -196,7 +196,7 @@ impl View for RecordsView {
         })
     }
 
-    fn content_height(&self) -> usize {
+    fn unfiltered_height(&self) -> usize {
         usize::MAX
     }
 
@@ -251,7 +251,7 @@ impl View for RecordsView {
                 break;
             }
         }
-        if self.task.is_none() && std::mem::take(&mut self.has_jumped) {
+        if self.task.is_none() && std::mem::take(&mut self.needs_scroll_after_jump) {
             // Show some context above the record.
             self.list.reveal_lines_above(height / 3);
         }
@@ -273,11 +273,11 @@ impl View for RecordsView {
         }
     }
 
-    fn list(&self) -> &ListCursor {
+    fn list_cursor(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut ListCursor {
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 

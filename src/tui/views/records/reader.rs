@@ -47,7 +47,7 @@ impl AllTopicNames {
     }
 }
 
-/// A place between two records of a log: before the `nth` one of a batch.
+/// A place between two records of a log: before a record of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RecordPosition {
     pub(super) batch_index: usize,
@@ -199,14 +199,14 @@ pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
 /// The texts of a record, escaped: offset, time, type, subject, value and epoch.
 pub(super) fn format_cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
     let in_snapshot = record.batch.in_snapshot();
-    let offset = match (in_snapshot, record.log_offset().0) {
+    let offset = match (in_snapshot, record.origin_offset().0) {
         (false, offset) => offset.to_string(),
         // What a snapshot holds was set at its last offset or before.
-        (true, 0..) => format!("≤{}", record.log_offset()),
+        (true, 0..) => format!("≤{}", record.origin_offset()),
         (true, _) => "-".to_owned(),
     };
-    let time = match record.log_time().0 {
-        0.. => UtcNoSuffix(record.log_time()).to_string(),
+    let time = match record.origin_time().0 {
+        0.. => UtcNoSuffix(record.origin_time()).to_string(),
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);

@@ -69,7 +69,7 @@ impl FilterInput {
                 let matcher = Matcher::new(text);
                 let filter = match &matcher.syntax {
                     Syntax::Empty => return None,
-                    _ if broker_condition(matcher.pattern(), kind).is_some() => {
+                    _ if replica_on_broker_condition(matcher.pattern(), kind).is_some() => {
                         return Filter::parse(&self.as_condition(kind)?, kind).ok();
                     }
                     Syntax::Regex(regex) => Filter::from_regex(regex, kind),
@@ -99,14 +99,14 @@ impl FilterInput {
                 format!("{column} =~ {}", quote_value(&format!("{any_case}{regex}")))
             }
         };
-        let condition =
-            broker_condition(text, kind).map_or(named.clone(), |on_broker| format!("{on_broker} or {named}"));
+        let condition = replica_on_broker_condition(text, kind)
+            .map_or(named.clone(), |on_broker| format!("{on_broker} or {named}"));
         Some(if matcher.negated { format!("not ({condition})") } else { condition })
     }
 }
 
 /// The condition for the partitions of a broker, where a text may be its id.
-fn broker_condition(text: &str, kind: Kind) -> Option<String> {
+fn replica_on_broker_condition(text: &str, kind: Kind) -> Option<String> {
     let id: i32 = text.parse().ok().filter(|id| *id >= 0)?;
     (kind == Kind::Partition).then(|| format!("{id} in replicas"))
 }

@@ -51,7 +51,7 @@ pub(crate) struct TableView {
     /// Whether those are all fields, or the usual ones.
     shows_all_fields: bool,
     /// The field that rows are sorted by, and whether the greatest come first.
-    sort_field_and_desc: Option<(&'static Field, bool)>,
+    sort_field_and_descending: Option<(&'static Field, bool)>,
     grid: Grid,
     width: usize,
     last_unfiltered_count: usize,
@@ -93,7 +93,7 @@ impl TableView {
             filter_input: FilterInput::default(),
             column_fields: Vec::new(),
             shows_all_fields: false,
-            sort_field_and_desc: None,
+            sort_field_and_descending: None,
             grid: Grid::default(),
             width: 0,
             last_unfiltered_count: 0,
@@ -180,7 +180,7 @@ impl TableView {
                     }
                     _ => ctx.annotation_status(&tree.annotation(&node)),
                 };
-                let style = if ctx.changed_nodes.contains(&node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
+                let style = if ctx.step_changes.contains(&node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
                 Some(GridRow { status, style, cells: self.column_fields.iter().map(cell).collect() })
             };
             rows.into_iter().filter_map(line).collect()
@@ -218,9 +218,11 @@ fn column_title(field: &Field) -> String {
 }
 
 impl View for TableView {
-    fn commands(&self) -> &'static [Command] {
+    fn own_commands(&self) -> &'static [Command] {
         match self.kind {
-            Kind::Topic | Kind::Broker => &[Command::Details, Command::Configs, Command::Sort, Command::ToggleShowAll],
+            Kind::Topic | Kind::Broker => {
+                &[Command::Details, Command::ShowConfigs, Command::Sort, Command::ToggleShowAll]
+            }
             _ => &[Command::Sort, Command::ToggleShowAll],
         }
     }
@@ -245,7 +247,7 @@ impl View for TableView {
         })
     }
 
-    fn content_height(&self) -> usize {
+    fn unfiltered_height(&self) -> usize {
         self.last_unfiltered_count + usize::from(self.last_unfiltered_count > 0)
     }
 
@@ -275,8 +277,8 @@ impl View for TableView {
             self.set_result(result, ctx);
         }
         self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
-        self.grid.sort_column_and_desc = self
-            .sort_field_and_desc
+        self.grid.sort_column_and_descending = self
+            .sort_field_and_descending
             .and_then(|(by, descending)| Some((self.column_fields.iter().position(|field| *field == by)?, descending)));
         self.list.resize(self.len(), height);
         self.build_visible_rows(ctx, self.list.page_height(height));
@@ -290,17 +292,17 @@ impl View for TableView {
         }
     }
 
-    fn list(&self) -> &ListCursor {
+    fn list_cursor(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut ListCursor {
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 
     fn sort_columns_and_current(&self) -> (Vec<String>, usize) {
         let titles = self.grid.columns.iter().map(|column| column.title.clone());
-        (titles.collect(), self.grid.sort_column_and_desc.map_or(0, |(index, _)| index))
+        (titles.collect(), self.grid.sort_column_and_descending.map_or(0, |(index, _)| index))
     }
 
     /// Stays at the top unless the user has moved the cursor.
@@ -308,8 +310,8 @@ impl View for TableView {
         let Some(&field) = self.column_fields.get(column) else { return };
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
-        let current = self.sort_field_and_desc.filter(|(by, _)| *by == field);
-        self.sort_field_and_desc = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
+        let current = self.sort_field_and_descending.filter(|(by, _)| *by == field);
+        self.sort_field_and_descending = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
         self.should_select_first_row = self.list.cursor() == 0;
         self.needs_query = true;
     }
@@ -388,7 +390,7 @@ impl View for TableView {
         for condition in conditions.chain(self.filter_input.as_condition(self.kind)) {
             args.extend(["--where".to_owned(), condition]);
         }
-        if let Some((column, descending)) = self.sort_field_and_desc {
+        if let Some((column, descending)) = self.sort_field_and_descending {
             args.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
         }
         args

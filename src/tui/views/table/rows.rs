@@ -52,7 +52,7 @@ impl TableView {
 
     /// Recomputes the rows in the background, and cancels earlier work.
     pub(super) fn start_query(&mut self, ctx: &Context) {
-        let (kind, sorted, typed) = (self.kind, self.sort_field_and_desc, self.filter_input.to_filter(self.kind));
+        let (kind, sorted, typed) = (self.kind, self.sort_field_and_descending, self.filter_input.to_filter(self.kind));
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let scope = self.scope.iter().filter(|_| topic.is_none());
         let mut filters: Vec<Filter> = scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();

@@ -39,12 +39,12 @@ pub(super) struct TimeWindow {
 }
 
 impl TimeWindow {
-    /// The range, halved `zoom` times and placed around `center`, in a pane `width` wide.
-    pub(super) fn new((first, last): (LogPoint, LogPoint), zoom: u32, center: i64, width: usize) -> Self {
+    /// The range, halved `zoom_level` times and placed around `center_ms`, in a pane `width` wide.
+    pub(super) fn new((first, last): (LogPoint, LogPoint), zoom_level: u32, center_ms: i64, width: usize) -> Self {
         let full_length = last.millis_since(first).max(1);
-        let length_ms = (full_length >> zoom).max(1);
+        let length_ms = (full_length >> zoom_level).max(1);
         let latest = first.time.0.saturating_add(full_length - length_ms);
-        let start = center.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
+        let start = center_ms.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
         Self { start_ms: start, length_ms, column_count: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
     }
 
@@ -78,7 +78,7 @@ impl TimeWindow {
 enum LaneCell {
     Absent,
     Up,
-    Stopped,
+    PlannedDowntime,
     Unknown,
     Down,
 }
@@ -88,7 +88,7 @@ impl LaneCell {
         match self {
             Self::Absent => (" ", theme::TEXT),
             Self::Up => ("━", theme::GOOD),
-            Self::Stopped => ("·", theme::WARNING),
+            Self::PlannedDowntime => ("·", theme::WARNING),
             Self::Unknown => ("?", theme::DIM),
             Self::Down => ("×", theme::ERROR),
         }
@@ -107,25 +107,25 @@ enum Lane {
     Cursor,
 }
 
-/// Draws as many lanes as fit, dropping the least important. `cursor` is a time.
-pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64>, canvas: &mut Canvas<'_>) {
+/// Draws as many lanes as fit, dropping the least important. `cursor_ms` is a time.
+pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor_ms: Option<i64>, canvas: &mut Canvas<'_>) {
     let visible: Vec<(&Interval, RangeInclusive<usize>)> = events
         .intervals
         .iter()
         .filter_map(|interval| Some((interval, window.column_range(interval.start, interval.end)?)))
         .collect();
     let mut unknown = vec![LaneCell::Absent; window.column_count];
-    for (_, columns) in visible.iter().filter(|(interval, _)| interval.kind == IntervalKind::Unknown) {
-        raise_cells(&mut unknown, columns, LaneCell::Unknown);
+    for (_, columns) in visible.iter().filter(|(interval, _)| interval.kind == IntervalKind::ClusterStateUnknown) {
+        raise_cells_to_at_least(&mut unknown, columns, LaneCell::Unknown);
     }
     // Each with the height from which it is shown.
-    let extra = usize::from(cursor.is_some());
+    let extra = usize::from(cursor_ms.is_some());
     let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];
     let lower = [
         (Lane::OutOfSync, 6 + extra),
         (Lane::Offline, 2),
         (Lane::Changes, 4 + extra),
-        (Lane::Cursor, if cursor.is_some() { 4 } else { usize::MAX }),
+        (Lane::Cursor, if cursor_ms.is_some() { 4 } else { usize::MAX }),
     ];
     let height = canvas.height();
     let shown = |lanes: &[(Lane, usize)]| {
@@ -142,8 +142,8 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
             Lane::OutOfSync => {
                 let mut peaks = vec![0; window.column_count];
                 for (interval, columns) in &visible {
-                    if let IntervalKind::OutOfSync { peak } = interval.kind {
-                        raise_cells(&mut peaks, columns, peak);
+                    if let IntervalKind::OutOfSync { peak_partition_count: peak } = interval.kind {
+                        raise_cells_to_at_least(&mut peaks, columns, peak);
                     }
                 }
                 draw_counts("out of sync", &peaks, theme::WARNING, &unknown, line, canvas);
@@ -154,7 +154,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
                 let ends = later.chain(events.log_range.map(|(_, last)| last));
                 for ((start, count), end) in events.offline_counts.iter().zip(ends) {
                     if let Some(columns) = window.column_range(*start, end) {
-                        raise_cells(&mut counts, &columns, *count);
+                        raise_cells_to_at_least(&mut counts, &columns, *count);
                     }
                 }
                 draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
@@ -169,7 +169,7 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
                 draw_counts("changes", &counts, theme::TEXT, &unknown, line, canvas);
             }
             Lane::Cursor => {
-                let time = cursor.unwrap_or_default();
+                let time = cursor_ms.unwrap_or_default();
                 let (column, clock) = (window.column_at(time), format!("{:#}", UtcNoSuffix(Timestamp(time))));
                 let mut writer = canvas.line_writer(line);
                 let fits_right = column + clock.len() + 2 <= window.column_count;
@@ -181,26 +181,26 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor: Option<i64
 }
 
 /// Raises some columns to at least `value`.
-fn raise_cells<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, value: T) {
+fn raise_cells_to_at_least<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, value: T) {
     cells.get_mut(columns.clone()).into_iter().flatten().for_each(|cell| *cell = value.max(*cell));
 }
 
-/// At most `room` named lanes. If brokers must share, those that failed come first and alone, as far as possible.
+/// At most `max_lanes` named lanes. If brokers must share, those that failed come first and alone, as far as possible.
 fn broker_lanes(
     events: &EventHistory,
     visible: &[(&Interval, RangeInclusive<usize>)],
-    room: usize,
+    max_lanes: usize,
     unknown: &[LaneCell],
 ) -> Vec<(String, Vec<LaneCell>)> {
     let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
-        IntervalKind::Broker { id, state: BrokerPhase::Down } if events.lane_broker_ids.len() > room => Some(id),
+        IntervalKind::Broker { id, state: BrokerPhase::Down } if events.lane_broker_ids.len() > max_lanes => Some(id),
         _ => None,
     });
     let failed: BTreeSet<i32> = failed.collect();
-    let alone = if failed.len() < room { failed.len() } else { room / 2 };
+    let alone = if failed.len() < max_lanes { failed.len() } else { max_lanes / 2 };
     let failed: Vec<i32> = failed.into_iter().take(alone).collect();
     let others: Vec<i32> = events.lane_broker_ids.iter().copied().filter(|id| !failed.contains(id)).collect();
-    let shared_lanes = others.len().min(room - failed.len());
+    let shared_lanes = others.len().min(max_lanes - failed.len());
     let share = |lane: usize| &others[others.len() * lane / shared_lanes..others.len() * (lane + 1) / shared_lanes];
     let groups: Vec<&[i32]> = failed.chunks(1).chain((0..shared_lanes).map(share)).collect();
     let lane_of: HashMap<i32, usize> =
@@ -220,10 +220,12 @@ fn broker_lanes(
         {
             let cell = match state {
                 BrokerPhase::Up => LaneCell::Up,
-                BrokerPhase::ShuttingDown | BrokerPhase::Stopped | BrokerPhase::Starting => LaneCell::Stopped,
+                BrokerPhase::ShuttingDown | BrokerPhase::StoppedCleanly | BrokerPhase::Starting => {
+                    LaneCell::PlannedDowntime
+                }
                 BrokerPhase::Down => LaneCell::Down,
             };
-            raise_cells(cells, columns, cell);
+            raise_cells_to_at_least(cells, columns, cell);
         }
     }
     lanes
@@ -247,11 +249,11 @@ fn draw_leaders(
     let mut cells = unknown.to_vec();
     for (interval, columns) in visible {
         match interval.kind {
-            IntervalKind::QuorumLeader { .. } => raise_cells(&mut cells, columns, LaneCell::Up),
+            IntervalKind::QuorumLeader { .. } => raise_cells_to_at_least(&mut cells, columns, LaneCell::Up),
             IntervalKind::NoQuorumLeader
                 if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&LaneCell::Unknown)) =>
             {
-                raise_cells(&mut cells, columns, LaneCell::Down);
+                raise_cells_to_at_least(&mut cells, columns, LaneCell::Down);
             }
             _ => {}
         }

@@ -48,7 +48,7 @@ struct TimelineView {
     /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
     /// at the selected event.
     cursor_ms_and_line: Option<(i64, usize)>,
-    zoom: u32,
+    zoom_level: u32,
     center_ms: i64,
     width: usize,
     /// The lines of the lanes and the rule below them.
@@ -74,10 +74,10 @@ fn empty_message(ctx: &Context) -> &'static str {
     }
 }
 
-/// The time of day, with as much of the date as differs from `today`.
-pub(crate) fn short_time(time: Timestamp, today: Option<Timestamp>) -> String {
+/// The time of day, with as much of the date as differs from `reference_time`.
+pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
     let (text, today) =
-        (UtcNoSuffix(time).to_string(), today.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default());
+        (UtcNoSuffix(time).to_string(), reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default());
     let shared = ["2026-03-02 ".len(), "2026-".len()]
         .into_iter()
         .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
@@ -95,7 +95,7 @@ impl TimelineView {
     }
 
     fn window(&self) -> Option<TimeWindow> {
-        Some(TimeWindow::new(self.history.as_ref()?.log_range?, self.zoom, self.center_ms, self.width))
+        Some(TimeWindow::new(self.history.as_ref()?.log_range?, self.zoom_level, self.center_ms, self.width))
     }
 
     /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
@@ -227,14 +227,17 @@ impl View for TimelineView {
         let (history, window) = (self.history.as_ref()?, self.window()?);
         let (first, last) = history.log_range?;
         let events = counted(Thousands(history.event_times_ms.len() as u64), "event", "events");
-        let zoom =
-            if self.zoom > 0 { format!(", zoomed to {}", round_duration(window.length_ms)) } else { String::new() };
+        let zoom = if self.zoom_level > 0 {
+            format!(", zoomed to {}", round_duration(window.length_ms))
+        } else {
+            String::new()
+        };
         let filter =
             if self.matcher.is_empty() { String::new() } else { format!(", with {}", escape(self.matcher.text())) };
         Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
     }
 
-    fn content_height(&self) -> usize {
+    fn unfiltered_height(&self) -> usize {
         usize::MAX
     }
 
@@ -242,7 +245,7 @@ impl View for TimelineView {
         DetailPlacement::BelowIfTall
     }
 
-    fn commands(&self) -> &'static [Command] {
+    fn own_commands(&self) -> &'static [Command] {
         let commands = &[Command::ToggleFold, Command::Diff, Command::ZoomIn, Command::ZoomOut];
         if self.history.as_ref().is_some_and(|history| history.log_range.is_none()) { &[] } else { commands }
     }
@@ -268,9 +271,12 @@ impl View for TimelineView {
             (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize - 1)),
             (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize + 1)),
             (Command::ZoomIn, Some((window, time)), _) => {
-                (self.zoom, self.center_ms) = (self.zoom + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
+                (self.zoom_level, self.center_ms) =
+                    (self.zoom_level + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
             }
-            (Command::ZoomOut, Some((_, time)), _) => (self.zoom, self.center_ms) = (self.zoom.saturating_sub(1), time),
+            (Command::ZoomOut, Some((_, time)), _) => {
+                (self.zoom_level, self.center_ms) = (self.zoom_level.saturating_sub(1), time)
+            }
             _ if self.list.try_handle_movement(command, height) => self.cursor_ms_and_line = None,
             _ => {}
         }
@@ -345,11 +351,11 @@ impl View for TimelineView {
         }
     }
 
-    fn list(&self) -> &ListCursor {
+    fn list_cursor(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut ListCursor {
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 

@@ -28,7 +28,7 @@ pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
             row.with_cell_style(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
         });
         // Without rows or a message the panel is hidden.
-        let empty = if kinds.is_empty() && ctx.has_timeline() { empty_message(ctx) } else { "" };
+        let empty = if kinds.is_empty() && ctx.has_log_history() { empty_message(ctx) } else { "" };
         Some(Listing::new(rows.collect(), empty).with_summary(""))
     })
 }
@@ -55,7 +55,7 @@ impl View for TimelineStrip {
         Some(round_duration(last.millis_since(first)).to_string())
     }
 
-    fn content_height(&self) -> usize {
+    fn unfiltered_height(&self) -> usize {
         self.height
     }
 
@@ -85,7 +85,7 @@ impl View for TimelineStrip {
         // While the log is being read, the room for its lanes is kept free.
         let brokers = match &ctx.event_history {
             Some(log) => log.log_range.map(|_| log.lane_broker_ids.len()),
-            None => ctx.has_timeline().then(|| ctx.state.image().cluster().brokers().len()),
+            None => ctx.has_log_history().then(|| ctx.state.image().cluster().brokers().len()),
         };
         self.height = brokers.map_or(0, |brokers| {
             NON_BROKER_LINES - usize::from(ctx.log_position.is_end) + brokers.clamp(1, self.max_broker_lanes)
@@ -102,11 +102,11 @@ impl View for TimelineStrip {
         }
     }
 
-    fn list(&self) -> &ListCursor {
+    fn list_cursor(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut ListCursor {
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 }

@@ -34,7 +34,7 @@ struct TreeView {
     /// Whether the selection then moves on to the next match.
     should_select_next_match: bool,
     /// Whether the selection then scrolls to the top, to show its entries.
-    should_scroll_to_top: bool,
+    should_put_selection_at_top: bool,
     /// Whether the rows are those of another state.
     is_stale: bool,
     /// The selection when the filter prompt was opened.
@@ -79,7 +79,7 @@ impl TreeView {
     }
 
     fn draw_row(&self, row: &TreeRow, ctx: &Context, mut writer: LineWriter<'_>) {
-        let style = if ctx.changed_nodes.contains(&row.node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
+        let style = if ctx.step_changes.contains(&row.node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
         writer.skip(arrow_column(row));
         let arrow = match row.depth {
             0 => "",
@@ -124,7 +124,7 @@ impl View for TreeView {
         })
     }
 
-    fn content_height(&self) -> usize {
+    fn unfiltered_height(&self) -> usize {
         self.listed.unfiltered_count
     }
 
@@ -155,7 +155,7 @@ impl View for TreeView {
             Command::ToggleFold => drop(self.try_expand()),
             Command::ExpandDirectory => {
                 self.try_expand();
-                self.should_scroll_to_top = true;
+                self.should_put_selection_at_top = true;
             }
             Command::NextMatch | Command::PreviousMatch if self.query.filter.is_empty() => {
                 return Response::Message("no filter: / sets one".to_owned());
@@ -187,7 +187,7 @@ impl View for TreeView {
         if let Some(listed) = take_if_finished(&mut self.task) {
             self.list.resize(listed.rows.len(), 0);
             self.list.select(listed.row_to_select);
-            if std::mem::take(&mut self.should_scroll_to_top) {
+            if std::mem::take(&mut self.should_put_selection_at_top) {
                 self.list.select_at_top(listed.row_to_select);
             }
             (self.listed, self.pending_selection, self.is_stale) = (listed, None, false);
@@ -202,11 +202,11 @@ impl View for TreeView {
         canvas.highlight_line(self.list.cursor().saturating_sub(self.list.top()));
     }
 
-    fn list(&self) -> &ListCursor {
+    fn list_cursor(&self) -> &ListCursor {
         &self.list
     }
 
-    fn list_mut(&mut self) -> &mut ListCursor {
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
         &mut self.list
     }
 

@@ -3,7 +3,7 @@
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{arg, kraftlens};
 use crate::support::recorded_starts::starts;
-use kraftlens::internal::diagnosis::explain::find_known_messages;
+use kraftlens::internal::diagnosis::explain::find_server_log_matches;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -29,7 +29,7 @@ fn kafka_errors_map_to_audit_codes() {
             continue;
         }
         let codes: Vec<_> =
-            find_known_messages(line.as_bytes()).unwrap().into_iter().flat_map(|message| message.codes).collect();
+            find_server_log_matches(line.as_bytes()).unwrap().into_iter().flat_map(|message| message.codes).collect();
         let audit = kraftlens(["audit", arg(&start.path), "-v"]);
         if codes.is_empty() || audit.status != 2 && !codes.iter().any(|code| audit.out.contains(code.as_str())) {
             wrong.push(format!("{}: {line}: {codes:?}", start.name));

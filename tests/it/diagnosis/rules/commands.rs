@@ -65,7 +65,7 @@ fn start_fix_lists_brokers() {
     let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
     let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
     let down = problems.iter().find(|problem| problem.code == Code::BROKER_DOWN).unwrap();
-    assert_eq!(down.fixes[0].starts_brokers, [NodeId(2)]);
+    assert_eq!(down.fixes[0].brokers_to_start, [NodeId(2)]);
 }
 
 /// Whatever becomes of a broker, the partitions that miss it can be found by the code of their own rule.

@@ -257,8 +257,11 @@ impl Fixture {
 
     fn state(&self, schemas: bool, assume_compatible: bool) -> State {
         let supplied = || SuppliedSchemas::load(&self.temp.path().join("schemas")).unwrap();
-        let options =
-            LogOptions { schemas: schemas.then(|| supplied().schemas), assume_compatible, ..LogOptions::default() };
+        let options = LogOptions {
+            schemas: schemas.then(|| supplied().schemas),
+            accepts_newer_record_versions: assume_compatible,
+            ..LogOptions::default()
+        };
         State::read(Arc::new(Log::open(&self.temp.path().join("log"), &options).unwrap()))
     }
 }
