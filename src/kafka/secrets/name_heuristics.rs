@@ -20,7 +20,7 @@ const SENSITIVE_SUBSTRINGS: [&str; 14] = [
 ];
 
 /// Matched only as a whole word: `db.pass`, not `bypass`.
-const SENSITIVE_EXACT_WORDS: [&str; 10] =
+const SENSITIVE_TOKENS: [&str; 10] =
     ["pass", "storepass", "keypass", "pin", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
 /// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
@@ -31,8 +31,7 @@ pub(super) fn is_sensitive_name(name: &str) -> bool {
     name.contains(char::REPLACEMENT_CHARACTER)
         || SENSITIVE_SUBSTRINGS.iter().any(|token| joined.contains(token))
         || split_name(name).any(|token| (7..=9).contains(&token.len()) && strsim::osa_distance(token, "password") == 1)
-        || split_name(name)
-            .any(|token| SENSITIVE_EXACT_WORDS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
+        || split_name(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
 }
 
 /// Whether the last of several words is "key": `tls.key`, `accountKey`, not `monkey` or `key`.
