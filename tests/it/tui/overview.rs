@@ -1,0 +1,21 @@
+//! The overview of clusters that no sample has.
+
+use crate::support::builder::{broker, feature, write};
+use kraftlens::internal::tui::HeadlessApp;
+
+#[test]
+fn rack_with_a_combining_accent_opens_its_brokers() {
+    let register = |id| {
+        let rack = if id < 5 { "a-se\u{301}d" } else { "b" };
+        broker(id, 3, 33, rack, &[])
+    };
+    let records: Vec<_> = std::iter::once(feature("metadata.version", 29)).chain((1..=13).map(register)).collect();
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &records);
+    let mut browser = HeadlessApp::open(dir.path()).unwrap();
+    let has_focus = |_: &u8| browser.press("<Tab>").wait_for_screen().contains("┏ Brokers");
+    assert!((0..7).find(has_focus).is_some());
+    let screen = browser.press("<Enter>").wait_for_screen();
+    let listed = Vec::from_iter((1..=13).filter(|id| screen.contains(&format!(":{}", 9091 + id))));
+    assert_eq!(listed, [1, 2, 3, 4], "{screen}");
+}
