@@ -39,8 +39,8 @@ impl LoadedState {
     /// A state without time travel.
     pub(crate) fn new(state: Arc<State>) -> Self {
         let log_position = LogPosition::end_of(&state);
-        let (changed_nodes, mark, message, diagnosis, input, event_history) = Default::default();
-        Self { state, log_position, step_changes: changed_nodes, mark, message, diagnosis, input, event_history }
+        let (step_changes, mark, message, diagnosis, input, event_history) = Default::default();
+        Self { state, log_position, step_changes, mark, message, diagnosis, input, event_history }
     }
 
     /// Reads `copy`, or else the newest copy below the paths.
@@ -57,12 +57,8 @@ impl LoadedState {
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
         let changes = &point.last_step_changes.first_changes;
-        let changed_nodes = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes_and_ancestors(changes));
-        Self {
-            log_position: LogPosition::from_point(&point),
-            step_changes: changed_nodes,
-            ..Self::new(Arc::new(point.state))
-        }
+        let step_changes = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes_and_ancestors(changes));
+        Self { log_position: LogPosition::from_point(&point), step_changes, ..Self::new(Arc::new(point.state)) }
     }
 }
 
@@ -108,9 +104,7 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState {
-            state, log_position, step_changes: changed_nodes, mark, diagnosis, input, event_history, ..
-        } = loaded;
+        let LoadedState { state, log_position, step_changes, mark, diagnosis, input, event_history, .. } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -121,7 +115,7 @@ impl Context {
             diagnosis,
             executor: settings.executor.clone(),
             log_position,
-            step_changes: changed_nodes,
+            step_changes,
             mark,
             results_revision: 0,
             tables: Arc::default(),
@@ -131,18 +125,9 @@ impl Context {
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, log_position, step_changes: changed_nodes, mark, diagnosis, .. } = loaded;
+        let LoadedState { state, log_position, step_changes, mark, diagnosis, .. } = loaded;
         let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self {
-            state,
-            log_position,
-            step_changes: changed_nodes,
-            mark,
-            diagnosis,
-            tables: Arc::default(),
-            derived,
-            ..self.clone()
-        }
+        Self { state, log_position, step_changes, mark, diagnosis, tables: Arc::default(), derived, ..self.clone() }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
