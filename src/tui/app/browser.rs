@@ -407,13 +407,11 @@ impl Browser {
                 return self.go(self.selected_node().map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
             }
             Command::ShowConfigs => {
-                match self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) {
-                    Some(view) => {
-                        self.push_view(view);
-                        return None;
-                    }
-                    None => return Some("select a broker or a topic first".to_owned()),
-                }
+                let Some(view) = self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) else {
+                    return Some("select a broker or a topic first".to_owned());
+                };
+                self.push_view(view);
+                return None;
             }
             // A row without details of its own leads to where they are.
             Command::Details if self.detail.is_none() && self.active_view().list_cursor().len() > 0 => {
