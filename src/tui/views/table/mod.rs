@@ -145,8 +145,6 @@ impl TableView {
 
     /// The cells of the rows on the screen.
     fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
-        let rows: Vec<RowIndex> =
-            (self.list.top()..self.len()).take(height).filter_map(|index| self.row_at_line(index)).collect();
         let Some(result) = &self.result else { return };
         let (tree, image) = (ctx.tree(), ctx.state.image());
         let brokers = image.cluster().brokers();
@@ -183,7 +181,8 @@ impl TableView {
                 let style = if ctx.step_changes.contains(&node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
                 Some(GridRow { status, style, cells: self.column_fields.iter().map(cell).collect() })
             };
-            rows.into_iter().filter_map(line).collect()
+            let rows = (self.list.top()..self.len()).take(height).filter_map(|index| self.row_at_line(index));
+            rows.filter_map(line).collect()
         });
         self.grid.widen_to_fit(&self.visible_rows);
     }
