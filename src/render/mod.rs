@@ -134,6 +134,14 @@ impl Page {
         self.indented_rows(2, rows);
     }
 
+    /// Rows below an empty line. Without rows it adds nothing.
+    pub(crate) fn paragraph(&mut self, rows: Vec<Row>) {
+        if !rows.is_empty() {
+            self.blank_line();
+            self.rows(rows);
+        }
+    }
+
     fn indented_rows(&mut self, indent: usize, rows: Vec<Row>) {
         if !rows.is_empty() {
             self.blocks.push(Block::Rows(indent, rows));

@@ -152,7 +152,6 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
         None => "The log covers less than a minute, too little to estimate daily growth.".to_owned(),
     };
     page.line(headline, Tone::Heading);
-    page.blank_line();
     let records = counted(Thousands(summary.records), "record", "records");
     let batches = counted(Thousands(summary.batches), "batch", "batches");
     let size =
@@ -176,7 +175,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
         format!("{:#} up to offset {}{}", ByteSize(s.bytes), s.end.plus(-1), time.unwrap_or_default())
     }));
     rows.extend(summary.flapping.iter().flat_map(flapping_rows));
-    page.rows(rows);
+    page.paragraph(rows);
     page.blank_line();
     page.table(periods_table(activity));
     page.blank_line();

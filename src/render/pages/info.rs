@@ -65,10 +65,8 @@ impl Page {
         let fact_rows = cluster_summary_rows(assessment, room.saturating_sub(evidence.len().min(2)));
         evidence.truncate(room.saturating_sub(fact_rows.len()));
         evidence.append(&mut loss);
-        for rows in [[evidence, steps, notes].concat(), fact_rows].into_iter().filter(|rows| !rows.is_empty()) {
-            self.blank_line();
-            self.rows(rows);
-        }
+        self.paragraph([evidence, steps, notes].concat());
+        self.paragraph(fact_rows);
     }
 
     /// Several clusters, a row each, the worst first.

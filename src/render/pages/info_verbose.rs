@@ -36,10 +36,8 @@ impl Page {
             self.rows(node_rows(node));
         }
         let state = cluster.best_node().state();
-        for rows in [quorum_rows(state.image()), state_summary_rows(state, diagnosis.audited_state.image())] {
-            self.blank_line();
-            self.rows(rows);
-        }
+        self.paragraph(quorum_rows(state.image()));
+        self.paragraph(state_summary_rows(state, diagnosis.audited_state.image()));
         self.blank_line();
         self.table(record_type_table(state));
     }

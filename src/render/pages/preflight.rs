@@ -47,10 +47,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         rows.extend(layout.gain_and_loss_rows());
     }
     rows.extend(layout.note_rows());
-    if !rows.is_empty() {
-        page.blank_line();
-        page.rows(rows);
-    }
+    page.paragraph(rows);
     if verbose {
         layout.add_details(&mut page);
     }
@@ -315,8 +312,7 @@ impl PreflightPageBuilder<'_> {
         rows.extend(capped_rows(blockers.collect::<Vec<_>>().into_iter()));
         rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
         rows.extend(notes.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
-        page.blank_line();
-        page.rows(rows);
+        page.paragraph(rows);
     }
 }
 

@@ -65,7 +65,6 @@ pub(crate) fn recovery_page(
     } else {
         page.line(format!("This plan brings back {size}. No loss was found."), Tone::Heading);
     }
-    page.blank_line();
     let mut rows = match source {
         Some(source) => vec![
             Row::new("starts from", format!("{}: {}", source.path, source.reason)),
@@ -86,7 +85,7 @@ pub(crate) fn recovery_page(
         format!("{} on every node, with higher epochs and producer ids", plan.snapshot_name()),
     ));
     rows.extend(notes.iter().flat_map(|note| note_rows(note, verbose)));
-    page.rows(rows);
+    page.paragraph(rows);
     page.blank_line();
     match saved_plan_path {
         None => page.line("Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.", Tone::Dim),
@@ -131,8 +130,7 @@ pub(crate) fn apply_preview_page(
             rows.extend(disk.renames().map(|(from, to)| Row::new("rename", format!("{from} to {to}"))));
         }
         rows.push(Row::new("old files", backup.join("old").display().to_string()));
-        page.blank_line();
-        page.rows(rows);
+        page.paragraph(rows);
     }
     page
 }

@@ -99,7 +99,6 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut page = Page::default();
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
     page.line(format!("Without {}: {}.", join_and(&outage.failed.requested_names), describe_impact(outage)), tone);
-    page.blank_line();
     let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
     let may_lose = |affected: &AffectedPartition<'_>| {
         let is_open = affected.impact == Impact::NoLeader && !outage.unclean_policy.is_setting_known(affected.topic);
@@ -116,7 +115,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         rows.push(Row::new("new leaders", join_and(leaders)));
     }
     rows.push(quorum_row(&outage.quorum));
-    page.rows(rows);
+    page.paragraph(rows);
     page
 }
 

@@ -180,11 +180,7 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
     }
-    let not_seen_rows = [unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()].concat();
-    if !not_seen_rows.is_empty() {
-        page.blank_line();
-        page.rows(not_seen_rows);
-    }
+    page.paragraph([unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()].concat());
     let more = [
         (problems.len().saturating_sub(MAX_SHOWN_CAUSES), "more problem", "more problems"),
         (notes.len(), "info-level note", "info-level notes"),

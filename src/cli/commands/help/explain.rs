@@ -43,10 +43,9 @@ impl Explanation {
         page.line(format!("{}: {}", self.severity, self.title), tone);
         page.blank_line();
         page.line(self.meaning, None);
-        page.blank_line();
         let rows =
             [("Kafka", self.behaviour), ("what to do", Some(&*self.advice)), ("in Kafka", self.kafka_references)];
-        page.rows(rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect());
+        page.paragraph(rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect());
         page
     }
 }
