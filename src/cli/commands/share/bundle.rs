@@ -65,29 +65,26 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
         super::check_outside_inputs(&args.out, contents.inputs().chain(archives))?;
     }
     let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
-    let file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
+    let mut file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
 
-    let time = Timestamp(chrono::Utc::now().timestamp_millis());
     let options = BundleOptions {
         reveal: global.reveal,
         top_dir_name: top_dir_name(args, &contents),
-        created_at: time,
+        created_at: Timestamp(chrono::Utc::now().timestamp_millis()),
         log_options: global.log_options(),
     };
     let progress = TerminalProgress::new("packing", &global.interrupted);
-    let written = match file {
+    let written = match &mut file {
+        Some(file) => write_bundle(&contents, &options, file, &progress),
         None => write_bundle(&contents, &options, console.out, &progress),
-        Some(mut file) => match write_bundle(&contents, &options, &mut file, &progress) {
-            Ok(packed) => file.commit().map(|()| packed).map_err(BundleError::Read),
-            Err(BundleError::Write(error)) => Err(file.error_with_path(error).into()),
-            Err(error) => Err(error),
-        },
     };
-    drop(progress);
-    let packed = written.map_err(|error| match error {
-        BundleError::Read(error) => Failure::Error(error),
-        BundleError::Write(error) => Failure::Write(error),
+    let packed = written.map_err(|error| match (error, &file) {
+        (BundleError::Read(error), _) => Failure::Error(error),
+        (BundleError::Write(error), Some(file)) => Failure::Error(file.error_with_path(error)),
+        (BundleError::Write(error), None) => Failure::Write(error),
     })?;
+    file.map(OutputFile::commit).transpose()?;
+    drop(progress);
 
     packed.warnings.iter().take(MAX_SHOWN_WARNINGS).for_each(|error| global.queue_note(format!("not packed: {error}")));
     if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_SHOWN_WARNINGS) {
