@@ -124,15 +124,12 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
     };
     let files = read_all_server_properties(&args.server_properties)?;
     let state = global.read_state(&args.path)?;
-    let voters = match &args.voters {
+    let static_voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
     };
-    let overrides = ClusterOverrides {
-        active_controller_release: args.release,
-        static_voters: voters,
-        is_past_state: global.at.is_some(),
-    };
+    let overrides =
+        ClusterOverrides { active_controller_release: args.release, static_voters, is_past_state: global.at.is_some() };
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         RowFormat::Json => {

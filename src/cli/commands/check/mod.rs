@@ -65,9 +65,9 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { clusters, cluster_id_collisions: collisions, read_errors, .. } =
+        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
             assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, global)?;
-        Ok(CheckReport { request: self, clusters, cluster_id_collisions: collisions, read_errors })
+        Ok(CheckReport { request: self, clusters, cluster_id_collisions, read_errors })
     }
 
     fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -92,16 +92,12 @@ pub(crate) fn assess_paths(
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
     let configs = crate::cli::args::server_properties::read_all_server_properties(server_properties)?;
-    let Evidence {
-        clusters,
-        cluster_id_collisions: collisions,
-        mut read_errors,
-        non_kafka_path_errors: ignored_input_errors,
-    } = collect_evidence(paths, &configs, options, global)?;
+    let Evidence { clusters, cluster_id_collisions, mut read_errors, non_kafka_path_errors } =
+        collect_evidence(paths, &configs, options, global)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
-    ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
     let is_given = |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
@@ -118,7 +114,7 @@ pub(crate) fn assess_paths(
         assessment.plan =
             Plan { safety: Safety::DependsOnAbsentVoters, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
-    Ok(AssessedClusters { clusters, cluster_id_collisions: collisions, read_errors, server_properties: configs })
+    Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties: configs })
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.

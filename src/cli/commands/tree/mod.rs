@@ -47,9 +47,8 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
-        let Outcome { has_failed: is_unanswered, .. } =
-            self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
-        Ok(Outcome { has_failed: is_unanswered, ..Outcome::new(state.defects()) })
+        let outcome = self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
+        Ok(Outcome { defects: state.defects().clone(), ..outcome })
     }
 
     /// If a part of the request has no answer, the reason is already on stderr.
