@@ -39,7 +39,6 @@ use std::sync::atomic::Ordering;
     name = "kraftlens",
     version,
     long_version = LONG_VERSION,
-    arg_required_else_help = true,
     disable_help_subcommand = true,
     subcommand_precedence_over_arg = true,
     term_width = 80,
@@ -156,10 +155,6 @@ fn handle_parse_error(mut error: clap::Error, command_name: &str, tokens: &[Stri
             commands::help::command_help(&command(), command_name, is_long).unwrap_or_else(commands::help::program_help)
         }
         ClapErrorKind::DisplayVersion => error.render().to_string(),
-        ClapErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            let _ = console.err.write_all(commands::help::program_help().as_bytes());
-            return exit_status::EXIT_ERROR;
-        }
         ClapErrorKind::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
             let _ = writeln!(console.err, "kraftlens: it reads files, and does not connect to a cluster");
             let _ = writeln!(console.err, "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`");
@@ -239,7 +234,7 @@ fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
         (Some(command), None) => command.run(&cli.global, console),
         (None, Some(_)) => commands::default_command::run(cli.browse, &cli.global, console),
         (None, None) => {
-            console.err.write_all(commands::help::program_help().as_bytes())?;
+            let _ = console.err.write_all(commands::help::program_help().as_bytes());
             Ok(Outcome::failed_if(true))
         }
     }
