@@ -5,19 +5,13 @@ use foldhash::HashMap;
 const LOW_ID_COUNT: usize = 1024;
 
 /// Low ids, the only ones in most clusters, are indexed directly.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct BrokerMap<T> {
     low_ids: Vec<Option<T>>,
     other_ids: HashMap<i32, T>,
 }
 
-impl<T> Default for BrokerMap<T> {
-    fn default() -> Self {
-        Self { low_ids: Vec::new(), other_ids: HashMap::default() }
-    }
-}
-
-impl<T> BrokerMap<T> {
+impl<T: Default> BrokerMap<T> {
     #[inline]
     pub(crate) fn get(&self, id: i32) -> Option<&T> {
         match self.low_ids.get(id as usize) {
@@ -28,10 +22,7 @@ impl<T> BrokerMap<T> {
 
     /// Returns the value for `id`, inserting the default if there is none.
     #[inline]
-    pub(crate) fn entry(&mut self, id: i32) -> &mut T
-    where
-        T: Default,
-    {
+    pub(crate) fn entry(&mut self, id: i32) -> &mut T {
         let index = id as usize;
         if index >= self.low_ids.len() && index < LOW_ID_COUNT {
             self.low_ids.resize_with(index + 1, || None);
