@@ -38,7 +38,7 @@ fn check_partition_dir(
     dir: &PartitionDir,
     classification: &DirClassification,
 ) -> Option<Problem> {
-    let (name, subject) = (&dir.name, || format!("partition {} of topic {}", dir.partition, dir.topic()));
+    let name = &dir.name;
     Some(match (classification.class, &dir.topic_id, classification.expected_topic_or_dir_id) {
         (DirClass::NoTopicId, _, None) => {
             Problem::without_location(Code::NoTopicId, format!("{name} has no partition.metadata"))
@@ -80,12 +80,12 @@ fn check_partition_dir(
                 || format!("compare the copies of {name} with kafka-dump-log, since each may have messages that the others lack, and keep one"),
                 |disk| format!("keep {}, unless kafka-dump-log finds an invalid batch or a jump in its offsets", disk.path.join(&**name).display()),
             );
-            Problem::without_location(
-                Code::DuplicateDirectory,
-                format!("{} has another directory in these log directories", subject()),
-            )
-            .kafka_behavior("refuses to start while there is more than one")
-            .fix(Fix::new(choice + "; move the rest out of the log directories, and delete nothing"))
+            let (partition, topic) = (dir.partition, dir.topic());
+            let summary =
+                format!("partition {partition} of topic {topic} has another directory in these log directories");
+            Problem::without_location(Code::DuplicateDirectory, summary)
+                .kafka_behavior("refuses to start while there is more than one")
+                .fix(Fix::new(choice + "; move the rest out of the log directories, and delete nothing"))
         }
         (DirClass::WrongLogDir, _, Some(assigned)) => {
             Problem::without_location(Code::WrongLogDir, format!("the metadata has {name} in another directory"))
