@@ -4,7 +4,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::log::FileKind;
+use crate::log::{FileKind, file_name};
 use serde::Serialize;
 
 /// What a problem is about. Commands select by it.
@@ -114,7 +114,7 @@ impl Cause {
         let is_same_kind = own.code == other.code
             && (!matches!(own.code, Code::BadSideFile | Code::DuplicateDirectory) || has_same_fix);
         let is_same_file = own.location.file.as_ref().is_some_and(|file| {
-            let kind = FileKind::from_name(&file.file_name().unwrap_or_default().to_string_lossy());
+            let kind = FileKind::from_name(&file_name(file));
             own.location.file == other.location.file
                 && (own.location == other.location || kind.is_some_and(FileKind::is_snapshot))
         });

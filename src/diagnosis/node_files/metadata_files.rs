@@ -8,7 +8,7 @@ use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
-use crate::log::{BaseSnapshot, Log};
+use crate::log::{BaseSnapshot, Log, file_name};
 use crate::predict::{QuorumElection, StartupEvent, admin_changes_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
@@ -89,10 +89,8 @@ pub(crate) fn apply_startup_effects(
         let is_unfinished =
             |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
         if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {
-            let name = path.file_name().unwrap_or_default().display();
-            problem
-                .labeled_facts
-                .push(("keep".to_owned(), format!("{name}: it has more of the state than the newer one")));
+            let keep = format!("{}: it has more of the state than the newer one", file_name(path));
+            problem.labeled_facts.push(("keep".to_owned(), keep));
         }
         for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
             other.caused_by = Some((problem.location.clone(), problem.summary.clone()));

@@ -17,6 +17,7 @@ use crate::evidence::log_dirs::{
 };
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
+use crate::log::file_name;
 use crate::predict::partition_dirs::ReplicaInventory;
 use itertools::Itertools as _;
 use rayon::prelude::*;
@@ -105,8 +106,7 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
     let refuses =
         |problem: Problem| problem.startup_effect(StartupEffect::Refuses, "refuses to start while it is there");
     for path in dir.misnamed_files() {
-        let name = path.file_name().unwrap_or_default().display();
-        let summary = format!("{name} is not named after its offset, as Kafka requires");
+        let summary = format!("{} is not named after its offset, as Kafka requires", file_name(&path));
         problems.push(refuses(Problem::new(Code::MisnamedFile, Location::file(path), summary)));
     }
     for name in &dir.malformed_checkpoints {
