@@ -198,14 +198,6 @@ impl<'a> Cursor<'a> {
     /// A zigzag varint of at most 10 bytes.
     #[inline]
     pub(crate) fn varlong(&mut self) -> CursorResult<i64> {
-        if let [byte @ ..0x80, rest @ ..] = self.rest {
-            self.rest = rest;
-            return Ok(i64::from(byte >> 1) ^ i64::from(byte & 1).wrapping_neg());
-        }
-        self.multi_byte_varlong()
-    }
-
-    fn multi_byte_varlong(&mut self) -> CursorResult<i64> {
         let start = self.position();
         let mut value = 0u64;
         for shift in [0, 7, 14, 21, 28, 35, 42, 49, 56, 63] {
