@@ -19,7 +19,6 @@ impl GlobPattern {
     pub fn new(component: &str) -> Option<Self> {
         let mut tokens = Vec::new();
         let mut group: Option<Vec<Vec<Token>>> = None;
-        let mut has_wildcard = false;
         let mut chars = component.chars();
         while let Some(c) = chars.next() {
             let token = match (c, &mut group) {
@@ -31,7 +30,6 @@ impl GlobPattern {
                 ('}', Some(alternatives)) => {
                     tokens.push(Token::Alternatives(std::mem::take(alternatives)));
                     group = None;
-                    has_wildcard = true;
                     continue;
                 }
                 (',', Some(alternatives)) => {
@@ -43,12 +41,12 @@ impl GlobPattern {
                 ('\\', _) => Token::Char(chars.next().unwrap_or('\\')),
                 (c, _) => Token::Char(c),
             };
-            has_wildcard |= matches!(token, Token::AnyChar | Token::AnySequence);
             match group.as_mut().and_then(|alternatives| alternatives.last_mut()) {
                 Some(alternative) => alternative.push(token),
                 None => tokens.push(token),
             }
         }
+        let has_wildcard = tokens.iter().any(|token| !matches!(token, Token::Char(_)));
         (has_wildcard && group.is_none()).then_some(Self(tokens))
     }
 
