@@ -216,13 +216,10 @@ fn has_increasing_entries(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'
         return false;
     }
     let mut before: Option<(i64, i32)> = None;
-    let mut chunks = bytes.chunks_exact(size);
-    for chunk in chunks.by_ref() {
-        let Some((a, b)) = read(&mut Cursor::new(chunk)) else {
-            return false;
-        };
+    let mut cursor = Cursor::new(bytes);
+    while let Some((a, b)) = read(&mut cursor) {
         if before.is_some() && (a, b) == (0, 0) {
-            return chunks.flatten().all(|byte| *byte == 0);
+            return cursor.rest().iter().all(|byte| *byte == 0);
         }
         // The first entry of an offset index may appear at position 0.
         if a <= 0 || b < 0 || before.is_some_and(|(x, y)| a <= x || b <= y) {
