@@ -139,14 +139,10 @@ impl LogLoader {
                 "truncates the whole segment at start and deletes all later segments",
             ),
         };
-        let loaded = if defect.startup_effect == Some(StartupEffect::Truncates) {
-            LoadOutcome::InvalidSegment
-        } else {
-            LoadOutcome::Ignored
-        };
+        let truncates_log = defect.startup_effect == Some(StartupEffect::Truncates);
         self.log.defects.push(defect);
         self.ignore(path, &reason);
-        Ok(loaded)
+        Ok(if truncates_log { LoadOutcome::InvalidSegment } else { LoadOutcome::Ignored })
     }
 
     pub(super) fn ignore(&mut self, path: &Path, reason: &str) {
