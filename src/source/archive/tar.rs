@@ -135,27 +135,22 @@ impl<S: TarInput> TarReader<S> {
             let left = self.unread_content.saturating_add(self.padding);
             if self.tar_bytes_consumed.saturating_add(left) > self.max_bytes {
                 let max_bytes = self.max_bytes >> 30;
-                self.report_damage(format!("only the first {max_bytes} GiB are read"));
-                return Ok(None);
+                return Err(io::Error::other(format!("only the first {max_bytes} GiB are read")));
             }
             let skipped = self.stream.skip(left)?;
             self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(skipped);
             if skipped < left {
-                self.report_damage(match self.unread_content.saturating_sub(skipped) {
+                return Err(io::Error::other(match self.unread_content.saturating_sub(skipped) {
                     0 => TRUNCATED_END_MESSAGE.to_owned(),
                     missing => format!("it is truncated: {missing} bytes of its last member are missing"),
-                });
-                return Ok(None);
+                }));
             }
             (self.unread_content, self.padding) = (0, 0);
             let mut block = [0; BLOCK_SIZE as usize];
             let read = fill(&mut self.stream, &mut block)?;
             self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(read as u64);
             if read < block.len() {
-                if !is_resyncing {
-                    self.report_damage(TRUNCATED_END_MESSAGE);
-                }
-                return Ok(None);
+                return if is_resyncing { Ok(None) } else { Err(io::Error::other(TRUNCATED_END_MESSAGE)) };
             }
             if block.iter().all(|b| *b == 0) && !is_resyncing {
                 return Ok(None);
