@@ -73,11 +73,8 @@ impl PipeReader {
 
     /// Peeks at `min_bytes` or more bytes, or fewer at the end of input.
     pub(super) fn peek(&mut self, min_bytes: usize) -> io::Result<&[u8]> {
-        while self.chunk.len() - self.position < min_bytes {
+        while self.chunk.len() - self.position < min_bytes && !self.has_ended {
             let more = self.receive()?;
-            if more.is_empty() {
-                break;
-            }
             self.chunk.extend(more);
         }
         Ok(&self.chunk[self.position..])
