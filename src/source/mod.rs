@@ -17,7 +17,7 @@ pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision,
     TOPIC_DATA_SKIPPED_MESSAGE,
 };
-pub(crate) use budget::{BudgetLease, MemoryBudget};
+pub(crate) use budget::{BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget};
 pub(crate) use growing::GrowingFile;
 pub(crate) use storage::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage, default_to_current_dir};
 

@@ -6,7 +6,7 @@ use super::entry::BatchEntry;
 use super::header::BatchHeader;
 use crate::base::problem::Code;
 use crate::log::LogOptions;
-use crate::source::{BudgetLease, Storage};
+use crate::source::{BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, Storage};
 use std::sync::Arc;
 
 /// How much may still be decompressed.
@@ -26,10 +26,6 @@ pub(crate) struct DecompressionLimits {
     rejected_batch_count: u32,
 }
 
-/// The compressed bytes that [`LogOptions::base_decompression_budget`] covers: 1 MiB.
-const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
-/// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
-const BUDGET_PER_INPUT_BYTE: u64 = 128;
 /// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
 /// cost more because their names are copied into the image and again into listings.
 const MIN_RECORD_COST: u64 = 1000;

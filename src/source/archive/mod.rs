@@ -13,7 +13,7 @@ mod retain;
 mod tar;
 mod zip;
 
-use super::budget::MemoryBudget;
+use super::budget::{BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget};
 use super::pipe::PipeReader;
 use super::{Bytes, STDIN, read_or_map};
 use crate::base::error::Location;
@@ -29,10 +29,6 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use tar::{CountingReader, TarReader};
 
-/// The archive bytes covered by [`ArchiveOptions::initial_memory_budget`]: 1 MiB.
-const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
-/// Budget added per further archive byte. Metadata compresses about tenfold.
-const BUDGET_PER_INPUT_BYTE: u64 = 128;
 /// The comment in the gzip header of a bundle.
 pub(crate) const BUNDLE_COMMENT: &[u8] = b"kraftlens bundle";
 /// The initial budget for probing the start of deflated members.
