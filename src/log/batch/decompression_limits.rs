@@ -3,7 +3,7 @@
 
 use super::codec::{DecompressError, decompress};
 use super::entry::BatchEntry;
-use super::header::BatchHeader;
+use super::header::{BatchHeader, MIN_RECORD_SIZE};
 use crate::base::problem::Code;
 use crate::log::LogOptions;
 use crate::source::{BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, Storage};
@@ -33,8 +33,6 @@ const MIN_RECORD_COST: u64 = 1000;
 const BATCH_COST: u64 = size_of::<BatchEntry>() as u64 * 2;
 /// Fixed cost of a file: its tables and defects.
 const FILE_COST: u64 = 4 << 10;
-/// Minimum size of a record frame, in bytes.
-const MIN_RECORD_SIZE: u64 = 7;
 /// After this many rejected batches, further ones are limited by [`MAX_RATIO_AFTER_REJECTIONS`].
 const REJECTIONS_BEFORE_RATIO_LIMIT: u32 = 8;
 /// Maximum expansion ratio after [`REJECTIONS_BEFORE_RATIO_LIMIT`] rejections.

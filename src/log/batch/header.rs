@@ -18,6 +18,8 @@ pub(crate) const CRC_START: usize = 21;
 pub(crate) const MIN_SIZE_FIELD: i32 = 14;
 /// The minimum value of the size field for magic 2.
 pub(crate) const MIN_SIZE_FIELD_V2: i32 = 49;
+/// Minimum record size: one byte each for the length, five fields and the header count.
+pub(crate) const MIN_RECORD_SIZE: u64 = 7;
 
 /// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the lower byte.
 pub(crate) const MASKED_SECRETS_FLAG: i16 = 0x4000;

@@ -4,7 +4,8 @@
 use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
 use crate::log::batch::header::{
-    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_SECRETS_FLAG, MIN_SIZE_FIELD_V2, total_length,
+    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_SECRETS_FLAG, MIN_RECORD_SIZE,
+    MIN_SIZE_FIELD_V2, total_length,
 };
 
 /// Finds the intact batches of a file from position `from` on. The search resumes after an intact batch, and otherwise
@@ -36,8 +37,6 @@ fn parse_intact_header(file: &[u8], position: usize, crcs: &mut SpanCrc<'_>) -> 
 
 /// Parses a header if its fields are plausible.
 fn parse_plausible_header(rest: &[u8]) -> Option<BatchHeader> {
-    /// Minimum record size: one byte each for the length, five fields and the header count.
-    const MIN_RECORD_SIZE: u64 = 7;
     let header = BatchHeader::parse(rest).ok()?;
     let min_length = total_length(MIN_SIZE_FIELD_V2);
     let last = i64::from(header.last_offset_delta);
