@@ -152,10 +152,15 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 
     /// Reads the next batches and reports progress in bytes. Returns `false` if cancelled.
     pub(crate) fn read_unless_canceled(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
-        let (log, end) = (self.log, batches.end);
         if batches.start == 0 {
-            progress.set_total(total_bytes(log, 0..log.batch_count()));
+            progress.set_total(total_bytes(self.log, 0..self.log.batch_count()));
         }
+        self.read_in_chunks(batches, progress)
+    }
+
+    /// Like [`Self::read_unless_canceled`], but the caller sets the total.
+    pub(crate) fn read_in_chunks(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
+        let (log, end) = (self.log, batches.end);
         let mut index = batches.start;
         while index < end {
             // Only bulk reading gains from large chunks.
@@ -238,7 +243,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 }
 
 /// The batches to read from `index` on before the next cancellation check.
-pub(crate) fn next_progress_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
+fn next_progress_chunk(log: &Log, index: usize, end: usize) -> Range<usize> {
     /// Snapshot batches can be 8 MiB each.
     const SNAPSHOT_CHUNK_BATCHES: usize = 16;
     const LOG_CHUNK_BATCHES: usize = 1024;

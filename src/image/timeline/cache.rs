@@ -3,7 +3,7 @@
 use super::ChangeList;
 use crate::base::ids::Offset;
 use crate::image::replay::observer::{NoObserver, Observer};
-use crate::image::replay::state::{PausedPass, State, next_progress_chunk, total_bytes};
+use crate::image::replay::state::{PausedPass, State, total_bytes};
 use crate::image::{Change, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;
@@ -105,17 +105,10 @@ impl ReplayCache {
         stops.sort_unstable();
         progress.set_total(total_bytes(&self.log, position..to));
         for stop in stops {
-            while position < stop {
-                let chunk = next_progress_chunk(&self.log, position, stop);
-                position = chunk.end;
-                let bytes = total_bytes(&self.log, chunk.clone());
-                let mut pass = paused.resume(&self.log, NoObserver);
-                pass.read_batches(chunk);
-                paused = pass.pause().0;
-                if !progress.advance(bytes) {
-                    return None;
-                }
-            }
+            let mut pass = paused.resume(&self.log, NoObserver);
+            pass.read_in_chunks(position..stop, progress).then_some(())?;
+            paused = pass.pause().0;
+            position = stop;
             self.insert_pass(position, &paused, to);
         }
         Some(paused)
