@@ -49,7 +49,7 @@ pub(crate) use state_machine::transaction::{Transaction, TransactionEnd};
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
-use crate::log::Log;
+use crate::log::{Batch, Log};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -67,6 +67,10 @@ pub struct Provenance {
 impl Provenance {
     /// The provenance of an empty image.
     pub(crate) const EMPTY: Self = Self { offset: Offset(-1), epoch: Epoch(-1), time: Timestamp(-1) };
+
+    pub(crate) fn in_batch(batch: &Batch<'_>, offset: Offset) -> Self {
+        Self { offset, epoch: batch.header.epoch, time: batch.header.max_timestamp }
+    }
 }
 
 /// The state of a cluster.

@@ -6,7 +6,7 @@ use super::parallel::{self, RecordRun, ReplayItem, RunRecords};
 use super::tally::{Tally, TypeTally};
 use super::transactions::ImageBuilder;
 use crate::base::error::Location;
-use crate::base::ids::{Offset, Uuid};
+use crate::base::ids::Uuid;
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::Provenance;
 use crate::image::conflict::record_location;
@@ -97,7 +97,7 @@ impl<'a> ReplayContext<'a> {
             }
         }
         if !batch.in_snapshot() {
-            replay.set_provenance_if_committed(provenance_at(batch, last));
+            replay.set_provenance_if_committed(Provenance::in_batch(batch, last));
         }
     }
 
@@ -196,7 +196,7 @@ impl<'a> ReplayContext<'a> {
             self.report_defect(defect, replay);
         }
         if !in_snapshot {
-            replay.set_provenance_if_committed(provenance_at(batch, record.offset));
+            replay.set_provenance_if_committed(Provenance::in_batch(batch, record.offset));
         }
     }
 
@@ -252,8 +252,4 @@ fn single_record_loss(record: &Record<'_>, in_snapshot: bool) -> DataLoss {
         first_and_last_offset: (!in_snapshot).then_some((offset, offset)),
         bytes: Some(u64::from(record.length)),
     }
-}
-
-fn provenance_at(batch: &Batch<'_>, offset: Offset) -> Provenance {
-    Provenance { offset, epoch: batch.header.epoch, time: batch.header.max_timestamp }
 }

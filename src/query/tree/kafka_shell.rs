@@ -95,11 +95,7 @@ fn shell_provenance(log: &Log) -> Provenance {
             other => other.parsed().is_some(),
         });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
-        Some(Provenance {
-            offset: batch.header.base_offset.plus(last),
-            epoch: batch.header.epoch,
-            time: batch.header.max_timestamp,
-        })
+        Some(Provenance::in_batch(&batch, batch.header.base_offset.plus(last)))
     };
     log.batches().rev().find_map(batch_provenance).unwrap_or(Provenance::EMPTY)
 }
