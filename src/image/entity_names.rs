@@ -2,8 +2,8 @@
 
 use super::{ConfigResource, QuotaEntity};
 use crate::kafka::codes;
+use itertools::Itertools;
 use std::borrow::Cow;
-use std::fmt::Write as _;
 
 /// `TYPE:name`, or `TYPE` for the default of a type (`ConfigurationsImageNode`).
 pub(crate) fn resource_shell_name(resource: &ConfigResource) -> String {
@@ -20,14 +20,12 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
 
 /// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
 pub(crate) fn quota_shell_name(entity: &QuotaEntity) -> String {
-    let mut out = String::new();
-    for (kind, name) in entity.parts() {
+    let mut parts = entity.parts().map(|(kind, name)| {
         let kind = if kind == "client-id" { "clientId" } else { kind };
-        let separator = if out.is_empty() { "" } else { "_" };
-        let _ = match name {
-            Some(name) => write!(out, "{separator}{kind}({})", escape_parentheses(name)),
-            None => write!(out, "{separator}{kind}<default>"),
-        };
-    }
-    out
+        match name {
+            Some(name) => format!("{kind}({})", escape_parentheses(name)),
+            None => format!("{kind}<default>"),
+        }
+    });
+    parts.join("_")
 }
