@@ -422,5 +422,5 @@ fn expected_here_error(span: &Range<usize>, what: &str) -> FilterError {
 
 /// `leader is a number`, followed by `complaint`.
 fn wrong_type_error(field: &Field, span: &Range<usize>, complaint: &str) -> FilterError {
-    FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(type_in_filters(field))))
+    FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(field.value_type)))
 }
