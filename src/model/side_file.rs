@@ -3,6 +3,7 @@
 use super::Fields;
 use crate::base::text::named;
 use crate::log::SideFiles;
+use std::path::Path;
 
 named! {
     /// A small file beside segments and snapshots.
@@ -22,11 +23,11 @@ named! {
 impl SideFile {
     /// The file's path and contents, or `None` if it was not found.
     pub(crate) fn fields(self, files: &SideFiles) -> Option<Fields> {
+        let with_path = |path: &Path| Fields::new().with("path", path.to_string_lossy());
         Some(match self {
             Self::MetaProperties => {
                 let file = files.meta_properties.as_ref()?;
-                Fields::new()
-                    .with("path", file.path.to_string_lossy())
+                with_path(&file.path)
                     .with("version", file.version)
                     .with("nodeId", file.node_id)
                     .with("clusterId", file.cluster_id.as_deref())
@@ -34,8 +35,7 @@ impl SideFile {
             }
             Self::QuorumState => {
                 let file = files.quorum_state.as_ref()?;
-                Fields::new()
-                    .with("path", file.path.to_string_lossy())
+                with_path(&file.path)
                     .with("dataVersion", file.data_version)
                     .with("leaderId", file.leader_id)
                     .with("leaderEpoch", file.leader_epoch)
@@ -46,16 +46,11 @@ impl SideFile {
             Self::LeaderEpochs => {
                 let file = files.leader_epochs.as_ref()?;
                 let row = |&(epoch, start): &(_, _)| Fields::new().with("epoch", epoch).with("startOffset", start);
-                Fields::new()
-                    .with("path", file.path.to_string_lossy())
-                    .with("epochs", file.entries.iter().map(row).collect::<Vec<_>>())
+                with_path(&file.path).with("epochs", file.entries.iter().map(row).collect::<Vec<_>>())
             }
             Self::PartitionMetadata => {
                 let file = files.partition_metadata.as_ref()?;
-                Fields::new()
-                    .with("path", file.path.to_string_lossy())
-                    .with("version", file.version)
-                    .with("topicId", file.topic_id)
+                with_path(&file.path).with("version", file.version).with("topicId", file.topic_id)
             }
         })
     }
