@@ -22,12 +22,13 @@ pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] =
     ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"];
 
 /// The topic id from a directory's `partition.metadata`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum TopicIdFile {
     /// The file has this id.
     Valid(Uuid),
     /// There is no such file.
+    #[default]
     Missing,
     /// The file cannot be parsed, for the given reason.
     Malformed(Box<str>),
@@ -47,7 +48,7 @@ pub enum MetaPropertiesError {
 }
 
 /// A partition directory. A bundle has it as a line of JSON.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PartitionDir {
     /// Its file name, such as `orders-0`.
@@ -153,15 +154,7 @@ impl PartitionDir {
             partition,
             suffix,
             topic_id: TopicIdFile::Unreadable(SYMLINK_REASON.into()),
-            leader_epoch: None,
-            has_malformed_epochs: false,
-            wrong_owner: None,
-            misnamed_file: None,
-            newest_base_and_has_bytes: None,
-            segment_count: 0,
-            ends_before_checkpoint: false,
-            has_lost_newest_segment: false,
-            summary: None,
+            ..Self::default()
         };
         if entry.kind == EntryKind::Link {
             // An archive cannot show whether a link leads anywhere outside it.
