@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 const MAX_BUNDLE_DEPTH: usize = 6;
 
 /// The last member of a bundle. It detects accidents: it is not signed, so whoever changes a file can change it too.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Manifest {

@@ -7,7 +7,6 @@ use crate::log::{BUNDLE_MANIFEST, BUNDLE_START_MARKER};
 use crate::source::{BUNDLE_COMMENT, FilePermissions};
 use flate2::write::GzEncoder;
 use flate2::{Compression, GzBuilder};
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, Header};
@@ -47,8 +46,7 @@ impl<'a> ArchiveWriter<'a> {
             kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
             created: Rfc3339(time).to_string(),
             masked,
-            files: BTreeMap::new(),
-            disk_owners: BTreeMap::new(),
+            ..Manifest::default()
         };
         let gzip = GzBuilder::new().comment(BUNDLE_COMMENT).write(DetachableWriter(Some(out)), Compression::fast());
         Self { tar: tar::Builder::new(gzip), top_dir: top_dir.into(), time, manifest }
