@@ -181,10 +181,7 @@ pub(crate) fn max_level_of_release(text: &str) -> Option<i16> {
 
 /// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
 pub(crate) fn latest_production_level(release: Release) -> Option<i16> {
-    match LATEST_LEVEL_BY_RELEASE.binary_search_by_key(&release, |(release, _)| *release) {
-        Ok(index) => Some(LATEST_LEVEL_BY_RELEASE[index].1),
-        Err(_) => NEXT_RELEASE_MAX_LEVELS.last().copied().filter(|_| release == NEXT_RELEASE),
-    }
+    latest_levels_with_upcoming().find(|(known, _)| *known == release).map(|(_, level)| level)
 }
 
 /// The lowest level that a release reads.
