@@ -17,6 +17,7 @@ pub(crate) use valid_values::{
 use super::codes::ConfigResourceType;
 use super::releases::Release;
 use crate::base::text::{JavaDouble, named};
+use itertools::Itertools as _;
 use serde::Deserialize;
 use std::sync::LazyLock;
 
@@ -154,10 +155,7 @@ impl ConfigKey {
             Type::Boolean => Some(value.to_ascii_lowercase()),
             Type::Int | Type::Short | Type::Long => value.parse::<i64>().ok().map(|number| number.to_string()),
             Type::Double => value.parse::<f64>().ok().map(|number| JavaDouble(number).to_string()),
-            Type::List => {
-                let items: Vec<_> = value.split(',').map(str::trim).filter(|item| !item.is_empty()).collect();
-                Some(items.join(","))
-            }
+            Type::List => Some(value.split(',').map(str::trim).filter(|item| !item.is_empty()).join(",")),
             Type::String | Type::Class | Type::Password => None,
         };
         parsed.unwrap_or_else(|| value.to_owned())
