@@ -283,9 +283,8 @@ impl<'a> NodeRepair<'a> {
         dirs.iter().try_for_each(|dir| check_not_bundled(dir))?;
         let id = plan.id();
         let mut unmatched_disks: Vec<_> = plan.disks.iter().enumerate().filter(|(_, disk)| disk.node == node).collect();
-        let distinct =
-            dirs.iter().map(|dir| dir.canonicalize().unwrap_or_else(|_| dir.clone())).sorted().dedup().count();
-        if unmatched_disks.len() != dirs.len() || distinct != dirs.len() {
+        let are_distinct = dirs.iter().map(|dir| dir.canonicalize().unwrap_or_else(|_| dir.clone())).all_unique();
+        if unmatched_disks.len() != dirs.len() || !are_distinct {
             if unmatched_disks.is_empty() {
                 let hint = format!("it has the nodes {}", plan.disks.iter().map(|disk| disk.node).dedup().join(", "));
                 return Err(Reason::MissingNodeOrDisk.refuse(format!("the plan has no node {node}"), hint));

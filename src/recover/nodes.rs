@@ -163,13 +163,12 @@ impl<'a> NodePlanner<'a> {
             disk.node.id() != Some(NodeId(id))
                 || config.and_then(ServerProperties::node_id).is_some_and(|own| own != id)
         };
-        let mut ids = disks.iter().filter_map(|disk| disk.dir.directory_id()).sorted().tuple_windows();
         if disks.iter().any(is_foreign) {
             let message =
                 format!("{paths}: meta.properties says node {id}, but server.properties or another disk does not");
             return Err(Reason::Inconsistent.refuse(message, "check that each disk is in its own machine"));
         }
-        if with_log.len() > 1 || ids.any(|(one, next)| one == next) {
+        if with_log.len() > 1 || !disks.iter().filter_map(|disk| disk.dir.directory_id()).all_unique() {
             let message = format!("{paths} cannot all be the present disks of node {id}");
             return Err(Reason::Inconsistent.refuse(message, "give each node once, and older copies with --backup"));
         }
