@@ -213,14 +213,13 @@ impl PartitionEffects {
 
 impl ClusterEvent {
     pub(crate) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
-        let (effects, children) = Default::default();
         Self {
             kind,
             start: point,
             end: point,
-            effects,
+            effects: PartitionEffects::default(),
             duration: None,
-            children,
+            children: Vec::new(),
             release_change: None,
             is_object_selected: true,
         }

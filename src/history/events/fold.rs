@@ -115,7 +115,7 @@ fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         (Kind::Controller(_, change), Kind::Controller(_, other)) => change == other && is_close(SECOND_MS),
         (Kind::StaticConfigChange { .. }, Kind::StaticConfigChange { .. }) => {
             fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
-                let Kind::OtherObject(update) = &key.kind else { return None };
+                let update = key.object_update()?;
                 let Id::StaticConfig(_, name) = &update.id else { return None };
                 Some((name, &update.before, &update.after))
             }
