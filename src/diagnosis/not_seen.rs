@@ -7,7 +7,7 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{bundle_masks_config, is_placeholder_value};
+use crate::kafka::secrets::{bundle_masks_config, is_masked_or_from_provider};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -34,7 +34,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     };
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
     let unknown =
-        configs.clone().flat_map(|file| file.entries()).filter(|(_, value)| is_placeholder_value(Some(value)));
+        configs.clone().flat_map(|file| file.entries()).filter(|(_, value)| is_masked_or_from_provider(Some(value)));
     let mut unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_checked(key)).collect();
     // These may come from `--override`, so their absence is no problem.
     for file in configs.filter(|file| file.get("zookeeper.connect").is_none()) {
@@ -104,7 +104,7 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
 /// Whether its configuration has only other names than its log directories: a renamed copy, or a typo.
 fn has_no_dir_named_in_config(node: &Node) -> bool {
     let is_own = |named: &&Path| {
-        is_placeholder_value(named.to_str())
+        is_masked_or_from_provider(named.to_str())
             || node.log_dirs.iter().any(|dir| {
                 dir.storage.canonical(&dir.path).file_name() == named.file_name()
                     || dir.path.file_name() == named.file_name()

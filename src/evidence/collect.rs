@@ -7,7 +7,7 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
+use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{
     BUNDLED_SERVER_PROPERTIES, DiscoveredPaths, Log, LogOptions, METADATA_DIR, ServerProperties, discover,
 };
@@ -330,7 +330,7 @@ impl Collector<'_> {
         let config = paths.find_map(|path| ServerProperties::load(&files, &path).ok())?;
         let is_own = |path: &PathBuf| node.log_dirs.iter().any(|dir| dir.path.file_name() == path.file_name());
         let may_be_own = |named: &&Path| {
-            named.file_name() == files.canonical(dir).file_name() || is_placeholder_value(named.to_str())
+            named.file_name() == files.canonical(dir).file_name() || is_masked_or_from_provider(named.to_str())
         };
         let is_named = config.metadata_and_log_dirs().iter().any(may_be_own);
         let is_alone = || is_named && self.sibling_log_dirs(dir).iter().all(is_own);
@@ -359,7 +359,7 @@ impl Collector<'_> {
         let dirs: Vec<PathBuf> = config
             .metadata_and_log_dirs()
             .into_iter()
-            .filter(|dir| !is_placeholder_value(dir.to_str()))
+            .filter(|dir| !is_masked_or_from_provider(dir.to_str()))
             .map(Path::to_owned)
             .collect();
         let is_in_place = dirs.iter().any(|dir| dir.is_absolute() && files.canonical(dir) == files.canonical(&first));

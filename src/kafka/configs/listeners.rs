@@ -3,7 +3,7 @@
 //! Kafka: `KafkaConfig.validateValues` and `SocketServerConfigs.listenerListToEndPoints`.
 
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
+use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 /// excerpt, or a file with unknown values, passes.
 pub(crate) fn listener_error(file: &ServerProperties, release: Release) -> Option<(&'static str, String)> {
     let mut keys = ["process.roles", LISTENERS, ADVERTISED, CONTROLLER_NAMES, PROTOCOL_MAP].iter().chain(&INTER_BROKER);
-    if keys.any(|key| is_placeholder_value(file.get(key))) {
+    if keys.any(|key| is_masked_or_from_provider(file.get(key))) {
         return None;
     }
     // An entry of each of these settings begins with the name of a listener.

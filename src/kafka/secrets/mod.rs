@@ -31,7 +31,7 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
 }
 
 /// Whether a value in a `server.properties` is masked, at least in part, or comes from a config provider (KIP-421).
-pub(crate) fn is_placeholder_value(value: Option<&str>) -> bool {
+pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
     value.is_some_and(|value| value.contains("${") || value.contains(REDACTED))
 }
 

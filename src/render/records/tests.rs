@@ -28,7 +28,7 @@ fn directories() -> BTreeSet<PathBuf> {
     found
 }
 
-/// Collects the subject of every history event into `met`.
+/// Collects the subject of every history event into `subjects`.
 fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<Id, RecordSubject<'static>>) {
     let history = ObjectHistory::new(log, selector, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
         let RecordSubject { kind, id, topic, .. } = &event.subject;

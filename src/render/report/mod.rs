@@ -319,9 +319,9 @@ fn is_access_change(event: &ClusterEvent) -> bool {
 }
 
 /// The newest events, folded as in `history`. Changes of access have their own section.
-fn event_table(history: &ClusterHistory, fork_offset: Option<Offset>) -> Markup {
+fn event_table(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup {
     let is_listed = |event: &&ClusterEvent| {
-        Some(event.end.offset) >= fork_offset && !is_access_change(event.children.first().unwrap_or(event))
+        Some(event.end.offset) >= from_offset && !is_access_change(event.children.first().unwrap_or(event))
     };
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {

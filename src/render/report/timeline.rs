@@ -265,10 +265,10 @@ impl Timeline {
     }
 
     /// In log order. If there are too many, the most severe and then the longest are kept.
-    pub(super) fn outage_table(&self, fork_offset: Option<Offset>) -> Markup {
+    pub(super) fn outage_table(&self, from_offset: Option<Offset>) -> Markup {
         let mut outages: Vec<&LaneInterval> =
             self.lanes.values().flatten().filter(|span| span.severity > BarSeverity::AccessChange).collect();
-        outages.retain(|span| Some(span.interval.end.offset) >= fork_offset);
+        outages.retain(|span| Some(span.interval.end.offset) >= from_offset);
         let count = outages.len();
         sort_by_key(&mut outages, |span| Reverse((span.severity, span.interval.duration())));
         outages.truncate(MAX_ROWS);

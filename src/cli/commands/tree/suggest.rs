@@ -34,7 +34,7 @@ pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
 fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
     let word = path.strip_prefix('/')?;
     let plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
-    // `nearest` handles the children of /image.
+    // `most_similar_path` handles the children of /image.
     let is_unknown = tree.find(&format!("/image/{word}")).is_empty();
     if word.is_empty() || !word.chars().all(plain) || !is_unknown {
         return None;

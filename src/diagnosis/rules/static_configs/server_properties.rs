@@ -3,7 +3,7 @@ use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
 use crate::image::Image;
 use crate::kafka::configs::{listener_error, value_error_since_release};
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{is_placeholder_value, redact_free_text};
+use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::predict::partition_dirs::assigned_directory;
 use std::path::Path;
@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     // These checks take the text of a value at its word, so they need to know it.
-    let knows = |keys: &[&str]| !keys.iter().any(|key| is_placeholder_value(file.get(key)));
+    let knows = |keys: &[&str]| !keys.iter().any(|key| is_masked_or_from_provider(file.get(key)));
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
     // The oldest release that the node may run. A new node has no metadata.version yet.
@@ -78,7 +78,7 @@ impl Misconfiguration {
 /// A value that Kafka refuses. It is not quoted: a remark after it may be a secret.
 fn check_values(file: &ServerProperties, oldest: Release) -> Option<Misconfiguration> {
     let voters =
-        file.get(STATIC_VOTERS_KEY).filter(|text| !text.trim().is_empty() && !is_placeholder_value(Some(text)));
+        file.get(STATIC_VOTERS_KEY).filter(|text| !text.trim().is_empty() && !is_masked_or_from_provider(Some(text)));
     let invalid_voters =
         voters.filter(|text| file.static_voters().is_err() || text.split(',').any(|entry| !entry.contains('@')));
     // The finest unit wins.
@@ -235,12 +235,14 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     };
     let principal = format!("User:{user}");
     let mut super_users = file.get("super.users").unwrap_or_default().split(';');
-    (!is_placeholder_value(Some(user)) && !super_users.any(|user| user.trim() == principal)).then(|| Misconfiguration {
-        detail: format!(
-            "{principal} is not in super.users, so the controllers refuse each other's votes: ACLs are loaded only \
+    (!is_masked_or_from_provider(Some(user)) && !super_users.any(|user| user.trim() == principal)).then(|| {
+        Misconfiguration {
+            detail: format!(
+                "{principal} is not in super.users, so the controllers refuse each other's votes: ACLs are loaded only \
              once there is a leader"
-        ),
-        fix: format!("add {principal} to super.users on every controller; an ACL cannot help, and do not format"),
+            ),
+            fix: format!("add {principal} to super.users on every controller; an ACL cannot help, and do not format"),
+        }
     })
 }
 
