@@ -10,10 +10,10 @@ use crate::log::{FileKind, IgnoredFile, Log};
 pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) -> Vec<ObjectEvent<'a>> {
     let snapshot = |file: &IgnoredFile| {
         let name = file.path.file_name()?.to_string_lossy();
-        let FileKind::Snapshot { snapshot_end: end, epoch } = FileKind::from_name(&name)? else { return None };
-        let text = format!("a snapshot was taken here: {end}-{epoch}");
-        (file.kind == "checkpoint" && end > log.first_applied_offset())
-            .then(|| ObjectEvent::about_log(ObjectEventKind::SnapshotTaken, end, text))
+        let FileKind::Snapshot { snapshot_end, epoch } = FileKind::from_name(&name)? else { return None };
+        let text = format!("a snapshot was taken here: {snapshot_end}-{epoch}");
+        (file.kind == "checkpoint" && snapshot_end > log.first_applied_offset())
+            .then(|| ObjectEvent::about_log(ObjectEventKind::SnapshotTaken, snapshot_end, text))
     };
     let missing = missing_offset_ranges(log).filter(|(first, ..)| *first > after).map(|(first, last, code)| {
         let text = format!("offsets {first} to {last} are missing: what changed there is unknown [{code}]");

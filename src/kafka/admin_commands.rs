@@ -189,9 +189,8 @@ impl AdminCommand {
                 let argv = features(*update);
                 levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
             }
-            Self::UpdateFeaturesToRelease { update, version, only_metadata_version: metadata_only } => {
-                features(*update).option(if *metadata_only { "--metadata" } else { "--release-version" }, version)
-            }
+            Self::UpdateFeaturesToRelease { update, version, only_metadata_version } => features(*update)
+                .option(if *only_metadata_version { "--metadata" } else { "--release-version" }, version),
             Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
             Self::ElectUnclean { topic, partition } => {
                 election("unclean").option("--topic", topic).option("--partition", partition)
@@ -209,9 +208,9 @@ impl AdminCommand {
                     }
                 }
             }
-            Self::AddPartitions { topic, total_partitions: partitions, assignment } => topics("--alter")
+            Self::AddPartitions { topic, total_partitions, assignment } => topics("--alter")
                 .option("--topic", pattern(topic))
-                .option("--partitions", partitions)
+                .option("--partitions", total_partitions)
                 .option_if_some("--replica-assignment", assignment.as_ref()),
             Self::DeleteTopic(topic) => topics("--delete").option("--topic", pattern(topic)),
             Self::AddAcl(acl) => tool("kafka-acls.sh").args(&["--add"]).acl(acl),

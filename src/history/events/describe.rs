@@ -70,15 +70,15 @@ impl ClusterEvent {
         let took = elapsed.map_or_else(String::new, |elapsed| format!(" in {elapsed:#}"));
         let elapsed = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
         match &self.kind {
-            Kind::Election { leader, epoch, previous_leader: previous, .. } => {
-                let again = if *previous == Some(*leader) { " again" } else { "" };
+            Kind::Election { leader, epoch, previous_leader, .. } => {
+                let again = if *previous_leader == Some(*leader) { " again" } else { "" };
                 format!("controller {leader} becomes leader{again} (epoch {epoch}){elapsed}")
             }
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
-            Kind::Topic { change, name, partition_count: partitions, .. } => {
-                match (change, format_partition_count(*partitions)) {
+            Kind::Topic { change, name, partition_count, .. } => {
+                match (change, format_partition_count(*partition_count)) {
                     (TopicChange::Created, count) => format!("topic {name} created ({count})"),
                     (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
                     (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
@@ -164,8 +164,8 @@ impl ClusterEvent {
             self.find_release_change().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
         let mut details = Vec::from_iter(release);
         match &self.kind {
-            Kind::Election { no_leader_ms: silence_ms, .. } => {
-                details.extend(silence_ms.map(|ms| format!("there was none for up to {}", rounded_duration(ms))));
+            Kind::Election { no_leader_ms, .. } => {
+                details.extend(no_leader_ms.map(|ms| format!("there was none for up to {}", rounded_duration(ms))));
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
@@ -195,19 +195,19 @@ impl ClusterEvent {
     }
 
     fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { went_offline: offline, first_offline_names, offline_duration, .. } = &self.effects;
+        let PartitionEffects { went_offline, first_offline_names, offline_duration, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
         let is_total_of_restarts = self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
         let subject = match first_offline_names.len() {
             few @ ..MAX_LISTED_NAMES => format_partition_names_or_count(first_offline_names, few as u64),
-            _ if is_total_of_restarts && *offline > MAX_LISTED_NAMES as u64 => {
-                format!("up to {}", format_partition_count(*offline))
+            _ if is_total_of_restarts && *went_offline > MAX_LISTED_NAMES as u64 => {
+                format!("up to {}", format_partition_count(*went_offline))
             }
-            _ => format_partition_names_or_count(first_offline_names, *offline),
+            _ => format_partition_names_or_count(first_offline_names, *went_offline),
         };
         let verb = if first_offline_names.len() == 1 { "was" } else { "were" };
         match offline_duration {
-            _ if *offline == 0 => "it took no partition offline".to_owned(),
+            _ if *went_offline == 0 => "it took no partition offline".to_owned(),
             Some(elapsed) if is_total_of_restarts && !elapsed.is_ongoing => {
                 format!("{subject} {verb} offline, at most {elapsed} at a time")
             }
@@ -262,11 +262,11 @@ impl Interval {
             IntervalKind::QuorumLeader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
             IntervalKind::NoQuorumLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {}", state.label()),
-            IntervalKind::PartitionsOffline { partition_count: partitions, first_partition_names: names } => {
-                format!("{} offline", format_partition_names_or_count(names, *partitions))
+            IntervalKind::PartitionsOffline { partition_count, first_partition_names } => {
+                format!("{} offline", format_partition_names_or_count(first_partition_names, *partition_count))
             }
-            IntervalKind::OutOfSync { peak_partition_count: peak } => {
-                format!("replicas out of sync in up to {}", format_partition_count(*peak))
+            IntervalKind::OutOfSync { peak_partition_count } => {
+                format!("replicas out of sync in up to {}", format_partition_count(*peak_partition_count))
             }
             IntervalKind::ClusterStateUnknown => "unknown state".to_owned(),
         }

@@ -201,9 +201,9 @@ impl HistoryRecorder {
     }
 
     /// Sets how long the state lasted that an event led to.
-    fn set_duration(&mut self, index: Option<usize>, end: LogPoint, ongoing: bool) {
+    fn set_duration(&mut self, index: Option<usize>, end: LogPoint, is_ongoing: bool) {
         if let Some(event) = index.map(|index| &mut self.events[index]) {
-            event.duration = Some(Elapsed { ms: end.millis_since(event.start), is_ongoing: ongoing });
+            event.duration = Some(Elapsed { ms: end.millis_since(event.start), is_ongoing });
         }
     }
 

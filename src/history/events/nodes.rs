@@ -213,8 +213,8 @@ impl HistoryRecorder {
         if self.nodes.leader.is_none() && !first.header.is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
             let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
-            let interval = self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
-            self.nodes.leader = Some(Leadership { id, interval_index: interval, election_event_index: None });
+            let interval_index = self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
+            self.nodes.leader = Some(Leadership { id, interval_index, election_event_index: None });
         }
     }
 
@@ -228,7 +228,7 @@ impl HistoryRecorder {
             self.close_interval(old.interval_index, silent_since.unwrap_or(start));
             self.set_duration(old.election_event_index, silent_since.unwrap_or(start), false);
         }
-        let previous = old.and_then(|old| old.id);
+        let previous_leader = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
             let is_long = start.millis_since(last) >= BROKER_STATE_EXPIRY_MS;
             for kind in
@@ -238,18 +238,15 @@ impl HistoryRecorder {
                 self.close_interval(interval, start);
             }
         }
-        let election = (!self.is_loading_initial_state).then(|| {
-            let silence_ms = silent_since.map(|last| start.millis_since(last));
+        let election_event_index = (!self.is_loading_initial_state).then(|| {
+            let no_leader_ms = silent_since.map(|last| start.millis_since(last));
             let subject = RecordSubject::from_epoch_leader(epoch, Some(leader));
             let is_selected = self.options.selection.selects_object(&subject);
-            self.push_event(
-                ClusterEventKind::Election { leader, epoch, previous_leader: previous, no_leader_ms: silence_ms },
-                new.record,
-                is_selected,
-            )
+            let kind = ClusterEventKind::Election { leader, epoch, previous_leader, no_leader_ms };
+            self.push_event(kind, new.record, is_selected)
         });
         let interval_index = self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);
-        self.nodes.leader = Some(Leadership { id: Some(leader), interval_index, election_event_index: election });
+        self.nodes.leader = Some(Leadership { id: Some(leader), interval_index, election_event_index });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
             self.voters_changed(new.record, new.voters.iter().copied().collect());

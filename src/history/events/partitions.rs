@@ -125,8 +125,8 @@ impl HistoryRecorder {
         SelectedFields { leader, isr, replicas }
     }
 
-    fn topic_event_kind(&self, change: TopicChange, id: Uuid, partitions: u64) -> ClusterEventKind {
-        ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partition_count: partitions }
+    fn topic_event_kind(&self, change: TopicChange, id: Uuid, partition_count: u64) -> ClusterEventKind {
+        ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partition_count }
     }
 
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
@@ -185,8 +185,8 @@ impl HistoryRecorder {
         }
         let has_selected = partitions.iter().any(|new| self.selects_object(Id::Partition(id, new.id())));
         let event = self.events.last_mut()?;
-        if let ClusterEventKind::Topic { partition_count: count, .. } = &mut event.kind {
-            *count += partitions.len() as u64;
+        if let ClusterEventKind::Topic { partition_count, .. } = &mut event.kind {
+            *partition_count += partitions.len() as u64;
         }
         event.extend_to(last, last);
         event.is_object_selected |= has_selected;
@@ -277,15 +277,12 @@ impl HistoryRecorder {
         self.record_offline_count(first);
     }
 
-    fn mark_offline(&mut self, topic: Uuid, partition: i32, event: Option<usize>) {
+    fn mark_offline(&mut self, topic: Uuid, partition: i32, event_index: Option<usize>) {
         let outages = &self.partitions.outages;
-        if !outages.last().is_some_and(|last| last.event_index == event && last.still_offline > 0) {
-            let start = self.event_start(event);
-            let interval = self.open_interval(
-                IntervalKind::PartitionsOffline { partition_count: 0, first_partition_names: Vec::new() },
-                start,
-            );
-            self.partitions.outages.push(Outage { event_index: event, interval_index: interval, still_offline: 0 });
+        if !outages.last().is_some_and(|last| last.event_index == event_index && last.still_offline > 0) {
+            let kind = IntervalKind::PartitionsOffline { partition_count: 0, first_partition_names: Vec::new() };
+            let interval_index = self.open_interval(kind, self.event_start(event_index));
+            self.partitions.outages.push(Outage { event_index, interval_index, still_offline: 0 });
         }
         let state = &mut self.partitions;
         let outage = state.outages.len() - 1;
@@ -297,12 +294,12 @@ impl HistoryRecorder {
                 names.push(format!("{}-{partition}", state.topic_name(topic)));
             }
         };
-        if let IntervalKind::PartitionsOffline { partition_count: partitions, first_partition_names: names } =
+        if let IntervalKind::PartitionsOffline { partition_count, first_partition_names } =
             &mut self.intervals[state.outages[outage].interval_index].kind
         {
-            add(partitions, names);
+            add(partition_count, first_partition_names);
         }
-        if let Some(effects) = event.map(|index| &mut self.events[index].effects) {
+        if let Some(effects) = event_index.map(|index| &mut self.events[index].effects) {
             add(&mut effects.went_offline, &mut effects.first_offline_names);
         }
     }
@@ -311,15 +308,15 @@ impl HistoryRecorder {
         let Some(index) = self.partitions.outage_by_partition.remove(&(topic, partition)) else { return };
         let outage = &mut self.partitions.outages[index];
         outage.still_offline -= 1;
-        if let Outage { event_index: event, interval_index: interval, still_offline: 0 } = *outage {
-            self.close_interval(interval, point);
-            self.set_offline_duration(event, point, false);
+        if let Outage { event_index, interval_index, still_offline: 0 } = *outage {
+            self.close_interval(interval_index, point);
+            self.set_offline_duration(event_index, point, false);
         }
     }
 
-    fn set_offline_duration(&mut self, event: Option<usize>, end: LogPoint, ongoing: bool) {
+    fn set_offline_duration(&mut self, event: Option<usize>, end: LogPoint, is_ongoing: bool) {
         if let Some(event) = event.map(|index| &mut self.events[index]) {
-            let duration = Elapsed { ms: end.millis_since(event.start), is_ongoing: ongoing };
+            let duration = Elapsed { ms: end.millis_since(event.start), is_ongoing };
             event.effects.offline_duration = event.effects.offline_duration.max(Some(duration));
         }
     }
@@ -353,8 +350,8 @@ impl HistoryRecorder {
                 self.open_interval(IntervalKind::OutOfSync { peak_partition_count: 0 }, self.log_point_of(record))
             });
             self.partitions.new_out_of_sync_interval = Some(index);
-            if let IntervalKind::OutOfSync { peak_partition_count: peak } = &mut self.intervals[index].kind {
-                *peak = count.max(*peak);
+            if let IntervalKind::OutOfSync { peak_partition_count } = &mut self.intervals[index].kind {
+                *peak_partition_count = count.max(*peak_partition_count);
             }
             return;
         }

@@ -180,7 +180,7 @@ impl RecordRun {
         if !log.uses_only_builtin_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
             return None;
         }
-        let (mut last, mut tally) = (first.offset, TypeTally::default());
+        let (mut last_offset, mut tally) = (first.offset, TypeTally::default());
         let run_records = match api_key {
             PartitionRecord::API_KEY => {
                 let (mut topic, mut all, mut counts) = (None, Vec::new(), PartitionCounts::default());
@@ -195,7 +195,7 @@ impl RecordRun {
                 {
                     counts.add(&partition);
                     all.push(partition);
-                    last = record.offset;
+                    last_offset = record.offset;
                     tally.add_record(record.length.into());
                     records.skip_record(&record);
                 }
@@ -212,7 +212,7 @@ impl RecordRun {
                     && record_version == version
                 {
                     all.push((read.topic_id, read.partition_id, record.reference));
-                    last = record.offset;
+                    last_offset = record.offset;
                     tally.add_record(record.length.into());
                     records.skip_record(&record);
                 }
@@ -223,7 +223,7 @@ impl RecordRun {
         (tally.records > 0).then_some(Self {
             version,
             first_record: first.reference,
-            last_offset: last,
+            last_offset,
             tally,
             records: run_records,
         })

@@ -75,15 +75,15 @@ impl<'a> ReplayContext<'a> {
     }
 
     fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut ImageBuilder) {
-        let RecordRun { version, first_record: first, last_offset: last, tally, records } = run;
+        let RecordRun { version, first_record, last_offset, tally, records } = run;
         match records {
             RunRecords::PartitionChanges(changes) => {
-                self.check_record_version(first, PartitionChangeRecord::API_KEY, version, replay);
+                self.check_record_version(first_record, PartitionChangeRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionChangeRecord::API_KEY, tally);
                 replay.defer_partition_changes(changes, self);
             }
             RunRecords::Partitions(topic, mut partitions, counts) => {
-                self.check_record_version(first, PartitionRecord::API_KEY, version, replay);
+                self.check_record_version(first_record, PartitionRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionRecord::API_KEY, tally);
                 if self.observer.event_filter() != EventFilter::All {
                     partitions = replay.try_add_partitions_bulk(topic, partitions, counts, self);
@@ -97,7 +97,7 @@ impl<'a> ReplayContext<'a> {
             }
         }
         if !batch.in_snapshot() {
-            replay.set_provenance_if_committed(Provenance::in_batch(batch, last));
+            replay.set_provenance_if_committed(Provenance::in_batch(batch, last_offset));
         }
     }
 

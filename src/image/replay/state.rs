@@ -215,12 +215,11 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
         let is_version_known = self.result.has_all_version_records();
-        let ReplayResult { record_defects: mut replayed, snapshot_tally, log_tally, mut newer_kafka_records, .. } =
-            self.result;
+        let ReplayResult { mut record_defects, snapshot_tally, log_tally, mut newer_kafka_records, .. } = self.result;
         let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
-        final_state::check(&image, open, is_version_known, &mut replayed);
+        final_state::check(&image, open, is_version_known, &mut record_defects);
         let mut defects = self.log.defects().clone();
-        defects.extend(replayed);
+        defects.extend(record_defects);
         defect_refinement::refine_defects(&mut defects, &image);
         // Confluent Server writes records that Kafka does not know.
         if image.features().confluent_feature().is_some() {

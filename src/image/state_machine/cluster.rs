@@ -163,14 +163,14 @@ impl Cluster {
         // A fenced broker that registers again as fenced keeps its original `fenced_change_record`.
         let old = self.brokers.get(&record.broker_id);
         let fenced = old.filter(|old| old.fenced == record.fenced);
-        let stopping = record.in_controlled_shutdown.value();
-        let shutdown = old.filter(|old| old.in_controlled_shutdown == stopping);
+        let in_controlled_shutdown = record.in_controlled_shutdown.value();
+        let shutdown = old.filter(|old| old.in_controlled_shutdown == in_controlled_shutdown);
         let broker = Broker {
             id: record.broker_id,
             epoch: record.broker_epoch,
             incarnation: record.incarnation_id,
             fenced: record.fenced,
-            in_controlled_shutdown: stopping,
+            in_controlled_shutdown,
             registration: handle,
             last_record: handle,
             fenced_change_record: fenced.map_or(handle, |old| old.fenced_change_record),
@@ -281,12 +281,11 @@ impl Cluster {
         let old = self.controllers.get(&record.controller_id);
         let is_decommissioned =
             record.features.iter().any(|f| f.name.bytes() == decommission_marker::DECOMMISSIONED_FEATURE.as_bytes());
-        let decommission = is_decommissioned.then(|| old.and_then(|c| c.decommission_record).unwrap_or(handle));
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,
             registration: handle,
-            decommission_record: decommission,
+            decommission_record: is_decommissioned.then(|| old.and_then(|c| c.decommission_record).unwrap_or(handle)),
         });
         let before = self.controllers.insert(controller.id, controller.clone());
         Ok(Change::Controller { id: controller.id, before, after: Some(controller) })

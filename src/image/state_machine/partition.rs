@@ -216,10 +216,8 @@ impl Partition {
         {
             return Err(directory_count_mismatch(handle, count, listed.len()));
         }
-        let (elr, last_known_elr) = (
-            record.eligible_leader_replicas.value().unwrap_or_default(),
-            record.last_known_elr.value().unwrap_or_default(),
-        );
+        let elr = record.eligible_leader_replicas.value().unwrap_or_default();
+        let last_known_elr = record.last_known_elr.value().unwrap_or_default();
         let mut partition = Self {
             packed_origins: PackedOrigins::Compact { created: handle, isr: handle, leader: handle },
             id: record.partition_id,
@@ -271,7 +269,7 @@ impl Partition {
         let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
         // The record with the replicas is far away in memory, and most changes can do without it.
         let is_known = self.replica_count < u16::MAX && (leader == self.leader || self.has_preferred_leader());
-        let (replicas, preferred, filter) = if is_known && record.replicas.value().is_none() {
+        let (replicas, has_preferred_leader, filter) = if is_known && record.replicas.value().is_none() {
             (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
         } else {
             let replicas = self.merge_list(change, BrokerList::Replicas, &mut origins.replicas);
@@ -299,7 +297,7 @@ impl Partition {
             adding: adding.len(),
             removing: removing.len(),
             elr_and_last_known_count: elr.len() + last_known_elr.len(),
-            has_preferred_leader: preferred,
+            has_preferred_leader,
             recovering: if state == -1 { self.is_recovering() } else { state == 1 },
             broker_filter: filter.with_lists([isr, removing, adding, elr, last_known_elr]),
         };
@@ -489,10 +487,10 @@ fn read_directories(handle: RecordRef, records: RecordResolver<'_>) -> Option<Ar
 // Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty list and an
 // all-MIGRATING list alike: every replica is MIGRATING.
 #[inline(always)]
-fn classify_directories(listed: Option<Array<'_, Uuid>>, replicas: usize) -> Directories<'_> {
+fn classify_directories(listed: Option<Array<'_, Uuid>>, replica_count: usize) -> Directories<'_> {
     match listed {
         Some(listed) if listed.iter().any(|id| id != Uuid::ZERO) => Directories::Listed(listed),
-        _ => Directories::AllMigrating { replica_count: replicas },
+        _ => Directories::AllMigrating { replica_count },
     }
 }
 

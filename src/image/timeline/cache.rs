@@ -34,7 +34,7 @@ pub(super) struct ReplayCache {
 impl ReplayCache {
     /// Creates an empty cache for a log that was opened for a moment, or for the end.
     pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
-        let (base, first) = match log.snapshot() {
+        let (base_state_offset, first_offset) = match log.snapshot() {
             Some(file) => {
                 let base = file.kind.snapshot_end().map(|end| end.plus(-1));
                 (base.unwrap_or(Offset(-1)), base)
@@ -44,11 +44,11 @@ impl ReplayCache {
                 (first.map_or(Offset(-1), |first| first.plus(-1)), first)
             }
         };
-        let last = requested.map(|requested| {
+        let last_offset = requested.map(|requested| {
             let ranges = log.available_offsets();
             ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
         });
-        Self { log, base_state_offset: base, first_offset: first, last_offset: last, paused_passes: BTreeMap::new() }
+        Self { log, base_state_offset, first_offset, last_offset, paused_passes: BTreeMap::new() }
     }
 
     /// Whether the state at `offset` is available from this cache.

@@ -222,8 +222,8 @@ impl Timeline {
         let index = match known {
             Some(index) => index,
             None => {
-                let end = Some(offset) == self.last_offset();
-                let at = (!end).then_some(Moment::Offset(offset));
+                let is_end = Some(offset) == self.last_offset();
+                let at = (!is_end).then_some(Moment::Offset(offset));
                 let log = self.open_at(at)?;
                 if !log.is_continuation_of(self.log()) {
                     return Err(Error::new(ErrorKind::LogReplaced, Location::file(&*self.path)));
@@ -232,12 +232,10 @@ impl Timeline {
                 self.caches.len() - 1
             }
         };
-        let last = self.last_offset();
-
-        let end = last.is_none_or(|last| offset >= last);
-        let until = (!end).then_some(offset);
+        let is_end = self.last_offset().is_none_or(|last| offset >= last);
+        let until = (!is_end).then_some(offset);
         let visited = self.caches[index].state_at(until, since, progress);
-        Ok(visited.map(|(state, changes)| TimelinePoint { offset, is_end: end, state, last_step_changes: changes }))
+        Ok(visited.map(|(state, last_step_changes)| TimelinePoint { offset, is_end, state, last_step_changes }))
     }
 
     /// Whether the timeline follows a growing log.
