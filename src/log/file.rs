@@ -74,13 +74,13 @@ impl FileKind {
 
     /// The base offset of a segment.
     pub(crate) fn base_offset(self) -> Option<Offset> {
-        if let Self::Segment { base_offset: base } = self { Some(base) } else { None }
+        if let Self::Segment { base_offset } = self { Some(base_offset) } else { None }
     }
 
     /// Where a snapshot ends: the offset from which the log continues it.
     pub(crate) fn snapshot_end(self) -> Option<Offset> {
         match self {
-            Self::Snapshot { snapshot_end: end, .. } => Some(end),
+            Self::Snapshot { snapshot_end, .. } => Some(snapshot_end),
             Self::Bootstrap => Some(Offset(0)),
             Self::Segment { .. } | Self::SnapshotWithoutId { .. } => None,
         }
@@ -98,10 +98,10 @@ impl FileKind {
     /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
     pub(crate) fn can_index_offset(self, offset: Offset) -> bool {
-        let Self::Segment { base_offset: base } = self else {
+        let Self::Segment { base_offset } = self else {
             return true;
         };
-        let from_base = offset.0.checked_sub(base.0);
+        let from_base = offset.0.checked_sub(base_offset.0);
         from_base.is_some_and(|n| (0..=i64::from(i32::MAX)).contains(&n))
     }
 

@@ -157,15 +157,12 @@ impl LogFollower {
         let log = Log::open(before.path(), before.options())?;
         *self = Self { limits: DecompressionLimits::new(log.storage(), log.options()), bad_crc_position: None };
         let start = log.segments().first().and_then(|file| file.kind.base_offset());
-        let previous_end = before.end_offset().unwrap_or_default();
+        let old_log_end_offset = before.end_offset().unwrap_or_default();
         // With no batch in common, a snapshot covers everything before the new log's start.
-        let offset =
-            common_prefix_end(before, &log).unwrap_or(start.map_or(previous_end, |start| start.min(previous_end)));
-        let start_after_gap = start.filter(|start| *start > offset);
-        Ok(LogUpdate::Reopened(
-            log,
-            Divergence { old_log_end_offset: previous_end, diverges_at: offset, start_after_gap },
-        ))
+        let diverges_at = common_prefix_end(before, &log)
+            .unwrap_or(start.map_or(old_log_end_offset, |start| start.min(old_log_end_offset)));
+        let start_after_gap = start.filter(|start| *start > diverges_at);
+        Ok(LogUpdate::Reopened(log, Divergence { old_log_end_offset, diverges_at, start_after_gap }))
     }
 
     /// Reads the bytes appended to a file. `is_sealed` means that it will not grow any more.

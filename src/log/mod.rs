@@ -508,10 +508,10 @@ impl Log {
         let BufferOwner::File(file) = self.buffer_owner(reference.buffer())? else {
             return None;
         };
-        let LogFile { kind, path, last_contained_time: header_time, .. } = self.files.get(file)?;
+        let LogFile { kind, path, last_contained_time, .. } = self.files.get(file)?;
         Some(Origin {
             epoch: kind.epoch()?,
-            time: (*header_time)?,
+            time: (*last_contained_time)?,
             offset: kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1)),
             file: Arc::clone(path),
             position: reference.position(),

@@ -42,14 +42,14 @@ impl<'a> DerivedState<'a> {
         Self::with_server_properties(state, &[])
     }
 
-    /// `files` supply the static configs that brokers did not report.
-    pub(crate) fn with_server_properties(state: &'a State, files: &'a [ServerProperties]) -> Self {
+    /// `server_properties` supply the static configs that brokers did not report.
+    pub(crate) fn with_server_properties(state: &'a State, server_properties: &'a [ServerProperties]) -> Self {
         Self {
             state,
             min_isr: OnceLock::new(),
             unfenced_brokers: OnceLock::new(),
             broker_load: OnceLock::new(),
-            server_properties: files,
+            server_properties,
             broker_configs: OnceLock::new(),
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),

@@ -460,8 +460,8 @@ impl Planner<'_> {
         let waits_for_leader = !restart.to_refetch.is_empty()
             || !remaining_nodes.is_empty() && copies_log
             || remaining_nodes.iter().any(|node| self.present_voters().contains(node));
-        let first = if waits_for_leader { restart.voters_to_start_first.clone() } else { self.nodes_to_start() };
-        self.push(Action::Start { nodes: first }, condition.clone());
+        let nodes = if waits_for_leader { restart.voters_to_start_first.clone() } else { self.nodes_to_start() };
+        self.push(Action::Start { nodes }, condition.clone());
         if waits_for_leader {
             let offset = election.startups[leader].recovered_log_end.1.plus(-1);
             let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(surviving.image()));
@@ -595,7 +595,7 @@ impl Planner<'_> {
         });
         let starts = |step: &Step| step.only_if.is_some() || matches!(step.action, Action::Start { .. });
         let mut first_start = self.plan.steps.iter().position(starts).unwrap_or(self.plan.steps.len());
-        for (index, cause) in self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.needs_action()) {
+        for (cause_index, cause) in self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.needs_action()) {
             for fix in self.remaining_fixes(cause) {
                 let needs_leader = fix.command.as_ref().is_some_and(|command| command.needs_leader);
                 let needs_running_cluster = cause.scope == Scope::State || needs_leader;
@@ -611,14 +611,11 @@ impl Planner<'_> {
                 }
                 let only_if = (needs_leader && has_no_leader && fix.when.is_none()).then_some(Condition::HasLeader);
                 // The fixes of one problem keep their order.
-                let is_late = needs_running_cluster
-                    || self.plan.steps[first_start..]
-                        .iter()
-                        .any(|step| matches!(step.action, Action::Fix { cause_index, .. } if cause_index == index));
+                let has_same_cause =
+                    |step: &Step| matches!(step.action, Action::Fix { cause_index: other, .. } if other == cause_index);
+                let is_late = needs_running_cluster || self.plan.steps[first_start..].iter().any(has_same_cause);
                 let position = if is_late { self.plan.steps.len() } else { first_start };
-                self.plan
-                    .steps
-                    .insert(position, Step { action: Action::Fix { cause_index: index, nodes, fix }, only_if });
+                self.plan.steps.insert(position, Step { action: Action::Fix { cause_index, nodes, fix }, only_if });
                 first_start += usize::from(!is_late);
             }
         }

@@ -56,10 +56,10 @@ impl TagReader {
     #[inline(always)]
     pub(super) fn new(cursor: &mut Cursor<'_>, known_mask: u32) -> CursorResult<Self> {
         let position = cursor.position();
-        let left = cursor.uvarint()?;
+        let remaining_tags = cursor.uvarint()?;
         // Each field takes at least two bytes: tag and size.
-        cursor.require_remaining(u64::from(left).saturating_mul(2), position)?;
-        Ok(Self { remaining_tags: left, first_tag_position: cursor.position(), known_mask })
+        cursor.require_remaining(u64::from(remaining_tags).saturating_mul(2), position)?;
+        Ok(Self { remaining_tags, first_tag_position: cursor.position(), known_mask })
     }
 
     /// Returns the next known field, reporting unknown ones to `spans`.

@@ -50,10 +50,10 @@ impl Log {
         }
         while last.total_scanned_records < MAX_SCANNED_RECORDS {
             last.total_scanned_records = last.total_scanned_records.saturating_add(1);
-            let (position, index) = records.resume_point();
+            let (position, record_index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {
-                *last = LastLookup { batch_index: Some(batch.index), offset, position, record_index: index, ..*last };
+                *last = LastLookup { batch_index: Some(batch.index), offset, position, record_index, ..*last };
                 return Some(record);
             }
         }

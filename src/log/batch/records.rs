@@ -298,8 +298,8 @@ pub struct Records<'a> {
 
 impl<'a> Records<'a> {
     /// The records in `bytes` from `position` to their end.
-    pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, count: i32) -> Self {
-        Self { parser, bytes, position, index: 0, declared_count: count, is_done: false, is_not_decompressed: false }
+    pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, declared_count: i32) -> Self {
+        Self { parser, bytes, position, index: 0, declared_count, is_done: false, is_not_decompressed: false }
     }
 
     /// Yields one error and no records.

@@ -79,9 +79,9 @@ impl DirListing {
             (Some(FileKind::Bootstrap), _) => "bootstrap records for the first leader, not cluster state",
             // Opening a pipe could block forever.
             (Some(_), _) if storage.is_non_regular(path) => "it is not a regular file",
-            (Some(FileKind::Segment { base_offset: base }), "log") => return self.segments.push((base, path.into())),
-            (Some(FileKind::Snapshot { snapshot_end: end, epoch }), "checkpoint") => {
-                return self.snapshots.push((epoch, end, path.into()));
+            (Some(FileKind::Segment { base_offset }), "log") => return self.segments.push((base_offset, path.into())),
+            (Some(FileKind::Snapshot { snapshot_end, epoch }), "checkpoint") => {
+                return self.snapshots.push((epoch, snapshot_end, path.into()));
             }
             (_, "log" | "checkpoint") => "it is not named like a segment or snapshot; open it directly",
             _ => return,

@@ -53,9 +53,7 @@ pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirLis
     deleted.retain(|(_, path)| !loader.log.storage.is_non_regular(path));
 
     let live_count = segments.len();
-    for (_, path) in
-        deleted.iter().filter(|(kind, _)| matches!(kind, FileKind::Segment { base_offset: base } if *base < log_start))
-    {
+    for (_, path) in deleted.iter().filter(|(kind, _)| kind.base_offset().is_some_and(|base| base < log_start)) {
         match loader.read(path, false) {
             Ok((FileContent::Segment, older))
                 if segments.first().is_some_and(|next| is_intact_predecessor(&older, next)) =>

@@ -13,8 +13,8 @@ use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
 pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileContent) -> Error {
-    let (what, hint) = (content.description().to_owned(), suggest_path_to_open(storage, path, content));
-    Error::new(ErrorKind::NotMetadata { actual_content: what, hint }, Location::file(path))
+    let (actual_content, hint) = (content.description().to_owned(), suggest_path_to_open(storage, path, content));
+    Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(path))
 }
 
 /// The error for a directory whose segments and snapshots were all rejected.
@@ -30,8 +30,8 @@ pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[I
     } else {
         suggest_path_to_open(storage, dir, FileContent::Unknown)
     };
-    let what = format!("a directory without a usable segment or snapshot ({})", first.reason);
-    Error::new(ErrorKind::NotMetadata { actual_content: what, hint }, Location::file(dir))
+    let actual_content = format!("a directory without a usable segment or snapshot ({})", first.reason);
+    Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(dir))
 }
 
 /// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
@@ -56,8 +56,8 @@ pub(super) fn no_metadata_dir_error(
     } else {
         format!("the archive must contain a metadata directory ({METADATA_DIR}), a segment or a snapshot")
     };
-    let what = format!("{} without a metadata directory in it", archive.description());
-    Error::new(ErrorKind::NotMetadata { actual_content: what, hint }, Location::file(path))
+    let actual_content = format!("{} without a metadata directory in it", archive.description());
+    Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(path))
 }
 
 fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) -> String {

@@ -272,8 +272,8 @@ impl Log {
             }
             let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));
             owners.extend(decompressed.map(|(entry, index)| (entry.record_buffer, BufferOwner::Batch(index))));
-            let file = self.files.len() as u32 - 1;
-            entries.extend(added.into_iter().map(|entry| BatchEntry { file_index: file, ..entry }));
+            let file_index = self.files.len() as u32 - 1;
+            entries.extend(added.into_iter().map(|entry| BatchEntry { file_index, ..entry }));
         }
         // Buffer ids increase, so these sort after all existing ones.
         sort_by_key(&mut owners, |owner| owner.0);

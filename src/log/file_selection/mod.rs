@@ -70,13 +70,13 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     if DirListing::load(storage, path)?.has_log_files() {
         return open_dir(storage, path, path, options);
     }
-    let DiscoveredPaths { metadata_dirs, empty_metadata_dirs: emptied_dirs, mut log_dirs, unreadable_dirs, .. } =
+    let DiscoveredPaths { metadata_dirs, empty_metadata_dirs, mut log_dirs, unreadable_dirs, .. } =
         discover(storage, path)?;
     log_dirs.retain(|dir| {
         storage.is_file(&dir.join("bootstrap.checkpoint"))
             || matches!(MetaProperties::load(storage, &dir.join("meta.properties")), Ok(Some(file)) if file.version > 0)
     });
-    match (metadata_dirs.as_slice(), emptied_dirs.as_slice(), log_dirs.as_slice()) {
+    match (metadata_dirs.as_slice(), empty_metadata_dirs.as_slice(), log_dirs.as_slice()) {
         ([dir], ..) | ([], [dir], _) => open_dir(storage, path, dir, options).map(|log| Log { unreadable_dirs, ..log }),
         ([], [], [dir]) => Log::open_without_metadata_dir(dir, options),
         ([], [], []) => match unreadable_dirs.first() {

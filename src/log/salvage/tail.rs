@@ -53,19 +53,19 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
 /// The header of a truncated batch, shortened to its complete records; `None` if it has none.
 fn header_of_complete_records(file: &ScannedFile) -> Option<BatchHeader> {
     let (header, records) = uncompressed_records(file.tail_bytes(), file.buffer)?;
-    let count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
+    let record_count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
     let length = u32::try_from(file.tail_bytes().len()).ok()?;
-    Some(BatchHeader { length, record_count: count, last_offset_delta: count.saturating_sub(1), ..header })
+    Some(BatchHeader { length, record_count, last_offset_delta: record_count.saturating_sub(1), ..header })
 }
 
-fn salvageable_batch(position: Position, header: &BatchHeader, crc: Option<u32>) -> SalvageableBatch {
+fn salvageable_batch(position: Position, header: &BatchHeader, verified_crc: Option<u32>) -> SalvageableBatch {
     SalvageableBatch {
         position,
         bytes: header.length.into(),
         first_and_last_offset: (header.base_offset, header.last_offset()),
         epoch: header.epoch,
         complete_record_count: header.record_count.unsigned_abs().into(),
-        verified_crc: crc,
+        verified_crc,
     }
 }
 
@@ -129,11 +129,8 @@ fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str,
     let found =
         base.zip(epoch).map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
     let location = Location { offset: base.or(location.offset), ..location };
-    let lost = DataLoss {
-        record_count: count.and_then(|count| u64::try_from(count).ok()),
-        first_and_last_offset: offsets,
-        bytes: None,
-    };
+    let record_count = count.and_then(|count| u64::try_from(count).ok());
+    let lost = DataLoss { record_count, first_and_last_offset: offsets, bytes: None };
     Defect { found, ..Defect::new(Code::TruncatedBatch, location, summary).lost(lost) }
 }
 

@@ -159,7 +159,7 @@ fn standalone_snapshots_open() {
 /// Opens a file that is not metadata, and returns its description from the error.
 fn describe_rejected_file(dir: &TestDir, name: &str) -> String {
     match Log::open(&dir.path().join(name), &LogOptions::default()).unwrap_err().kind() {
-        ErrorKind::NotMetadata { actual_content: what, .. } => what.clone(),
+        ErrorKind::NotMetadata { actual_content, .. } => actual_content.clone(),
         other => panic!("{name}: {other:?}"),
     }
 }

@@ -49,9 +49,9 @@ impl<'a> MinIsrResolver<'a> {
                 _ => {}
             }
         }
-        let fallback = for_leader(-1);
-        broker_overrides.retain(|_, own| *own != fallback);
-        Self { image, has_topic_overrides, broker_overrides, cluster_fallback: fallback }
+        let cluster_fallback = for_leader(-1);
+        broker_overrides.retain(|_, own| *own != cluster_fallback);
+        Self { image, has_topic_overrides, broker_overrides, cluster_fallback }
     }
 
     /// The topic's own override, if any.

@@ -95,10 +95,10 @@ impl<'a> BrokerConfigs<'a> {
         let brokers = image.cluster().brokers().values().map(|broker| {
             let setting = |key: &str, value| Setting::from_registration(key, value, Some(broker.registration));
             let reported = image.records().static_configs(broker);
-            let reported =
+            let from_registration =
                 reported.map(|all| all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect());
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
-            (broker.id, StaticSources { from_registration: reported, file })
+            (broker.id, StaticSources { from_registration, file })
         });
         Self { image, brokers: brokers.collect() }
     }

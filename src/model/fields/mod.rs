@@ -196,8 +196,8 @@ impl Field {
     }
 
     /// Lists all values that a text field can have.
-    const fn one_of(self, values: fn() -> Vec<&'static str>) -> Self {
-        Self { allowed_values: values, ..self }
+    const fn one_of(self, allowed_values: fn() -> Vec<&'static str>) -> Self {
+        Self { allowed_values, ..self }
     }
 
     const fn number_from_partition(self, get: fn(&Partition) -> Option<i64>) -> Self {

@@ -99,12 +99,12 @@ pub(crate) struct RevertPlanner<'a> {
 }
 
 impl<'a> RevertPlanner<'a> {
-    /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveal` is set.
-    pub(crate) fn new(before: &'a State, after: &'a State, reveal: bool) -> Self {
+    /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveals_secrets` is set.
+    pub(crate) fn new(before: &'a State, after: &'a State, reveals_secrets: bool) -> Self {
         Self {
             before: before.image(),
             after: after.image(),
-            reveals_secrets: reveal,
+            reveals_secrets,
             topics: TopicChanges::default(),
             config_edits: BTreeMap::new(),
             steps: RevertSteps::default(),

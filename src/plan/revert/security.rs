@@ -67,7 +67,7 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
         AclPatternType::PREFIXED => true,
         _ => return Err("Kafka's tools accept only literal and prefixed patterns"),
     };
-    let allows = match AclPermissionType(rule.permission_type) {
+    let is_allow = match AclPermissionType(rule.permission_type) {
         AclPermissionType::ALLOW => true,
         AclPermissionType::DENY => false,
         _ => return Err("it neither allows nor denies"),
@@ -80,7 +80,7 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
     if matches!(principal.split_once(':'), None | Some(("", _))) {
         return Err("Kafka's tools need a principal of the form TYPE:NAME");
     }
-    let resource = match kind {
+    let resource_option = match kind {
         AclResourceType::TOPIC => ("--topic", Some(resource)),
         AclResourceType::GROUP => ("--group", Some(resource)),
         AclResourceType::CLUSTER if resource == "kafka-cluster" => ("--cluster", None),
@@ -89,7 +89,7 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
         AclResourceType::USER => ("--user-principal", Some(resource)),
         _ => return Err("Kafka's tools do not support this resource type"),
     };
-    Ok(AclBinding { resource_option: resource, is_prefixed, is_allow: allows, principal, host, operation })
+    Ok(AclBinding { resource_option, is_prefixed, is_allow, principal, host, operation })
 }
 
 /// The name Kafka's tools use for an operation, or `None` if the resource type does not support it.

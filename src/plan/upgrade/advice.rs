@@ -50,10 +50,10 @@ impl FeatureVerdict {
             ),
             Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
             Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
-            Refusal::Requires { feature: other, required_level: level, level_after_request: has } => format!(
+            Refusal::Requires { feature: other, required_level, level_after_request } => format!(
                 "{feature} {to} needs {other} {} or later, which is at {}",
-                format_level(other, *level),
-                format_level(other, *has)
+                format_level(other, *required_level),
+                format_level(other, *level_after_request)
             ),
             Refusal::Unsupported { .. } | Refusal::NotRegistered { .. } | Refusal::VoterTooOld { .. } => return None,
         })
@@ -78,15 +78,13 @@ impl Adviser<'_> {
             Some(remedy) if remedy.actions.is_empty() || remedy.changes_request_to_downgrade() => return Vec::new(),
             Some(remedy) => simulate_actions(&remedy.actions, self.cluster, &self.request.changes).1,
         };
-        let metadata_only = self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
+        let only_metadata_version = self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
         let command = |update: UpgradeType| {
             let levels = changes.iter().filter(|change| change.kind == update);
             let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
             let command = match self.request.release_as_typed.clone().filter(|_| changes == self.request.changes) {
                 _ if levels.is_empty() => return None,
-                Some(version) => {
-                    AdminCommand::UpdateFeaturesToRelease { update, version, only_metadata_version: metadata_only }
-                }
+                Some(version) => AdminCommand::UpdateFeaturesToRelease { update, version, only_metadata_version },
                 None => AdminCommand::UpdateFeatures(update, levels),
             };
             Some(command.command(self.endpoints))
@@ -138,8 +136,8 @@ impl Adviser<'_> {
                         Fix::new(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
                     }))
                 }
-                RemedyAction::IntermediateUpgrade { release, needs_node_upgrade: is_newer } => {
-                    if *is_newer {
+                RemedyAction::IntermediateUpgrade { release, needs_node_upgrade } => {
+                    if *needs_node_upgrade {
                         fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
                     }
                     let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");

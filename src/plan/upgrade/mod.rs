@@ -134,11 +134,11 @@ pub(crate) fn preflight(
     let configs = StaticConfigCheck::new(image, &cluster, &request, files);
 
     let accepted = retirements.iter().all(Retirement::is_accepted) && variants.first().is_none_or(|a| a.accepted);
-    let safe = configs.refused.is_empty() && !retirements.iter().any(Retirement::retires_voter);
+    let keeps_nodes_running = configs.refused.is_empty() && !retirements.iter().any(Retirement::retires_voter);
     let losses = find_downgrade_losses(image, &cluster, &request);
     let mut preflight = Preflight {
         accepted: None,
-        keeps_nodes_running: safe,
+        keeps_nodes_running,
         request,
         cluster,
         retirements,

@@ -112,9 +112,9 @@ fn find_intermediate_upgrade(cluster: &ClusterFeatures, needed_release: Option<R
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
     let (release, level) = levels::latest_level_by_release().filter(|(release, _)| release.major < 4).last()?;
     let lacks = |node: &RegisteredNode| node.supported_range(METADATA_VERSION).1 < level;
-    let is_newer = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
+    let needs_node_upgrade = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
     (is_old && needed_release > Some(release))
-        .then_some(RemedyAction::IntermediateUpgrade { release, needs_node_upgrade: is_newer })
+        .then_some(RemedyAction::IntermediateUpgrade { release, needs_node_upgrade })
 }
 
 /// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
@@ -189,9 +189,9 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
             continue;
         }
         for refusal in &verdict.refusals {
-            if let Refusal::Requires { feature, required_level: level, .. } = refusal {
-                let highest = required.entry(*feature).or_insert(*level);
-                *highest = (*highest).max(*level);
+            if let Refusal::Requires { feature, required_level, .. } = refusal {
+                let highest = required.entry(*feature).or_insert(*required_level);
+                *highest = (*highest).max(*required_level);
             }
         }
     }
@@ -297,9 +297,9 @@ impl RemedyAction {
                     }
                 }
             }
-            Self::IntermediateUpgrade { release, needs_node_upgrade: is_newer } => {
+            Self::IntermediateUpgrade { release, needs_node_upgrade } => {
                 cluster.metadata_version = levels::latest_production_level(*release);
-                if *is_newer {
+                if *needs_node_upgrade {
                     cluster.active_controller.supported_ranges = supported_ranges_of_release(*release);
                     cluster.active_controller.release = Some(*release);
                     for broker in cluster.brokers.values_mut() {

@@ -16,7 +16,7 @@ fn remedy_for(cluster: &ClusterFeatures, changes: Vec<FeatureChange>, variant: K
 fn remedy_depends_on_level_and_variant() {
     let stale = |level| with_controller(level, node_with_ranges(9, supported_ranges_of_release(R43)));
     let asked = || upgrade("share.version", 2);
-    let run = |who| RemedyAction::RunRelease { node: who, release: R44 };
+    let run = |node| RemedyAction::RunRelease { node, release: R44 };
     let actions = |cluster: &ClusterFeatures, variant| remedy_for(cluster, asked(), variant).actions;
     let ninth = BlockingNode::Controller(9);
     assert_eq!(actions(&stale(32), KafkaVariant::Stock), [run(ninth)]);

@@ -295,17 +295,17 @@ fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> 
 fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
     let all = component::voter_ids(image);
     let remaining: Vec<i32> = all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
-    let unknown_rack: Vec<i32> =
+    let voters_with_unknown_rack: Vec<i32> =
         remaining.iter().copied().filter(|id| failed.voters_with_unknown_rack.contains(id)).collect();
     let majority = if all.is_empty() { 0 } else { all.len() / 2 + 1 };
     let has_majority = match remaining.len() {
         _ if all.is_empty() => None,
         count if count < majority => Some(false),
-        count => (count - unknown_rack.len() >= majority).then_some(true),
+        count => (count - voters_with_unknown_rack.len() >= majority).then_some(true),
     };
     let leader_gone = match image.quorum().leader_history().last().map(|last| last.leader.0) {
         Some(id) if failed.voters_with_unknown_rack.contains(&id) => None,
         leader => Some(leader.is_some_and(|id| failed.controllers.contains(&id))),
     };
-    QuorumOutcome { all, remaining, voters_with_unknown_rack: unknown_rack, majority, leader_gone, has_majority }
+    QuorumOutcome { all, remaining, voters_with_unknown_rack, majority, leader_gone, has_majority }
 }

@@ -173,10 +173,10 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     };
     let is_future = partition_dir.suffix == Some(DirSuffix::Future);
     // Kafka: LogManager.isStrayReplica uses the topic id, not the name.
-    let stray = |class, expected_id| DirClassification {
+    let stray = |class, expected_topic_or_dir_id| DirClassification {
         class: if is_future { DirClass::Future } else { class },
         action: DirStartupAction::RenamesToStray,
-        expected_topic_or_dir_id: expected_id,
+        expected_topic_or_dir_id,
     };
     let Some(topic) = image.topics().by_id(id) else {
         return match named() {

@@ -225,7 +225,7 @@ fn latest_snapshot_by_name(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
     log.snapshot_paths()
         .cloned()
         .filter_map(|path| match FileKind::from_finished_snapshot_path(&path)? {
-            FileKind::Snapshot { snapshot_end: end, epoch } => Some((epoch, end, path)),
+            FileKind::Snapshot { snapshot_end, epoch } => Some((epoch, snapshot_end, path)),
             _ => None,
         })
         // Snapshots that end before the log starts are deleted first.

@@ -81,7 +81,7 @@ pub(crate) fn find_blockers(
             {
                 (BlockingNode::ActiveController, BlockerCause::Software)
             }
-            Refusal::Unsupported { node: refused_by, .. } => (refused_by, BlockerCause::Registration),
+            Refusal::Unsupported { node, .. } => (node, BlockerCause::Registration),
             Refusal::NotRegistered { id, decommissioned: false } => {
                 (BlockingNode::Controller(id), BlockerCause::NotRegistered)
             }

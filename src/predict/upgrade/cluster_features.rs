@@ -302,7 +302,7 @@ fn find_active_controller(
         .filter(has_real_ranges)
         .filter(may_lead)
         .max_by_key(|c| c.supported_range(METADATA_VERSION).1);
-    let (release, ranges, source) = if overrides.active_controller_release.is_some() {
+    let (release, supported_ranges, source) = if overrides.active_controller_release.is_some() {
         from_release(overrides.active_controller_release, RangeSource::Given)
     } else if let Some(own) = leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges) {
         from_node(own, RangeSource::Registration)
@@ -313,7 +313,7 @@ fn find_active_controller(
     } else {
         from_release(levels::latest_level_by_release().last().map(|(release, _)| release), RangeSource::NewestRelease)
     };
-    ActiveController { leader, release, supported_ranges: ranges, source }
+    ActiveController { leader, release, supported_ranges, source }
 }
 
 /// The newest release among the brokers that are up, or else among all brokers.

@@ -253,10 +253,10 @@ fn check_other_feature(
     };
     // Kafka: any level above 0 requires at least the lowest metadata.version that 4.x supports.
     let requires = std::iter::once(&(METADATA_VERSION, MIN_LEVEL_FOR_4X)).chain(level.dependencies);
-    for &(feature, needed) in requires {
-        let has = proposed(feature);
-        if has < needed {
-            refusals.push(Refusal::Requires { feature, required_level: needed, level_after_request: has });
+    for &(feature, required_level) in requires {
+        let level_after_request = proposed(feature);
+        if level_after_request < required_level {
+            refusals.push(Refusal::Requires { feature, required_level, level_after_request });
         }
     }
 }

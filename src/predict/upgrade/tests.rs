@@ -13,12 +13,12 @@ pub(crate) const R40: Release = Release::new(4, 0);
 pub(crate) const R43: Release = Release::new(4, 3);
 pub(crate) const R44: Release = Release::new(4, 4);
 
-pub(crate) fn node_with_ranges(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
-    RegisteredNode { id, supported_ranges: ranges, ..RegisteredNode::default() }
+pub(crate) fn node_with_ranges(id: i32, supported_ranges: Arc<SupportedRanges>) -> RegisteredNode {
+    RegisteredNode { id, supported_ranges, ..RegisteredNode::default() }
 }
 
-pub(crate) fn decommissioned(id: i32, ranges: Arc<SupportedRanges>) -> RegisteredNode {
-    RegisteredNode { decommissioned: true, ..node_with_ranges(id, ranges) }
+pub(crate) fn decommissioned(id: i32, supported_ranges: Arc<SupportedRanges>) -> RegisteredNode {
+    RegisteredNode { decommissioned: true, ..node_with_ranges(id, supported_ranges) }
 }
 
 /// The ranges of a release, each extended to 32767.

@@ -25,16 +25,16 @@ pub struct Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    /// Creates the table for a kind. Secrets can be read, sorted and filtered only if `reveal` is set.
-    pub fn new(state: &'a State, kind: Kind, reveal: bool) -> Self {
-        Self::from_derived(DerivedState::new(state), kind, reveal)
+    /// Creates the table for a kind. Secrets can be read, sorted and filtered only if `reveal_secrets` is set.
+    pub fn new(state: &'a State, kind: Kind, reveal_secrets: bool) -> Self {
+        Self::from_derived(DerivedState::new(state), kind, reveal_secrets)
     }
 
     /// Like [`Self::new`], for a state that comes with `server.properties` files.
-    pub(crate) fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal: bool) -> Self {
+    pub(crate) fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal_secrets: bool) -> Self {
         let state = derived.state();
         let mut table =
-            Self { kind, reveal_secrets: reveal, derived, ids: Vec::new(), first_rows_and_topics: Vec::new(), len: 0 };
+            Self { kind, reveal_secrets, derived, ids: Vec::new(), first_rows_and_topics: Vec::new(), len: 0 };
         if kind == Kind::Partition {
             let topics = state.image().topics().sorted_by_name().map(|topic| {
                 let first = table.len;

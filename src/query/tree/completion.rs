@@ -27,8 +27,8 @@ impl Completions {
             total += 1;
         });
         let first = matching.k_smallest_by(limit, |a, b| java_cmp(a.0.as_ref(), b.0.as_ref()));
-        let matches = first.map(|(name, is_directory)| (name.as_ref().to_owned(), is_directory)).collect();
-        Self { first_matches: matches, total, common_prefix: common_prefix.unwrap_or_default() }
+        let first_matches = first.map(|(name, is_directory)| (name.as_ref().to_owned(), is_directory)).collect();
+        Self { first_matches, total, common_prefix: common_prefix.unwrap_or_default() }
     }
 }
 

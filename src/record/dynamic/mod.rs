@@ -278,9 +278,9 @@ pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
         (DefaultValue::Zero, Type::Uuid) => Value::Uuid(Uuid::ZERO),
         (DefaultValue::Zero, Type::String) => Value::Text(Text::default()),
         (DefaultValue::Zero, Type::Bytes) => Value::Bytes(&[]),
-        (DefaultValue::Zero, Type::Array(item)) => {
+        (DefaultValue::Zero, Type::Array(item_type)) => {
             let reader = Reader { version: 0, highest_known_version: 0, strictness: Strictness::Strict };
-            Value::Array(List { item_type: item, reader, record_bytes: &[], start: 0, len: 0 })
+            Value::Array(List { item_type, reader, record_bytes: &[], start: 0, len: 0 })
         }
         (DefaultValue::Zero, _) => Value::Int(0),
     }

@@ -155,22 +155,22 @@ impl Reader {
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }
 
-    fn read_list<'a>(self, item: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+    fn read_list<'a>(self, item_type: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         let Some(len) = self.read_compact_length(cursor)? else {
             return Ok(Value::Null);
         };
         let start = cursor.position();
-        if let Some(size) = fixed_size(item) {
+        if let Some(size) = fixed_size(item_type) {
             cursor.take((len as usize).saturating_mul(size))?;
         } else {
             // Every item takes at least one byte, so the remaining input bounds the loop.
             cursor.require_remaining(len.into(), position)?;
             for _ in 0..len {
-                self.read_item(item, cursor)?;
+                self.read_item(item_type, cursor)?;
             }
         }
-        Ok(Value::Array(List { item_type: item, reader: self, record_bytes: cursor.bytes(), start, len }))
+        Ok(Value::Array(List { item_type, reader: self, record_bytes: cursor.bytes(), start, len }))
     }
 
     fn read_nested<'a>(self, layout: &'a schema::Struct, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {

@@ -128,7 +128,7 @@ impl FieldTemplate {
             Type::Array(item) => (&**item, true),
             kind => (kind, false),
         };
-        let item = match kind {
+        let item_type = match kind {
             Type::Int8 => Scalar::Int8,
             Type::Int32 => Scalar::Int32,
             Type::Int64 => Scalar::Int64,
@@ -136,12 +136,12 @@ impl FieldTemplate {
             _ => return None,
         };
         let key = (format!("{:32}", field.json_key_prefix).into_bytes().try_into().ok()?, field.json_key_prefix.len());
-        let tagged = field.tag.filter(|_| field.is_tagged(version)).map(|tag| {
+        let tag_and_default = field.tag.filter(|_| field.is_tagged(version)).map(|tag| {
             let mut default = String::new();
             JsonWriter::default().write_value(dynamic::default_value(field), &mut default);
             (tag as usize, default)
         });
-        Some(Self { padded_key_and_len: key, item_type: item, is_list, tag_and_default: tagged })
+        Some(Self { padded_key_and_len: key, item_type, is_list, tag_and_default })
     }
 
     #[inline(always)]

@@ -64,8 +64,8 @@ impl SuppliedSchemas {
             }
             let found = match load(&read_schema_text(&files, &file)?) {
                 Ok(SchemaFile::Records(found)) => found,
-                Ok(SchemaFile::NotASchema(message)) => {
-                    skipped.push(SkippedFile { path: file, reason: message });
+                Ok(SchemaFile::NotASchema(reason)) => {
+                    skipped.push(SkippedFile { path: file, reason });
                     continue;
                 }
                 Err(error) => return Err(error.with_location(Location::file(file))),
@@ -145,7 +145,7 @@ impl Schemas {
     pub fn with_supplied(&self, mut supplied: Vec<Arc<RecordSchema>>) -> Self {
         sort_by_key(&mut supplied, |record| record.type_id);
         supplied.dedup_by_key(|record| record.type_id);
-        let mut overridden = Vec::new();
+        let mut overridden_versions = Vec::new();
         for record in &supplied {
             let Some(builtin) = self.builtin_metadata(record.type_id) else {
                 continue;
@@ -155,9 +155,9 @@ impl Schemas {
             let versions = (shared_versions.lowest()..=shared_versions.highest()).filter(|&version| {
                 record.name() != builtin.name() || !record.layout.decodes_like(&builtin.layout, version)
             });
-            overridden.extend(versions.map(|version| (record.type_id, version)));
+            overridden_versions.extend(versions.map(|version| (record.type_id, version)));
         }
-        Self { supplied, overridden_versions: overridden, ..self.clone() }
+        Self { supplied, overridden_versions, ..self.clone() }
     }
 
     /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as

@@ -66,12 +66,12 @@ fn load_without_comments(text: &str) -> SchemaResult<SchemaFile> {
 /// Builds a record schema. Returns `None` if it has no valid versions left.
 fn build_record(raw: RawRecord) -> SchemaResult<Option<RecordSchema>> {
     let RawRecord { name, api_key, valid_versions, .. } = &raw;
-    let api_key: i16 = api_key.parse_number("apiKey")?;
+    let type_id: i16 = api_key.parse_number("apiKey")?;
     let versions = parse_versions(valid_versions, &name.text)?;
     if versions.is_empty() {
         return Ok(None);
     }
-    if versions.highest() == i16::MAX || api_key < 0 {
+    if versions.highest() == i16::MAX || type_id < 0 {
         let message = format!("{} needs a key and a closed range of versions", name.text);
         return Err(SchemaError::new(valid_versions.position, message));
     }
@@ -83,7 +83,7 @@ fn build_record(raw: RawRecord) -> SchemaResult<Option<RecordSchema>> {
     let mut builder =
         LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
     let layout = builder.build_struct(name, &name.text, &raw.fields, 0)?;
-    Ok(Some(RecordSchema { type_id: api_key, versions, upper_snake_name: upper_snake_case(&layout.name), layout }))
+    Ok(Some(RecordSchema { type_id, versions, upper_snake_name: upper_snake_case(&layout.name), layout }))
 }
 
 /// Makes the structs of one record.
@@ -132,15 +132,15 @@ impl LayoutBuilder<'_> {
         check_name(&raw.name, path)?;
         let optional = |raw: &Option<_>| raw.as_ref().map_or(Ok(Versions::NONE), |raw| parse_versions(raw, path));
         let versions = parse_versions(&raw.versions, path)?;
-        let nullable = optional(&raw.nullable_versions)?.intersect(&versions);
-        let tagged = optional(&raw.tagged_versions)?;
+        let nullable_versions = optional(&raw.nullable_versions)?.intersect(&versions);
+        let tagged_versions = optional(&raw.tagged_versions)?;
         let tag = raw.tag.as_ref().map(|tag| tag.parse_number("tag")).transpose()?;
         let valid_versions_of_field = versions.intersect(&self.record_versions);
         let error = |message: &str| Err(SchemaError::new(raw.name.position, format!("{path} {message}")));
-        if tagged.is_empty() == tag.is_some() {
+        if tagged_versions.is_empty() == tag.is_some() {
             return error("needs both a tag and tagged versions, or none");
         }
-        if !versions.covers(&tagged) {
+        if !versions.covers(&tagged_versions) {
             return error("is tagged in versions without it");
         }
         if let Some(token) = &raw.flexible_versions
@@ -150,14 +150,14 @@ impl LayoutBuilder<'_> {
         }
         let kind = self.parse_type(&raw.kind, &raw.kind.text, &raw.fields, path, depth)?;
         let may_be_null = matches!(kind, Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_));
-        if !nullable.is_empty() && !may_be_null {
+        if !nullable_versions.is_empty() && !may_be_null {
             return error("cannot be nullable");
         }
         let default = match &raw.default {
             Some(token) => parse_default(token, &kind, path)?,
             None => DefaultValue::Zero,
         };
-        if default == DefaultValue::Null && nullable.is_empty() {
+        if default == DefaultValue::Null && nullable_versions.is_empty() {
             return error("has the default null and is not nullable");
         }
         if valid_versions_of_field.is_empty() {
@@ -171,8 +171,8 @@ impl LayoutBuilder<'_> {
             json_name,
             kind,
             versions,
-            nullable_versions: nullable,
-            tagged_versions: tagged,
+            nullable_versions,
+            tagged_versions,
             tag,
             default,
         }))

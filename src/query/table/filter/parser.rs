@@ -16,9 +16,8 @@ const MAX_REGEX_BYTES: usize = 1 << 20;
 
 type Result<T> = std::result::Result<T, FilterError>;
 
-pub(super) fn parse(text: &str, kind: Kind) -> Result<Expression> {
-    let parsed =
-        tokenize(text).and_then(|tokens| Parser { object_kind: kind, tokens, position: 0, depth: 0 }.parse_all());
+pub(super) fn parse(text: &str, object_kind: Kind) -> Result<Expression> {
+    let parsed = tokenize(text).and_then(|tokens| Parser { object_kind, tokens, position: 0, depth: 0 }.parse_all());
     parsed.map_err(|error| FilterError { filter_text: text.to_owned(), ..error })
 }
 
