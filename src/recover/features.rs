@@ -59,7 +59,7 @@ pub(super) fn choose_feature_levels(
     };
     let is_released =
         number >= levels::MIN_LEVEL_FOR_4X && levels::latest_level_by_release().any(|(_, latest)| latest >= number);
-    let level = levels::level(number)
+    let metadata_version = levels::level(number)
         .filter(|_| is_released)
         .ok_or_else(|| unsupported(format!("metadata.version {}", MetadataVersionText(number))))?;
     if let Some(name) = others.keys().find(|name| !features::feature(name).is_some_and(|feature| feature.is_released()))
@@ -76,5 +76,5 @@ pub(super) fn choose_feature_levels(
     if !TESTED_METADATA_VERSIONS.contains(&number) {
         notes.add(NoteCode::UnprovenLevel, format!("feature:{METADATA_VERSION}"), MetadataVersionText(number));
     }
-    Ok(FeatureLevels { metadata_version: level, other_features: others, is_guess: image.is_none() })
+    Ok(FeatureLevels { metadata_version, other_features: others, is_guess: image.is_none() })
 }

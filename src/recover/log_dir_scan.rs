@@ -143,8 +143,8 @@ pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>
 pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> Result<PartitionDirs<'a>, Refusal> {
     let mut dirs = PartitionDirs::default();
     for (disk_index, disk) in disks.iter().enumerate() {
-        for (dir, log) in disk.dir.partitions.iter().zip(&disk.summaries) {
-            let replica = Replica { disk_index, disk, dir, summary: log, unexplained_gaps: &log.gaps };
+        for (dir, summary) in disk.dir.partitions.iter().zip(&disk.summaries) {
+            let replica = Replica { disk_index, disk, dir, summary, unexplained_gaps: &summary.gaps };
             match dir.valid_topic_id().filter(|id| *id != Uuid::ZERO) {
                 Some(id) => dirs.by_topic.entry(id).or_default().entry(dir.partition).or_default().push(replica),
                 None if !replica.has_messages() => dirs.without_topic_id.push(replica),

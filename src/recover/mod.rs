@@ -161,7 +161,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
     let snapshot = content.to_snapshot_bytes(options, &mut notes)?;
-    let outcome = RepairedCluster {
+    let repaired_cluster = RepairedCluster {
         metadata_version: features.metadata_version.level,
         is_dynamic: !nodes.voter_endpoints.is_empty(),
         voters: nodes.controllers.clone(),
@@ -170,7 +170,7 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
         partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
     };
     let plan = nodes.into_plan(snapshot)?;
-    verify::check_repair(&plan, &outcome, &mut notes)?;
+    verify::check_repair(&plan, &repaired_cluster, &mut notes)?;
     let notes = notes.finish();
-    Ok(Recovery { source: copies.source_summary(), repaired_cluster: outcome, notes, plan })
+    Ok(Recovery { source: copies.source_summary(), repaired_cluster, notes, plan })
 }

@@ -206,7 +206,7 @@ impl<'a> NodePlanner<'a> {
         })
     }
 
-    fn plan_disk(&mut self, index: usize, gets_snapshot: bool, notes: &mut Notes) -> Result<(), Refusal> {
+    fn plan_disk(&mut self, index: usize, has_metadata: bool, notes: &mut Notes) -> Result<(), Refusal> {
         let Disk { node_id, dir, summaries, .. } = &self.disks[index];
         let name = file_name(&dir.path).into_owned();
         let old_id = dir.directory_id().filter(|id| !id.is_reserved());
@@ -225,14 +225,7 @@ impl<'a> NodePlanner<'a> {
         }
         let checksum = combine_checksums(&entry_checksums(dir, summaries)?);
         self.directory_ids.push(directory_id.unwrap_or(Uuid::ZERO));
-        self.disk_plans.push(DiskPlan {
-            node: *node_id,
-            name,
-            checksum,
-            has_metadata: gets_snapshot,
-            files,
-            ..DiskPlan::default()
-        });
+        self.disk_plans.push(DiskPlan { node: *node_id, name, checksum, has_metadata, files, ..DiskPlan::default() });
         Ok(())
     }
 

@@ -141,7 +141,7 @@ impl FuzzDriver {
     /// # Errors
     /// When a path cannot be read.
     pub fn open(paths: &[impl AsRef<Path>]) -> Result<Self> {
-        let mut logs = Vec::new();
+        let mut loaded_states = Vec::new();
         for path in paths {
             let mut loaded = load(path.as_ref())?;
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
@@ -149,10 +149,10 @@ impl FuzzDriver {
             if let Some(browser) = model.browser {
                 (loaded.diagnosis, loaded.event_history) = (browser.ctx.diagnosis, browser.ctx.event_history);
             }
-            logs.push(loaded);
+            loaded_states.push(loaded);
         }
         let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
-        Ok(Self { loaded_states: logs, special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
+        Ok(Self { loaded_states, special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
     }
 
     /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of

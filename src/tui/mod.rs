@@ -159,10 +159,10 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         screen.draw(|frame| frame::draw(&model, options.theme, frame))?;
         next = if model.is_busy() { events.recv_timeout(PROGRESS_INTERVAL).ok() } else { events.recv().ok() };
     };
-    let copied = std::mem::take(&mut model.copied_texts);
+    let copied_texts = std::mem::take(&mut model.copied_texts);
     // The process ends: millions of partitions need not be freed one by one.
     std::mem::forget(model);
-    Ok(BrowseExit { signal, copied_texts: copied })
+    Ok(BrowseExit { signal, copied_texts })
 }
 
 /// Why something could not be read, in one line.

@@ -40,14 +40,14 @@ pub(crate) struct OriginJson {
 }
 
 impl OriginJson {
-    pub(crate) fn new(origin: &crate::log::Origin, leader: Option<NodeId>) -> Self {
+    pub(crate) fn new(origin: &crate::log::Origin, origin_leader: Option<NodeId>) -> Self {
         Self {
             origin_file: origin.file.to_string_lossy().into_owned(),
             origin_position: origin.position,
             origin_offset: origin.offset,
             origin_epoch: origin.epoch,
             origin_time: origin.time,
-            origin_leader: leader,
+            origin_leader,
         }
     }
 

@@ -19,13 +19,13 @@ use std::collections::BTreeMap;
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
 pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
-    let Some((answer, others)) = preflight.variant_verdicts.split_first() else { return page };
-    let layout = PreflightPageBuilder { preflight, main_verdict: answer };
+    let Some((main_verdict, others)) = preflight.variant_verdicts.split_first() else { return page };
+    let layout = PreflightPageBuilder { preflight, main_verdict };
     let (headline, is_about_nodes) = layout.headline_and_names_blockers();
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
-    match group_blockers(&answer.blockers).as_slice() {
+    match group_blockers(&main_verdict.blockers).as_slice() {
         _ if !is_about_nodes => {}
         [all] => {
             page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_block_reason(all)), None)
@@ -63,7 +63,7 @@ struct PreflightPageBuilder<'a> {
 impl PreflightPageBuilder<'_> {
     /// The first line, and whether it is about the blocking nodes.
     fn headline_and_names_blockers(&self) -> (String, bool) {
-        let Self { preflight, main_verdict: answer } = self;
+        let Self { preflight, main_verdict } = self;
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
@@ -78,10 +78,10 @@ impl PreflightPageBuilder<'_> {
             )
         } else if let Some(obstacle) = self.node_independent_refusal() {
             format!("No: {obstacle}.")
-        } else if !preflight.configs.refused.is_empty() && answer.blockers.iter().all(only_needs_upgrade) {
+        } else if !preflight.configs.refused.is_empty() && main_verdict.blockers.iter().all(only_needs_upgrade) {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
             format!("No: {} would not start on Kafka {}.", format_nodes_with_configs(&refused), refused[0].release)
-        } else if !answer.blockers.is_empty() {
+        } else if !main_verdict.blockers.is_empty() {
             return (self.blocked_headline(), true);
         } else {
             format!("{}.", self.accepted_headline())
@@ -267,13 +267,13 @@ impl PreflightPageBuilder<'_> {
     }
 
     fn add_details(&self, page: &mut Page) {
-        let Preflight { variant_verdicts: variants, cluster, configs, notes, .. } = self.preflight;
-        let head = ["feature", "now", "asked"].into_iter().chain(variants.iter().map(|a| a.variant.label()));
+        let Preflight { variant_verdicts, cluster, configs, notes, .. } = self.preflight;
+        let head = ["feature", "now", "asked"].into_iter().chain(variant_verdicts.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for (index, verdict) in self.main_verdict.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
             let levels = [verdict.current_level, verdict.change.level].map(|level| format_level(feature, level));
-            let verdicts = variants.iter().filter_map(|answer| answer.verdicts.get(index));
+            let verdicts = variant_verdicts.iter().filter_map(|answer| answer.verdicts.get(index));
             let accepted = verdicts.map(|verdict| if verdict.is_accepted() { "yes" } else { "no" }.to_owned());
             table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
         }
@@ -302,7 +302,7 @@ impl PreflightPageBuilder<'_> {
             Row::new("decided by", format!("{leader} on {}, {source}", release.unwrap_or("an unknown release"))),
             Row::new("voters", voters),
         ];
-        let blockers: BTreeMap<_, _> = variants.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
+        let blockers: BTreeMap<_, _> = variant_verdicts.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
         let blockers = blockers.into_values().filter_map(|blocker| {
             let registered = blocker.registered?;
             let message =

@@ -51,12 +51,11 @@ pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: i
     });
     let mut rows = capped_rows(rows);
     if let Some(first) = all.values().next() {
-        let QuorumOutcome { all: voters, majority: needed, .. } = &first.quorum;
-        let is_spare = voters.len() > *needed;
+        let QuorumOutcome { all: voters, majority, .. } = &first.quorum;
         let text = match voters.len() {
             0 => "unknown: the log names no voters".to_owned(),
             1 => format!("{}, the only voter: without it no metadata changes", join_and(voters)),
-            _ if is_spare => format!("any one of {} can be switched off", join_and(voters)),
+            _ if voters.len() > *majority => format!("any one of {} can be switched off", join_and(voters)),
             _ => format!("none can be switched off (voters {})", join_and(voters)),
         };
         rows.push(Row::new("controllers", text));

@@ -109,16 +109,10 @@ impl<'l> RecordContext<'_, 'l> {
 pub(crate) fn with_record<'l, T>(
     log: &'l Log,
     handle: RecordRef,
-    names: &TopicNames<'l>,
+    topic_names: &TopicNames<'l>,
     visit: impl FnOnce(&RecordContext<'_, 'l>) -> T,
 ) -> Option<T> {
     let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
-    Some(visit(&RecordContext {
-        batch: &batch,
-        record: &record,
-        content: &content,
-        topic_names: names,
-        transaction: None,
-    }))
+    Some(visit(&RecordContext { batch: &batch, record: &record, content: &content, topic_names, transaction: None }))
 }

@@ -219,8 +219,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
         let (label, gap) = if self.omits_type_and_subject { ("", "") } else { (control_name(&parsed.record), "  ") };
         f.write_str(label)?;
         match &parsed.record {
-            ControlRecord::Abort { coordinator_epoch: n } | ControlRecord::Commit { coordinator_epoch: n } => {
-                write!(f, "{gap}coordinatorEpoch={n}")?
+            ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
+                write!(f, "{gap}coordinatorEpoch={coordinator_epoch}")?
             }
             ControlRecord::Unknown { type_id } => {
                 let error = format!("unknown control record of type {type_id}");

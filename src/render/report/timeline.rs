@@ -91,8 +91,8 @@ impl Timeline {
             Moment::Time(time) => Some(time),
             Moment::Offset(offset) => Some(log.trusted_batch_at(offset)?.header.max_timestamp),
         };
-        let from = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
-        let to = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from.saturating_add(1));
+        let from_ms = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
+        let to_ms = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from_ms.saturating_add(1));
         let mut lanes: BTreeMap<Lane, Vec<LaneInterval>> = BTreeMap::new();
         for interval in &history.intervals {
             let (lane, severity) = match interval.kind {
@@ -145,7 +145,7 @@ impl Timeline {
                 cause: None,
             });
         }
-        Some(Self { from_ms: from, to_ms: to, lanes })
+        Some(Self { from_ms, to_ms, lanes })
     }
 
     pub(super) fn to_svg_figure(&self) -> Markup {
@@ -204,21 +204,21 @@ impl Timeline {
     fn draw_lane(&self, lane: Lane, spans: &[LaneInterval], top: i64, height: i64) -> Markup {
         let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
         for span in spans {
-            let from = self.x_of_time(span.interval.start.time.0);
-            let to = self.x_of_time(span.interval.end.time.0).max(from + MIN_BAR_WIDTH);
+            let left = self.x_of_time(span.interval.start.time.0);
+            let right = self.x_of_time(span.interval.end.time.0).max(left + MIN_BAR_WIDTH);
             let bars = bars.entry(span.severity).or_default();
             // Two terms of leaders stay apart, unless one is too short to be seen.
             let overlap = if span.severity == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
             match bars
                 .last_mut()
-                .filter(|bar| from <= bar.right && (overlap == 0 || to <= bar.right + overlap) && to >= bar.left)
+                .filter(|bar| left <= bar.right && (overlap == 0 || right <= bar.right + overlap) && right >= bar.left)
             {
                 Some(bar) => {
-                    (bar.left, bar.right, bar.interval_count) =
-                        (bar.left.min(from), bar.right.max(to), bar.interval_count + 1);
+                    (bar.left, bar.right) = (bar.left.min(left), bar.right.max(right));
+                    bar.interval_count += 1;
                     bar.longest = std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
                 }
-                None => bars.push(Bar { left: from, right: to, interval_count: 1, longest: span }),
+                None => bars.push(Bar { left, right, interval_count: 1, longest: span }),
             }
         }
         // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.

@@ -31,8 +31,8 @@ impl Archive {
             self.report_damage(ArchiveDamage { position: 0, message });
             return false;
         }
-        let duplicates = self.members.get(&name).map_or(0, |earlier| earlier.duplicate_count.saturating_add(1));
-        self.members.insert(name, Member { size, data, permissions, duplicate_count: duplicates });
+        let duplicate_count = self.members.get(&name).map_or(0, |earlier| earlier.duplicate_count.saturating_add(1));
+        self.members.insert(name, Member { size, data, permissions, duplicate_count });
         true
     }
 
@@ -178,17 +178,17 @@ impl Archive {
         let mut damage = None;
         let retained = self.buffer_member(name, u64::MAX, |consume| {
             let mut buffer = vec![0; tar::CHUNK_SIZE];
-            let mut position = 0u64;
+            let mut member_position = 0u64;
             loop {
                 let (read, error) = fill_until_error(&mut stream, &mut buffer);
                 damage = error
                     .map(|error| ArchiveDamage { position: stream.archive_position(), message: error.to_string() });
                 let bytes = buffer.get(..read).unwrap_or_default();
-                let chunk = Chunk { bytes, member_position: position, archive_position: stream.archive_position() };
+                let chunk = Chunk { bytes, member_position, archive_position: stream.archive_position() };
                 if read == 0 || !consume(chunk) || damage.is_some() {
                     return None;
                 }
-                position = position.saturating_add(read as u64);
+                member_position = member_position.saturating_add(read as u64);
             }
         });
         if let Some(damage) = damage {

@@ -20,8 +20,8 @@ pub(super) struct DeferredMember {
 }
 
 impl DeferredMember {
-    pub(super) fn new(container: Arc<Bytes>, raw: zip::DataLocation) -> Self {
-        Self { stored_bytes: container, data_location: raw, tail: [].into(), decompressed: OnceLock::new() }
+    pub(super) fn new(stored_bytes: Arc<Bytes>, data_location: zip::DataLocation) -> Self {
+        Self { stored_bytes, data_location, tail: [].into(), decompressed: OnceLock::new() }
     }
 
     /// Compresses bytes that are unlikely to be needed.

@@ -68,7 +68,7 @@ impl Archive {
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
         let buffer = GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
         let (mut decision, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
-        let (mut rejection, mut charged) = (None, 0u64);
+        let (mut rejection, mut charged_bytes) = (None, 0u64);
         let damage = read(&mut |chunk| {
             self.grow_budgets_capped(chunk.archive_position);
             // The mapping is zero-filled, and untouched pages use no memory.
@@ -78,7 +78,7 @@ impl Archive {
                 rejection = Some(OVER_LIMIT_REASON);
                 return false;
             }
-            charged = charged.saturating_add(cost);
+            charged_bytes = charged_bytes.saturating_add(cost);
             let hole =
                 usize::try_from(chunk.member_position).unwrap_or(usize::MAX).saturating_sub(buffer.bytes().len());
             let length = hole.saturating_add(chunk.bytes.len());
@@ -114,6 +114,6 @@ impl Archive {
         }
         let bytes =
             if content.len() <= MAX_HEAP_COPY_BYTES { Bytes::Owned(content.into()) } else { Bytes::Growing(buffer) };
-        Ok(BufferedMember { bytes, decision, charged_bytes: charged, damage: damage.map(Into::into) })
+        Ok(BufferedMember { bytes, decision, charged_bytes, damage: damage.map(Into::into) })
     }
 }

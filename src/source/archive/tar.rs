@@ -228,8 +228,8 @@ impl<S: TarInput> TarReader<S> {
 
     fn parse_entry(&mut self, header: &Header, extended: ExtendedHeader) -> io::Result<Option<TarEntry>> {
         // A size beyond 8 GiB does not fit the field, and then is in the attributes.
-        let stored = extended.size.unwrap_or(self.unread_content);
-        self.expect_content(stored);
+        let size = extended.size.unwrap_or(self.unread_content);
+        self.expect_content(size);
         let path = extended.sparse_name.or(extended.name);
         let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
         let id = |id: io::Result<u64>| u32::try_from(id.ok()?).ok();
@@ -240,7 +240,7 @@ impl<S: TarInput> TarReader<S> {
             content_position: self.tar_bytes_consumed,
             name: PathBuf::new(),
             kind: TarEntryKind::File,
-            size: stored,
+            size,
             permissions: permissions(),
             sparse_regions: None,
         };

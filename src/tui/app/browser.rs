@@ -46,8 +46,8 @@ struct ScreenStack {
 
 impl ScreenStack {
     fn open(id: ScreenId, ctx: &Context) -> Self {
-        let active = if id == ScreenId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
-        let screen = Screen { panels: (id.entry().open)(ctx), active_panel: active, peak_detail_lines: 0 };
+        let active_panel = if id == ScreenId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
+        let screen = Screen { panels: (id.entry().open)(ctx), active_panel, peak_detail_lines: 0 };
         Self { id, screens: vec![screen], filler_panels: id.open_filler_panels(ctx) }
     }
 }
@@ -81,12 +81,12 @@ pub(crate) struct Browser {
 }
 
 impl Browser {
-    pub(crate) fn new(ctx: Context, time: TimeTravel) -> Self {
+    pub(crate) fn new(ctx: Context, time_travel: TimeTravel) -> Self {
         let mut browser = Self {
             visited_stacks: vec![ScreenStack::open(ScreenId::Overview, &ctx)],
             closed_stacks: Vec::new(),
             ctx,
-            time_travel: time,
+            time_travel,
             diagnosis_task: None,
             end_of_log_diagnosis: None,
             history_task: None,

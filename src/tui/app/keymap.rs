@@ -152,10 +152,10 @@ const fn bind(
     group: HelpGroup,
     keys: &'static [Key],
     command: Command,
-    label: &'static str,
+    footer_label: &'static str,
     help: &'static str,
 ) -> Binding {
-    Binding { group, keys, command, footer_label: label, help }
+    Binding { group, keys, command, footer_label, help }
 }
 
 /// The keymap.

@@ -37,8 +37,7 @@ impl Model {
     }
 
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Prompt { line, hint, history_steps_back: history_index }, Some(browser)) =
-            (&mut self.mode, &mut self.browser)
+        let (Mode::Prompt { line, hint, history_steps_back }, Some(browser)) = (&mut self.mode, &mut self.browser)
         else {
             return None;
         };
@@ -80,23 +79,23 @@ impl Model {
             },
             Command::PreviousMatch | Command::NextMatch => {
                 let older = command == Command::PreviousMatch;
-                if *history_index == 0
+                if *history_steps_back == 0
                     && !line.value().is_empty()
                     && self.prompt_search.try_move_selection(if older { -1 } else { 1 })
                 {
                     return None;
                 }
-                *history_index = if older {
-                    self.prompt_history.len().min(*history_index + 1)
+                *history_steps_back = if older {
+                    self.prompt_history.len().min(*history_steps_back + 1)
                 } else {
-                    history_index.saturating_sub(1)
+                    history_steps_back.saturating_sub(1)
                 };
-                let earlier = self.prompt_history.get(self.prompt_history.len() - *history_index);
+                let earlier = self.prompt_history.get(self.prompt_history.len() - *history_steps_back);
                 (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
             }
             Command::Edit(request) => {
                 line.handle(request);
-                (*hint, *history_index) = (None, 0);
+                (*hint, *history_steps_back) = (None, 0);
                 self.prompt_search.start(line.value(), &browser.ctx);
             }
             _ => {}

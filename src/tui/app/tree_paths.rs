@@ -57,19 +57,19 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
     let (dir, start) = split_partial_path(path);
     let dir_node = tree.find(&make_absolute(tree, from, dir)).into_iter().next()?;
     let found = tree.complete(&dir_node, &start, MAX_LISTED_COMPLETIONS);
-    let mut out = dir.to_owned();
+    let mut text = dir.to_owned();
     match found.first_matches.as_slice() {
         [] => return None,
         [(name, is_directory)] => {
-            out.push_str(&quote(name));
-            out.extend(is_directory.then_some('/'));
+            text.push_str(&quote(name));
+            text.extend(is_directory.then_some('/'));
         }
         // An open quote would have to be closed at once, so the common prefix stays without one.
-        _ => out.push_str(&found.common_prefix),
+        _ => text.push_str(&found.common_prefix),
     }
     let mut names: Vec<String> = found.first_matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
     if found.total > names.len() {
         names.push(format!("… {} in all", Thousands(found.total as u64)));
     }
-    Some(Completion { text: out, candidates_hint: (found.total > 1).then(|| names.join("  ")) })
+    Some(Completion { text, candidates_hint: (found.total > 1).then(|| names.join("  ")) })
 }

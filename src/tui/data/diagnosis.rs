@@ -42,9 +42,9 @@ impl DiagnosisSummary {
         options.audit_options.overrides.is_past_state = !ctx.log_position.is_end;
         let assessment = assess(ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end), &options, progress)?;
         let incomplete = IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
-        let is_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
+        let is_cluster_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
         let not_seen = evidence_gaps_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
-        let hints = is_stopped
+        let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()
             .chain(not_seen);
@@ -54,7 +54,7 @@ impl DiagnosisSummary {
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
             next_step: assessment.next_step().unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
-            is_cluster_stopped: is_stopped,
+            is_cluster_stopped,
         })
     }
 

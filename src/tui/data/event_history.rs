@@ -57,8 +57,8 @@ impl EventHistory {
         let log = Arc::new(longest.unwrap_or_else(|_| own.with_cutoff(None)));
         let options = HistoryOptions { reveals_secrets: secrets == Secrets::Revealed, ..HistoryOptions::default() };
         let history = ClusterHistory::replay(&log, &options, progress)?;
-        let mut times: Vec<i64> = history.expanded_events().iter().map(|event| event.start.time.0).collect();
-        times.sort_unstable();
+        let mut event_times_ms: Vec<i64> = history.expanded_events().iter().map(|event| event.start.time.0).collect();
+        event_times_ms.sort_unstable();
         let mut rows = Vec::new();
         history.events.iter().for_each(|event| append_event_rows(event, 0, &mut rows));
         let lane_broker_ids = history.intervals.iter().filter_map(|interval| match interval.kind {
@@ -68,7 +68,7 @@ impl EventHistory {
         let lane_broker_ids = lane_broker_ids.collect();
         Some(Self {
             rows,
-            event_times_ms: times,
+            event_times_ms,
             lane_broker_ids,
             intervals: history.intervals,
             offline_counts: history.offline_counts,
@@ -95,8 +95,8 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         object_selector: None,
         object_kind,
     };
-    let (unfolded_text, object_selector) = (Some(event.title()), event.selector_text());
-    rows.push(EventRow { status, event_title: unfolded_text, object_selector, ..plain_row(depth, 0, event.summary()) });
+    let (event_title, object_selector) = (Some(event.title()), event.selector_text());
+    rows.push(EventRow { status, event_title, object_selector, ..plain_row(depth, 0, event.summary()) });
     // The details of a topic's event repeat its children.
     for detail in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
         rows.push(plain_row(depth + 1, rows.len() + 1, detail));

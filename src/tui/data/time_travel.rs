@@ -118,9 +118,9 @@ impl TimeTravel {
             take_if_finished(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
         self.pending_moves.clear();
         match &update {
-            StateUpdate::Changed { loaded, range_after_log_replaced: replaced_log_range } => {
-                (self.log_position, self.offset_range) =
-                    (loaded.log_position.clone(), replaced_log_range.unwrap_or(self.offset_range))
+            StateUpdate::Changed { loaded, range_after_log_replaced } => {
+                self.log_position = loaded.log_position.clone();
+                self.offset_range = range_after_log_replaced.unwrap_or(self.offset_range);
             }
             // What changed last stays on the bar.
             StateUpdate::NoOpsOnly(_, log_position) => {

@@ -75,16 +75,16 @@ impl HexView {
             return None;
         }
         let parts = record_fields(&batch, &found, secrets == Secrets::Revealed);
-        let start = record_ref.position().0;
-        let mut bytes: Vec<Option<u8>> = batch.record_bytes(&found).iter().copied().map(Some).collect();
+        let record_position = record_ref.position().0;
+        let mut masked_bytes: Vec<Option<u8>> = batch.record_bytes(&found).iter().copied().map(Some).collect();
         // Start at the payload, not the frame.
         let first = parts.iter().position(|part| part.field_path.starts_with("data.")).unwrap_or(0);
         let mut fields = Vec::with_capacity(parts.len());
         for part in parts {
-            let from = usize::try_from(part.position.saturating_sub(start)).unwrap_or(usize::MAX);
+            let from = usize::try_from(part.position.saturating_sub(record_position)).unwrap_or(usize::MAX);
             let span = from..from.saturating_add(part.length);
             let is_secret = part.unredacted_bytes.is_none();
-            if is_secret && let Some(bytes) = bytes.get_mut(span.clone()) {
+            if is_secret && let Some(bytes) = masked_bytes.get_mut(span.clone()) {
                 bytes.fill(None);
             }
 
@@ -95,12 +95,12 @@ impl HexView {
                 has_children: part.has_children,
             });
         }
-        let length = counted(bytes.len() as u64, "byte", "bytes");
+        let length = counted(masked_bytes.len() as u64, "byte", "bytes");
         let file = escape(&file_name(&batch.file.path)).into_owned();
         let inside =
             batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
-        let location_text = format!("{length} at byte {start}{} of {file}", inside.unwrap_or_default());
-        let mut view = Self { location_text, record_position: start, masked_bytes: bytes, fields, ..Self::default() };
+        let location_text = format!("{length} at byte {record_position}{} of {file}", inside.unwrap_or_default());
+        let mut view = Self { location_text, record_position, masked_bytes, fields, ..Self::default() };
         view.field_cursor.resize(view.fields.len(), 0);
         view.field_cursor.select_at_top(first);
         view.select_field(first);
@@ -137,15 +137,15 @@ impl HexView {
 
     /// A click on a field or on a byte.
     pub(super) fn click(&mut self, (column, line): (usize, usize)) {
-        let Self { bytes_per_line, field_lines: fields, .. } = *self;
-        if (1..=fields).contains(&line) && self.field_cursor.try_select_screen_line(line - 1) {
+        let Self { bytes_per_line, field_lines, .. } = *self;
+        if (1..=field_lines).contains(&line) && self.field_cursor.try_select_screen_line(line - 1) {
             self.select_field(self.field_cursor.cursor());
         }
         let byte = column
             .checked_sub(self.position_digits() + COLUMN_GAP)
             .map(|x| x / 3)
             .filter(|byte| *byte < bytes_per_line);
-        if let (Some(byte), Some(row)) = (byte, line.checked_sub(fields + 2)) {
+        if let (Some(byte), Some(row)) = (byte, line.checked_sub(field_lines + 2)) {
             self.select_byte((self.top_byte_line + row) * bytes_per_line + byte);
         }
     }
@@ -172,20 +172,20 @@ impl HexView {
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let Self { bytes_per_line, byte_lines: rows, field_lines: fields, .. } = *self;
+        let Self { bytes_per_line, byte_lines: rows, field_lines, .. } = *self;
         canvas.line_writer(0).write(&self.location_text, theme::DIM);
         self.draw_fields(canvas);
         let span = self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
         let (length, from) =
             (counted(span.len() as u64, "byte", "bytes"), self.record_position.saturating_add(span.start as u64));
-        let mut writer = canvas.line_writer(fields + 1);
+        let mut writer = canvas.line_writer(field_lines + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
         writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);
         let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
         for (row, bytes) in self.masked_bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows) {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
-            let mut writer = canvas.line_writer(fields + 2 + row - self.top_byte_line);
+            let mut writer = canvas.line_writer(field_lines + 2 + row - self.top_byte_line);
             writer.write(
                 &format!("{:>1$}  ", self.record_position + indexes.start as u64, self.position_digits()),
                 theme::DIM,

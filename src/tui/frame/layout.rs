@@ -82,12 +82,12 @@ impl Layout {
             return None;
         }
         let tabs = u16::from(height >= MIN_HEIGHT_FOR_TABS);
-        let time = if request.has_time_bar { 1 + tabs } else { 0 };
+        let time_bar = if request.has_time_bar { 1 + tabs } else { 0 };
         let banner =
             if request.are_details_expanded { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
-        let body = height - 2 - tabs - time - banner;
-        let [header, tabs, banner, body, time, keys] =
-            [1, tabs, banner, body, time, 1].map(take_rows(Rect::new(0, 0, width, height)));
+        let body = height - 2 - tabs - time_bar - banner;
+        let [header, tabs, banner, body, time_bar, footer] =
+            [1, tabs, banner, body, time_bar, 1].map(take_rows(Rect::new(0, 0, width, height)));
         let wanted = request.panel_lines.iter().enumerate().map(|(index, lines)| match lines {
             0 if index == request.active_panel => bordered_height(1),
             0 if !request.is_overview => 1,
@@ -106,7 +106,7 @@ impl Layout {
             allocate_heights(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
             &filler_heights,
         );
-        Some(Self { header, tabs, banner, body, panels, detail, filler_panels, time_bar: time, footer: keys })
+        Some(Self { header, tabs, banner, body, panels, detail, filler_panels, time_bar, footer })
     }
 }
 
@@ -128,7 +128,7 @@ fn bordered_height(lines: usize) -> u16 {
 fn split_body(body: Rect, panels_height: u16, fillers_height: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
     let details = bordered_height(request.detail_lines);
     let is_beside =
-        matches!(request.detail_placement, DetailPlacement::Beside { min_width: from, .. } if body.width >= from);
+        matches!(request.detail_placement, DetailPlacement::Beside { min_width, .. } if body.width >= min_width);
     let spare =
         body.height.saturating_sub(if is_beside { panels_height.max(details) } else { panels_height + details });
     let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded { 0 } else { spare.min(fillers_height) };
@@ -136,9 +136,9 @@ fn split_body(body: Rect, panels_height: u16, fillers_height: u16, request: &Lay
     let [body, spare] = [height, spare].map(take_rows(body));
     let panels = match request.detail_placement {
         _ if request.is_overview => height * u16::from(!request.are_details_expanded),
-        DetailPlacement::Beside { width_percent: percent, .. } if is_beside => {
+        DetailPlacement::Beside { width_percent, .. } if is_beside => {
             let [panels, detail] =
-                Split::horizontal([Constraint::Fill(1), Constraint::Percentage(percent)]).areas(body);
+                Split::horizontal([Constraint::Fill(1), Constraint::Percentage(width_percent)]).areas(body);
             return (panels, detail, spare);
         }
         _ if request.are_details_expanded && height < 3 * MIN_PANEL_HEIGHT => 0,

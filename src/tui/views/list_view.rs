@@ -45,9 +45,9 @@ impl ListRow {
 
     /// Adds details under a title; `node` is the object that they are about, if it exists.
     pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
-        let object_path = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
+        let path_or_selector = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
         let record = node.and_then(|(node, ctx)| ctx.tree().origin_record(node));
-        let details = Arc::new(CustomDetails { title: title.into(), path_or_selector: object_path, record, page });
+        let details = Arc::new(CustomDetails { title: title.into(), path_or_selector, record, page });
         Self { detail_subject: Some(Selection::Custom(details)), ..self }
     }
 

@@ -86,11 +86,11 @@ impl DumpLogFormatter {
         let read = crate::record::read_control_with_spans(key, value, &mut ());
         let name = match read.map(|parsed| (parsed.type_id, parsed.record)) {
             Err(fault) => return self.report_bad_control_record(&fault, out),
-            Ok((_, ControlRecord::Abort { coordinator_epoch: n })) => {
-                return out.push_str(&format!(" endTxnMarker: ABORT coordinatorEpoch: {n}\n"));
+            Ok((_, ControlRecord::Abort { coordinator_epoch })) => {
+                return out.push_str(&format!(" endTxnMarker: ABORT coordinatorEpoch: {coordinator_epoch}\n"));
             }
-            Ok((_, ControlRecord::Commit { coordinator_epoch: n })) => {
-                return out.push_str(&format!(" endTxnMarker: COMMIT coordinatorEpoch: {n}\n"));
+            Ok((_, ControlRecord::Commit { coordinator_epoch })) => {
+                return out.push_str(&format!(" endTxnMarker: COMMIT coordinatorEpoch: {coordinator_epoch}\n"));
             }
             Ok((type_id, ControlRecord::Unknown { .. })) => {
                 return out.push_str(&format!(" controlType: UNKNOWN({type_id})\n"));
@@ -150,8 +150,8 @@ impl RecordFormatter for DumpLogFormatter {
         match (named_offset, file.kind) {
             (Some(base), _) => out.push_str(&format!("Log starting offset: {base}\n")),
             (None, FileKind::Segment { base_offset: base }) => out.push_str(&format!("Log starting offset: {base}\n")),
-            (None, FileKind::Snapshot { snapshot_end: end, epoch }) => {
-                out.push_str(&format!("Snapshot end offset: {end}, epoch: {epoch}\n"));
+            (None, FileKind::Snapshot { snapshot_end, epoch }) => {
+                out.push_str(&format!("Snapshot end offset: {snapshot_end}, epoch: {epoch}\n"));
             }
             (None, FileKind::Bootstrap | FileKind::SnapshotWithoutId { .. }) => {
                 self.note_dump_log_crash("a snapshot whose name has no end offset", out);

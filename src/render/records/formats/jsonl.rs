@@ -314,8 +314,8 @@ impl RecordJson<'_, '_, '_> {
         }
         match dynamic::decode(Schemas::builtin(), self.context.record.value.unwrap_or_default()) {
             Ok(record) => {
-                let hide = redaction::redactor(self.reveal, record.frame.api_key);
-                JsonWriter { is_lossless: true, redact: hide }.write_fields(&record.data, out.add(",\"data\":"));
+                let redact = redaction::redactor(self.reveal, record.frame.api_key);
+                JsonWriter { is_lossless: true, redact }.write_fields(&record.data, out.add(",\"data\":"));
                 write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
                 if !matches!(content, D::Builtin(parsed) if parsed.unknown_tag_count == 0) {
                     write_unknown_tags(&record.data, self.redacts_unparsed_bytes(), out);

@@ -183,9 +183,9 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         has_printed_header: &mut bool,
     ) -> io::Result<()> {
         let context = &self.context;
-        let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count: shown, .. }| {
+        let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count, .. }| {
             self.summary.defects.extend(defects);
-            self.summary.shown_count += shown;
+            self.summary.shown_count += shown_count;
             for part in parts {
                 if !std::mem::replace(has_printed_header, true) {
                     printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;

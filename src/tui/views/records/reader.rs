@@ -56,8 +56,8 @@ pub(super) struct RecordPosition {
 
 impl RecordPosition {
     /// Before the first record of a batch.
-    pub(super) fn batch_start(batch: usize) -> Self {
-        Self { batch_index: batch, record_index: 0 }
+    pub(super) fn batch_start(batch_index: usize) -> Self {
+        Self { batch_index, record_index: 0 }
     }
 
     /// The position after this record.
@@ -69,8 +69,8 @@ impl RecordPosition {
     pub(super) fn find(log: &Log, record_ref: RecordRef) -> Option<Self> {
         let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
-        let nth = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
-        Some(Self { batch_index: batch.index, record_index: nth })
+        let record_index = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
+        Some(Self { batch_index: batch.index, record_index })
     }
 }
 
@@ -127,12 +127,12 @@ pub(super) fn read_chunk(
         if remaining == 0 || began.elapsed() > MAX_CHUNK_READ_TIME {
             break;
         }
-        let index = if forward || position.record_index > 0 {
+        let batch_index = if forward || position.record_index > 0 {
             Some(position.batch_index)
         } else {
             position.batch_index.checked_sub(1)
         };
-        let Some((index, batch)) = index.and_then(|index| Some((index, log.batch(index)?))) else {
+        let Some((batch_index, batch)) = batch_index.and_then(|index| Some((index, log.batch(index)?))) else {
             resume_at = None;
             break;
         };
@@ -143,10 +143,9 @@ pub(super) fn read_chunk(
                 position.record_index == 0 || nth < position.record_index
             }
         };
-        let all = batch.records().enumerate();
-        let wanted = all.filter(|(nth, _)| inside(*nth));
-        let wanted = wanted.filter_map(|(nth, record)| {
-            let position = RecordPosition { batch_index: index, record_index: nth };
+        let wanted = batch.records().enumerate().filter(|(nth, _)| inside(*nth));
+        let wanted = wanted.filter_map(|(record_index, record)| {
+            let position = RecordPosition { batch_index, record_index };
             match record {
                 Ok(record) => filter
                     .accepts(log, names, &batch, &record)
@@ -160,14 +159,14 @@ pub(super) fn read_chunk(
             rows.extend(wanted.take(remaining));
             let is_full = rows.len() - before == remaining;
             let last = rows.last().filter(|_| is_full);
-            let after = RecordPosition::batch_start(index + 1);
+            let after = RecordPosition::batch_start(batch_index + 1);
             Some(last.map_or(after, |row| row.position.next()))
         } else {
             let found: Vec<RecordRow> = wanted.collect();
             let first = found.len().saturating_sub(remaining);
             rows.extend(found.iter().skip(first).rev());
             let earliest = found.get(first).filter(|_| first > 0);
-            Some(earliest.map_or(RecordPosition::batch_start(index), |row| row.position))
+            Some(earliest.map_or(RecordPosition::batch_start(batch_index), |row| row.position))
         };
         progress.advance(1).then_some(())?;
     }

@@ -65,19 +65,19 @@ impl TableView {
                     progress.set_total(range.len());
                     select(table, range.clone(), filters, &advance)
                 };
-                let mut selected = if filters.is_empty() { None } else { Some(run(&filters)?) };
-                let unfiltered_count = selected.as_ref().map_or(range.len(), Vec::len);
+                let mut matching_rows = if filters.is_empty() { None } else { Some(run(&filters)?) };
+                let unfiltered_count = matching_rows.as_ref().map_or(range.len(), Vec::len);
                 if let Some(typed) = typed {
                     filters.push(typed);
-                    selected = Some(run(&filters)?);
+                    matching_rows = Some(run(&filters)?);
                 }
                 if let Some(sorted) = sorted {
-                    let rows = selected.unwrap_or_else(|| range.clone().collect());
+                    let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
                     progress.set_total(rows.len());
-                    selected = Some(sort(table, rows, &[sorted], &advance)?);
+                    matching_rows = Some(sort(table, rows, &[sorted], &advance)?);
                 }
                 let owned_table = owned_table.clone();
-                Some(QueryResult { owned_table, searched_range: range, matching_rows: selected, unfiltered_count })
+                Some(QueryResult { owned_table, searched_range: range, matching_rows, unfiltered_count })
             })
         });
     }
@@ -102,15 +102,13 @@ impl TableView {
 
     /// The selection to restore in another state.
     pub(super) fn selection_to_restore(&self, ctx: &Context) -> Option<SavedSelection> {
-        let index = self.list.cursor();
-        let pending = self.saved_selection.as_ref().filter(|saved| saved.fallback_line == index);
+        let fallback_line = self.list.cursor();
+        let pending = self.saved_selection.as_ref().filter(|saved| saved.fallback_line == fallback_line);
         if pending.is_some() || self.result.is_none() {
             return self.saved_selection.clone();
         }
         let tree = Tree::new(self.result.as_ref()?.owned_table.borrow_owner(), ctx.secrets);
-        Some(SavedSelection {
-            path: tree.path(&tree.node_for_object(self.object_id_at_line(index)?)),
-            fallback_line: index,
-        })
+        let path = tree.path(&tree.node_for_object(self.object_id_at_line(fallback_line)?));
+        Some(SavedSelection { path, fallback_line })
     }
 }

@@ -44,8 +44,8 @@ impl TimeWindow {
         let full_length = last.millis_since(first).max(1);
         let length_ms = (full_length >> zoom_level).max(1);
         let latest = first.time.0.saturating_add(full_length - length_ms);
-        let start = center_ms.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
-        Self { start_ms: start, length_ms, column_count: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
+        let start_ms = center_ms.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
+        Self { start_ms, length_ms, column_count: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
     }
 
     pub(super) fn contains(self, time: i64) -> bool {
@@ -142,8 +142,8 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor_ms: Option<
             Lane::OutOfSync => {
                 let mut peaks = vec![0; window.column_count];
                 for (interval, columns) in &visible {
-                    if let IntervalKind::OutOfSync { peak_partition_count: peak } = interval.kind {
-                        raise_cells_to_at_least(&mut peaks, columns, peak);
+                    if let IntervalKind::OutOfSync { peak_partition_count } = interval.kind {
+                        raise_cells_to_at_least(&mut peaks, columns, peak_partition_count);
                     }
                 }
                 draw_counts("out of sync", &peaks, theme::WARNING, &unknown, line, canvas);
