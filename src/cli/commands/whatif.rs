@@ -24,7 +24,8 @@ use std::path::PathBuf;
 /// so list a rack's controllers too. For the loss of a metadata.log.dir, give the whole node.
 ///
 /// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions would lose records
-/// or their last leader, too few replicas would be in sync, or the quorum would lose its majority.
+/// or their last leader, too few replicas would be in sync, or the quorum would lose its majority. If `audit` finds an
+/// error, a warning comes before the answer.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -142,6 +143,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
     let audit = rule_runner::audit_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
+    super::check::warn_of_audit_errors(&args.path, global)?;
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {

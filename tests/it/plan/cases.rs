@@ -263,3 +263,17 @@ fn verify_fails_on_a_config_that_stops_every_start() {
     let status = |drill: Drill, node| kraftlens(["verify", arg(&drill.path(node))]).status;
     assert_eq!((status(Drill::new("config-lockout"), "node-2"), status(Drill::healthy(), "broker-4")), (1, 0));
 }
+
+/// Kafka would accept the upgrade, and the other brokers would take over. But no broker would come back.
+#[test]
+fn predictions_warn_of_an_error_that_audit_finds() {
+    for (drill, warns) in [(Drill::new("config-lockout"), true), (Drill::healthy(), false)] {
+        let root = arg(drill.root());
+        for command in [&["whatif", root][..], &["preflight", root, "4.4"]] {
+            let (text, json) = (kraftlens(command), kraftlens([command, &["-o", "json"]].concat()));
+            let audit = format!("kraftlens audit {root}");
+            let first_line = text.out.lines().next().unwrap();
+            assert_eq!((first_line.contains(&audit), json.err.contains(&audit)), (warns, warns), "{command:?}");
+        }
+    }
+}

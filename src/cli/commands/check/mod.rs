@@ -8,6 +8,7 @@ mod text;
 pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
+use crate::base::problem::Severity;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
@@ -115,6 +116,17 @@ pub(crate) fn assess_paths(
             Plan { safety: Safety::DependsOnAbsentVoters, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties: configs })
+}
+
+/// Warns if `audit` finds an error. A prediction from the metadata alone takes for granted that the nodes can restart.
+pub(crate) fn warn_of_audit_errors(path: &Path, global: &GlobalArgs) -> Result<(), Failure> {
+    for assessment in assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), global)?.clusters {
+        if assessment.diagnosis.worst_severity() == Some(Severity::Error) {
+            let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
+            global.warnings.push_unique(format!("`{audit}` finds an error: {}", assessment.headline()));
+        }
+    }
+    Ok(())
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
