@@ -157,6 +157,16 @@ impl GlobalArgs {
         self.notes.push_unique(message);
     }
 
+    /// For another thread, so that the order of the messages does not depend on which thread is faster.
+    pub(crate) fn with_own_queues(self) -> Self {
+        Self { notes: MessageQueue::default(), warnings: MessageQueue::default(), ..self }
+    }
+
+    pub(crate) fn take_messages_from(&self, other: &Self) {
+        other.notes.take_new().into_iter().for_each(|note| self.notes.push_unique(note));
+        other.warnings.take_new().into_iter().for_each(|warning| self.warnings.push_unique(warning));
+    }
+
     /// Prints the pending notes and warnings about how the inputs were read.
     pub(crate) fn print_queued_messages(&self, err: &mut dyn Write) {
         for note in self.notes.take_new().into_iter().chain(self.warnings.take_new()) {

@@ -398,3 +398,14 @@ fn first_report_of_static_configs_is_one_row() {
     assert_eq!(since_morning.out.lines().filter(|line| line.starts_with('+')).count(), 1, "{}", since_morning.out);
     assert!(has_facts(&since_noon.out, &["num.io.threads", "8 -> 2"]), "{}", since_noon.out);
 }
+
+#[test]
+fn notes_follow_the_order_of_the_paths() {
+    let drills = [crate::recover::Drill::healthy(), crate::recover::Drill::new("config-lockout")];
+    let [one, other] = drills.each_ref().map(|drill| drill.root().to_str().unwrap());
+    for (first, second) in [(one, other), (other, one)] {
+        // Each path has several copies, and a note says which is read.
+        let notes = kraftlens(["diff", first, second]).err;
+        assert!(notes.find(first).unwrap() < notes.find(second).unwrap(), "{notes}");
+    }
+}

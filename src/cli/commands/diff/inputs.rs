@@ -80,12 +80,13 @@ impl<'a> DiffInputs<'a> {
         let resolve = |when: Option<MomentSpec>, path| {
             Ok::<_, Failure>(global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?))
         };
-        let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?);
+        let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?.with_own_queues());
         let (before, after) = std::thread::scope(|scope| {
             let after = scope.spawn(|| to.read_state(second));
             // The thread has already printed its panic.
             (from.read_state(first), after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
         });
+        global.take_messages_from(&to);
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
             (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
