@@ -32,13 +32,13 @@ impl Outcome {
     }
 
     /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
-    pub(crate) fn from_verdict(defects: &Defects, negative: bool) -> Self {
-        let is_unanswered = defects.has_damage_errors() && !negative;
-        Self { is_negative_verdict: negative, has_failed: is_unanswered, ..Self::new(defects) }
+    pub(crate) fn from_verdict(defects: &Defects, is_negative_verdict: bool) -> Self {
+        let has_failed = defects.has_damage_errors() && !is_negative_verdict;
+        Self { is_negative_verdict, has_failed, ..Self::new(defects) }
     }
 
-    pub(crate) fn failed_if(is_unanswered: bool) -> Self {
-        Self { has_failed: is_unanswered, ..Self::default() }
+    pub(crate) fn failed_if(has_failed: bool) -> Self {
+        Self { has_failed, ..Self::default() }
     }
 }
 

@@ -24,11 +24,11 @@ impl FollowSession {
             return Err(usage_error("--as-kafka simulates a restart and cannot be used with --follow"));
         }
         let options = LogOptions { base, ..global.log_options() };
-        let followed = LiveState::new(&global.path_of_best_copy(path)?, options)?;
+        let live_state = LiveState::new(&global.path_of_best_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
         set_flag_on_signal(SIGINT, &interrupted)?;
         set_flag_on_signal(SIGTERM, &interrupted)?;
-        Ok(Self { live_state: followed, interrupted })
+        Ok(Self { live_state, interrupted })
     }
 
     /// Waits for new records; None when it is time to stop.

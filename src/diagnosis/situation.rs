@@ -114,13 +114,9 @@ impl Situation {
         if log.dir().is_none() || log.segments().is_empty() {
             return Self::SingleFile { last };
         }
-        let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
-        Self::Running {
-            last,
-            brokers_up: brokers,
-            stopped_cleanly: NodeExit::detect(log) == NodeExit::CleanlyStopped,
-            has_later_records: log.has_records_past_cutoff(),
-        }
+        let brokers_up = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
+        let stopped_cleanly = NodeExit::detect(log) == NodeExit::CleanlyStopped;
+        Self::Running { last, brokers_up, stopped_cleanly, has_later_records: log.has_records_past_cutoff() }
     }
 
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
@@ -184,9 +180,9 @@ impl Situation {
             Self::Running { last, brokers_up: 0, has_later_records: true, .. } => {
                 format!("No broker was up {}.", format_date_and_time(last))
             }
-            Self::Running { last, brokers_up: brokers, stopped_cleanly: closed, has_later_records } => {
-                let were = counted(brokers, "broker was", "brokers were");
-                let when = match (has_later_records, closed) {
+            Self::Running { last, brokers_up, stopped_cleanly, has_later_records } => {
+                let were = counted(brokers_up, "broker was", "brokers were");
+                let when = match (has_later_records, stopped_cleanly) {
                     (true, _) => "",
                     (_, true) => "when this node was stopped ",
                     _ => "when this node was copied or killed ",

@@ -120,8 +120,8 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    fn describer(&self, reveal: bool) -> Describer<'a> {
+    fn describer(&self, reveals_secrets: bool) -> Describer<'a> {
         let ImagePair { before, after } = self.images;
-        Describer { before, after, reveals_secrets: reveal, is_cross_cluster: self.selection.is_cross_cluster }
+        Describer { before, after, reveals_secrets, is_cross_cluster: self.selection.is_cross_cluster }
     }
 }

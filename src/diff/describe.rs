@@ -360,9 +360,9 @@ pub(super) fn format_subject(kind: Kind, name: &str) -> String {
 }
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
-pub(crate) fn describe_as_sentence(difference: &Difference, image: &Image, reveal: bool) -> String {
-    let message = Describer { before: image, after: image, reveals_secrets: reveal, is_cross_cluster: false }
-        .describe_non_topic(difference);
+pub(crate) fn describe_as_sentence(difference: &Difference, image: &Image, reveals_secrets: bool) -> String {
+    let describer = Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
+    let message = describer.describe_non_topic(difference);
     let subject = format_subject(difference.kind(), &object_name(difference));
     match (difference.kind(), difference.action) {
         (Kind::Acl, Action::Removed) => format!("ACL removed: {message}"),

@@ -12,13 +12,13 @@ pub(crate) struct CodeHelp {
     pub multi_controller_advice: &'static str,
 }
 
-const fn help(meaning: &'static str, kafka: &'static str, advice: &'static str) -> CodeHelp {
-    CodeHelp { meaning, kafka_behavior: kafka, advice, multi_controller_advice: "" }
+const fn help(meaning: &'static str, kafka_behavior: &'static str, advice: &'static str) -> CodeHelp {
+    CodeHelp { meaning, kafka_behavior, advice, multi_controller_advice: "" }
 }
 
 impl CodeHelp {
-    const fn multi_controller_advice(self, quorum_advice: &'static str) -> Self {
-        Self { multi_controller_advice: quorum_advice, ..self }
+    const fn multi_controller_advice(self, multi_controller_advice: &'static str) -> Self {
+        Self { multi_controller_advice, ..self }
     }
 }
 

@@ -20,12 +20,12 @@ pub(crate) struct TerminalProgress<'a> {
 }
 
 impl<'a> TerminalProgress<'a> {
-    pub(crate) fn new(message: &'static str, stop: &'a AtomicBool) -> Self {
+    pub(crate) fn new(message: &'static str, is_cancelled: &'a AtomicBool) -> Self {
         let template = "{msg} {wide_bar} {bytes} of {total_bytes}, {eta} left";
         Self {
             message,
             template,
-            is_cancelled: stop,
+            is_cancelled,
             started: Instant::now(),
             bar: OnceCell::new(),
             done_and_total: Cell::default(),
@@ -33,10 +33,10 @@ impl<'a> TerminalProgress<'a> {
     }
 
     /// Counts the rows of a table in place of bytes.
-    pub(crate) fn for_table_rows(table: &'static str, stop: &'a AtomicBool) -> Self {
+    pub(crate) fn for_table_rows(table: &'static str, is_cancelled: &'a AtomicBool) -> Self {
         Self {
             template: "writing {msg} {wide_bar} {human_pos} of {human_len} rows, {eta} left",
-            ..Self::new(table, stop)
+            ..Self::new(table, is_cancelled)
         }
     }
 }

@@ -183,8 +183,8 @@ fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
     if let Some((kind, affected)) =
         kind.filter(|kind| cause.find_consequence(*kind).is_none()).zip(symptom.affected.as_ref())
     {
-        let first = affected.first_objects.first().map(|object| object.name.clone());
-        cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition: first });
+        let first_partition = affected.first_objects.first().map(|object| object.name.clone());
+        cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition });
     }
 }
 

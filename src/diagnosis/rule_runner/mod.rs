@@ -253,7 +253,7 @@ impl Observer for LogRuleObserver {
         for (rule, kept) in &mut self.by_rule {
             match rule.check {
                 Check::Log { should_keep, .. } if !should_keep(change) => {}
-                Check::Log { max_changes: limit, .. } if kept.changes.len() < limit => {
+                Check::Log { max_changes, .. } if kept.changes.len() < max_changes => {
                     kept.changes.push((record, change.clone()))
                 }
                 _ => kept.omitted_count += 1,

@@ -114,12 +114,12 @@ const fn partition_rules_and_total<const N: usize>() -> ([(&'static Rule, Predic
 
 #[inline(never)]
 fn report_violation(partition: &PartitionContext<'_>, violations: &mut Violations<'_>) {
-    let Check::Partitions { describe, consequences: categories, .. } = violations.rule.check else { return };
+    let Check::Partitions { describe, consequences, .. } = violations.rule.check else { return };
     let is_new = violations.add_lazy(|| {
         let (record, detail) = describe(partition);
         (Id::Partition(partition.topic.id(), partition.state.id()), Some(record), detail)
     });
-    for (kind, _) in categories.iter().filter(|(_, holds)| is_new && holds(partition)) {
+    for (kind, _) in consequences.iter().filter(|(_, holds)| is_new && holds(partition)) {
         violations.increment_consequence(*kind, 1);
     }
 }

@@ -55,12 +55,12 @@ pub(super) struct RiskAssessor<'a> {
 }
 
 impl<'a> RiskAssessor<'a> {
-    /// With `by_name` the states are of different clusters, where topics with the same name correspond.
-    pub(super) fn new(before: &'a State, after: &'a State, by_name: bool) -> Self {
+    /// With `is_cross_cluster` the states are of different clusters, where topics with the same name correspond.
+    pub(super) fn new(before: &'a State, after: &'a State, is_cross_cluster: bool) -> Self {
         Self {
             before: before.image(),
             after: after.image(),
-            is_cross_cluster: by_name,
+            is_cross_cluster,
             derived_before: DerivedState::new(before),
             derived_after: DerivedState::new(after),
         }

@@ -94,14 +94,14 @@ impl Voters {
 impl Cluster {
     /// Compares the logs of a cluster's nodes, of which there must be at least one.
     pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
-        let (histories, unconnected) = split_lineages(&nodes);
-        let history = |nodes| LogLineage { nodes, committed_below: Offset(0), commit_proof: None };
-        let histories = histories.into_iter().map(history).collect();
+        let (lineages, non_overlapping_pairs) = split_lineages(&nodes);
+        let lineage = |nodes| LogLineage { nodes, committed_below: Offset(0), commit_proof: None };
+        let lineages = lineages.into_iter().map(lineage).collect();
         let mut cluster = Self {
             nodes,
-            lineages: histories,
+            lineages,
             forks: Vec::new(),
-            non_overlapping_pairs: unconnected,
+            non_overlapping_pairs,
             damaged_headers: BTreeMap::new(),
             best_node_index: 0,
         };
@@ -112,12 +112,12 @@ impl Cluster {
         let headers =
             cluster.node_indexes().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
         cluster.damaged_headers = headers.collect();
-        let pairs = cluster.lineages.iter().map(|history| &history.nodes).tuple_combinations();
+        let pairs = cluster.lineages.iter().map(|lineage| &lineage.nodes).tuple_combinations();
         cluster.forks = pairs.filter_map(|(left, right)| find_fork(&cluster.nodes, left, right)).collect();
         for index in 0..cluster.lineages.len() {
             if let Some((end, proof)) = cluster.find_commit_point(&cluster.lineages[index]) {
-                let history = &mut cluster.lineages[index];
-                (history.committed_below, history.commit_proof) = (end, Some(proof));
+                let lineage = &mut cluster.lineages[index];
+                (lineage.committed_below, lineage.commit_proof) = (end, Some(proof));
             }
         }
         cluster.best_node_index = cluster.choose_best_copy();

@@ -18,8 +18,8 @@ pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
         let neighbor =
             |step| batch.index.checked_add_signed(step).filter(|index| batch.file.batch_indexes.contains(index));
         let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
-        let FileKind::Segment { base_offset: base } = batch.file.kind else { return None };
-        let offset = before.map_or(base, |before| before.header.next_offset());
+        let FileKind::Segment { base_offset } = batch.file.kind else { return None };
+        let offset = before.map_or(base_offset, |before| before.header.next_offset());
         let is_same =
             |a: &Batch<'_>, b: &Batch<'_>| a.bytes().get(BYTES_OUTSIDE_CRC..) == b.bytes().get(BYTES_OUTSIDE_CRC..);
         // If the log continued from the wrong header, the histories really differ.

@@ -97,8 +97,8 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
     let shared = overlap(&left_node.log, &right_node.log);
     let difference = shared.first_difference?;
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
-    let fork = |kind, rejected, reasons| {
-        Some(Fork { newest_per_side: nodes, offset, last_common, kind, node_to_discard: rejected, reasons })
+    let fork = |kind, node_to_discard, reasons| {
+        Some(Fork { newest_per_side: nodes, offset, last_common, kind, node_to_discard, reasons })
     };
     match side_that_ended_first(left_node, right_node, &difference) {
         Some(old) if is_sole_voter_rollback(left_node, right_node, &difference) => {

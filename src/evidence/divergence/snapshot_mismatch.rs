@@ -33,11 +33,11 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     for (index, node) in cluster.nodes.iter().enumerate() {
         for path in node.log.snapshot_paths() {
             // format writes the 0-0 snapshot independently on each node.
-            if let Some(FileKind::Snapshot { snapshot_end: end, epoch }) = FileKind::from_finished_snapshot_path(path)
-                && end > Offset(0)
+            if let Some(FileKind::Snapshot { snapshot_end, epoch }) = FileKind::from_finished_snapshot_path(path)
+                && snapshot_end > Offset(0)
             {
                 let history = cluster.lineage_of(index).nodes[0];
-                by_id.entry((history, end, epoch)).or_default().push((index, Arc::clone(path)));
+                by_id.entry((history, snapshot_end, epoch)).or_default().push((index, Arc::clone(path)));
             }
         }
     }

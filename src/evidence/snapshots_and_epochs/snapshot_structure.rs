@@ -27,8 +27,9 @@ pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut D
 // Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that offset, or that is not
 // on a batch boundary.
 pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
-    let FileKind::Snapshot { snapshot_end: end, epoch } = file.kind else { return };
-    let Some(batch) = log.trusted_batch_at(end.plus(-1)).filter(|_| !file.kind.is_bootstrap()) else { return };
+    let FileKind::Snapshot { snapshot_end, epoch } = file.kind else { return };
+    let last_offset = snapshot_end.plus(-1);
+    let Some(batch) = log.trusted_batch_at(last_offset).filter(|_| !file.kind.is_bootstrap()) else { return };
     // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.file_batches(file).next_back());
@@ -38,8 +39,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     let found = batch.header.epoch;
     if found != epoch {
         let message = format!(
-            "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last offset {}",
-            end.plus(-1)
+            "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last offset {last_offset}"
         );
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.location(), message)
@@ -48,7 +48,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
                 .kafka_behavior("does not compare them; the newest name wins"),
         );
     }
-    let is_on_boundary = batch.header.next_offset() == end;
+    let is_on_boundary = batch.header.next_offset() == snapshot_end;
     let time = batch.header.max_timestamp;
     // A leader of Kafka 3.5 writes a slightly later time than its batch has.
     if let Some(header) = file.last_contained_time.filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
@@ -70,7 +70,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     let is_used = log.snapshot().is_some_and(|used| used.path == file.path);
     if !is_on_boundary && !is_used {
         let (from, to) = (batch.header.base_offset, batch.header.last_offset());
-        let message = format!("the snapshot ends at {end}, inside the batch of offsets {from} to {to}");
+        let message = format!("the snapshot ends at {snapshot_end}, inside the batch of offsets {from} to {to}");
         defects.push(
             Defect::new(Code::SnapshotInsideBatch, file.location(), message)
                 .conflicts_with(batch.location(), "the batch"),

@@ -71,12 +71,12 @@ impl Rfc3339 {
     /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and write! is ten times
     /// slower.
     pub(super) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
-        let CivilTime { year, month, day, millis_of_day: time } = CivilTime::from_timestamp(self.0);
+        let CivilTime { year, month, day, millis_of_day } = CivilTime::from_timestamp(self.0);
         if !(0..=9999).contains(&year) {
             return None;
         }
         *text = *b"0000-00-00T00:00:00.000Z";
-        let (ms, second) = (time % 1000, time / 1000);
+        let (ms, second) = (millis_of_day % 1000, millis_of_day / 1000);
         for (index, number) in [
             (0, year / 100),
             (2, year % 100),

@@ -88,13 +88,13 @@ pub(crate) struct AssessedClusters {
 /// Judges all paths together.
 pub(crate) fn assess_paths(
     paths: &[PathBuf],
-    server_properties: &[PathBuf],
+    properties_paths: &[PathBuf],
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
-    let configs = crate::cli::args::server_properties::read_all_server_properties(server_properties)?;
+    let server_properties = crate::cli::args::server_properties::read_all_server_properties(properties_paths)?;
     let Evidence { clusters, cluster_id_collisions, mut read_errors, non_kafka_path_errors } =
-        collect_evidence(paths, &configs, options, global)?;
+        collect_evidence(paths, &server_properties, options, global)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
@@ -115,7 +115,7 @@ pub(crate) fn assess_paths(
         assessment.plan =
             Plan { safety: Safety::DependsOnAbsentVoters, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
     }
-    Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties: configs })
+    Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
 }
 
 /// Warns if `audit` finds an error. A prediction from the metadata alone takes for granted that the nodes can restart.
@@ -206,17 +206,14 @@ impl CheckReport<'_> {
         let CheckRequest { command, fail_on, .. } = *self.request;
         let are_different_clusters =
             command == CheckCommand::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
-        let negative = are_different_clusters
+        let is_negative_verdict = are_different_clusters
             || self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
         let mut hidden = self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));
         let hides_damage =
             hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
-        Outcome {
-            is_negative_verdict: negative,
-            has_failed: !self.read_errors.is_empty() || hides_damage && !negative,
-            ..Outcome::default()
-        }
+        let has_failed = !self.read_errors.is_empty() || hides_damage && !is_negative_verdict;
+        Outcome { is_negative_verdict, has_failed, ..Outcome::default() }
     }
 }
 

@@ -102,11 +102,11 @@ impl<'a> DiffInputs<'a> {
         gaps.extend(before.describe_past_end("--from", from.at, 0));
         gaps.extend(after.describe_past_end("--to", to.at, MAX_TIME_PAST_END_MS));
         gaps.iter().for_each(|gap| global.queue_note(gap.clone()));
-        let by_name = args.by_name
+        let compares_by_name = args.by_name
             || (args.paths.len() == 2
                 && !always_compares_by_id
                 && are_different_clusters(before.state.image(), after.state.image()));
-        Ok(Self { before, after, compares_by_name: by_name, coverage_gaps: gaps })
+        Ok(Self { before, after, compares_by_name, coverage_gaps: gaps })
     }
 
     pub(super) fn is_damaged(&self) -> bool {

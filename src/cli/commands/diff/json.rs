@@ -44,7 +44,7 @@ struct Damage<'a> {
 
 impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
-        let DiffInputs { before, after, compares_by_name: by_name, coverage_gaps: gaps } = inputs;
+        let DiffInputs { before, after, compares_by_name, coverage_gaps: gaps } = inputs;
         let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
             damage_defects(&input.state).map(move |defect| Damage {
                 state,
@@ -56,7 +56,7 @@ impl<'a> DocumentHeader<'a> {
             })
         });
         let [before, after] = [before, after].map(|input| CopyIdentity::new(&input.state, input.path));
-        Self { before, after, by_name: *by_name, masked: inputs.is_masked(), damage: damage.collect(), gaps }
+        Self { before, after, by_name: *compares_by_name, masked: inputs.is_masked(), damage: damage.collect(), gaps }
     }
 }
 

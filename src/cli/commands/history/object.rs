@@ -211,7 +211,7 @@ impl<'a> EventPrinter<'a> {
             return Ok(());
         }
         let start = match log.snapshot().map(|file| file.kind) {
-            Some(FileKind::Snapshot { snapshot_end: end, epoch }) => format!("with snapshot {end}-{epoch}"),
+            Some(FileKind::Snapshot { snapshot_end, epoch }) => format!("with snapshot {snapshot_end}-{epoch}"),
             Some(_) => "with a snapshot".to_owned(),
             None if log.first_applied_offset().0 == 0 => return Ok(()),
             None => format!("at offset {}", log.first_applied_offset()),

@@ -207,8 +207,8 @@ impl IntervalRow {
         let (node, partitions) = match interval.kind {
             IntervalKind::QuorumLeader { id, .. } => (id.map(|id| id.0), None),
             IntervalKind::Broker { id, .. } => (Some(id), None),
-            IntervalKind::PartitionsOffline { partition_count: partitions, .. }
-            | IntervalKind::OutOfSync { peak_partition_count: partitions } => (None, Some(partitions)),
+            IntervalKind::PartitionsOffline { partition_count, .. } => (None, Some(partition_count)),
+            IntervalKind::OutOfSync { peak_partition_count } => (None, Some(peak_partition_count)),
             IntervalKind::NoQuorumLeader | IntervalKind::ClusterStateUnknown => (None, None),
         };
         Self {

@@ -28,10 +28,10 @@ const fn command(
     name: &'static str,
     is_prompt_only: bool,
     arg_count: RangeInclusive<usize>,
-    arguments: &'static str,
+    argument_syntax: &'static str,
     about: &'static str,
 ) -> KafkaCommand {
-    KafkaCommand { name, is_prompt_only, arg_count, argument_syntax: arguments, about }
+    KafkaCommand { name, is_prompt_only, arg_count, argument_syntax, about }
 }
 
 // These descriptions are ours, not copied from Kafka.

@@ -92,8 +92,8 @@ fn run_shell(
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !tokens.is_empty() {
-        let is_unanswered = shell.run(tokens, &[], console)? == LineStatus::Failed;
-        return Ok(Outcome { has_failed: is_unanswered, ..Outcome::new(state.defects()) });
+        let has_failed = shell.run(tokens, &[], console)? == LineStatus::Failed;
+        return Ok(Outcome { has_failed, ..Outcome::new(state.defects()) });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
     global.print_queued_messages(console.err);

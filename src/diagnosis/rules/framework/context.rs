@@ -71,15 +71,15 @@ impl<'a> Context<'a> {
     pub(crate) fn new(
         state: &'a State,
         overrides: &'a ClusterOverrides,
-        properties: Option<&'a ServerProperties>,
+        server_properties: Option<&'a ServerProperties>,
         now: Timestamp,
     ) -> Self {
-        let configs = EffectiveConfigs::new(state.image(), properties);
+        let configs = EffectiveConfigs::new(state.image(), server_properties);
         let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
             state,
             overrides,
-            server_properties: properties,
+            server_properties,
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),

@@ -129,14 +129,14 @@ impl<'a> Violations<'a> {
     ) -> bool {
         let room = self.affected.first_objects.len() < self.max_listed;
         if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED_OBJECTS as u64 {
-            let ((name, path), record, description) = describe();
-            if self.baseline.is_some_and(|baseline| baseline.objects.contains(&path)) {
+            let ((name, tree_path), record, description) = describe();
+            if self.baseline.is_some_and(|baseline| baseline.objects.contains(&tree_path)) {
                 self.baselined_by_path_count += 1;
                 return false;
             }
             if room {
                 let location = record.map(|record| record_location(self.image.log(), record)).unwrap_or_default();
-                self.affected.first_objects.push(AffectedObject { name, tree_path: path, description, location });
+                self.affected.first_objects.push(AffectedObject { name, tree_path, description, location });
             }
         }
         self.affected.count += 1;

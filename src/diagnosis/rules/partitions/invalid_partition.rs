@@ -26,9 +26,9 @@ const CHECK: Check = Check::Partitions {
 
 /// Whether all replicas are valid and in sync, the first one leads, and nothing else is going on.
 #[inline(always)]
-fn is_trivially_valid(PartitionContext { state: partition, view, .. }: &PartitionContext<'_>) -> bool {
-    (partition.has_preferred_leader() && !partition.is_offline())
-        && !(partition.is_reassigning() || partition.has_elr_or_last_known())
+fn is_trivially_valid(PartitionContext { state, view, .. }: &PartitionContext<'_>) -> bool {
+    (state.has_preferred_leader() && !state.is_offline())
+        && !(state.is_reassigning() || state.has_elr_or_last_known())
         && view.isr.len() == view.replicas.len()
         && view.isr.iter().zip(view.replicas).all(|(in_sync, id)| in_sync == id && id >= 0)
         && !has_duplicates(view.replicas)
