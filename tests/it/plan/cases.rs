@@ -267,8 +267,8 @@ fn verify_fails_on_a_config_that_stops_every_start() {
 /// Kafka would accept the upgrade, and the other brokers would take over. But no broker would come back.
 #[test]
 fn predictions_warn_of_an_error_that_audit_finds() {
-    for (drill, warns) in [(Drill::new("config-lockout"), true), (Drill::healthy(), false)] {
-        let root = arg(drill.root());
+    let (locked_out, healthy) = (Drill::new("config-lockout"), case("brokers/cluster-stopped/three-nodes-stopped"));
+    for (root, warns) in [(arg(locked_out.root()), true), (arg(&healthy), false)] {
         for command in [&["whatif", root][..], &["preflight", root, "4.4"]] {
             let (text, json) = (kraftlens(command), kraftlens([command, &["-o", "json"]].concat()));
             let audit = format!("kraftlens audit {root}");

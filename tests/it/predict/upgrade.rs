@@ -2,6 +2,7 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{builder, case, samples};
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -331,7 +332,7 @@ fn answer_fits_one_screen() {
         args.extend(request);
         let out = kraftlens(&args).out;
         assert!(request.contains(&"-v") || out.lines().count() <= 15, "{out}");
-        out
+        out.replace(arg(&path), sample)
     };
     insta::assert_snapshot!("stale", text("stale-unmarked", &["metadata.version=26"]));
     insta::assert_snapshot!("differs", text("option-a", &["metadata.version=26"]));
@@ -343,7 +344,8 @@ fn answer_fits_one_screen() {
 fn thousand_old_brokers_are_summarized() {
     let temp = tempfile::tempdir().unwrap();
     let mut records = vec![builder::feature("metadata.version", 25)];
-    records.extend((1..=1000).map(|id| builder::broker(id, 3, 25, "a", &[])));
+    let own_dir = |id: i32| vec![Uuid((1000 + i128::from(id)).to_be_bytes())];
+    records.extend((1..=1000).map(|id| builder::broker(id, 3, 25, "a", &[]).set("LogDirs", own_dir(id))));
     builder::write(temp.path(), &records);
     for asked in ["metadata.version=33", "4.4"] {
         let ran = kraftlens(["preflight", arg(temp.path()), asked]);
