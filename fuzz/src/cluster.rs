@@ -65,7 +65,7 @@ fn change(id: i32) -> RecordBuilder {
     record("PartitionChangeRecord", 2).set("TopicId", ID).set("PartitionId", id)
 }
 
-fn beginning() -> Values {
+fn small_cluster() -> Values {
     let brokers = [feature("metadata.version", 25), broker(1, 3), broker(2, 3)];
     batches(&[&brokers, &[topic(ID), partition(0, 0), partition(1, 0)]])
 }
@@ -107,7 +107,7 @@ fn failure() -> Values {
 
 /// One log with every kind of object. A broker is down at its end.
 pub fn full_history() -> Values {
-    [beginning(), quorum(), security(), with_passwords(), failure()].concat()
+    [small_cluster(), quorum(), security(), with_passwords(), failure()].concat()
 }
 
 /// Short logs that begin alike.
@@ -137,5 +137,5 @@ pub fn scenarios() -> Vec<Values> {
             &[record("EndTransactionRecord", 0)],
         ]),
     ];
-    endings.map(|ending| [beginning(), ending].concat()).into()
+    endings.map(|ending| [small_cluster(), ending].concat()).into()
 }

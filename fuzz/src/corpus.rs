@@ -162,20 +162,21 @@ impl Seeds {
         }
     }
 
-    /// The shape of files, then their records: each story with a snapshot and without, then the samples.
+    /// The shape of files, then their records: each scenario with a snapshot and without, then the samples.
     fn logs(&self) -> Vec<Vec<u8>> {
-        let stories = cluster::scenarios().into_iter().map(|story| story.join(SEPARATOR));
-        let stories = stories.flat_map(|story| [8, 0x30].map(|shape| [&[shape], &story[..]].concat()));
-        stories.chain(self.histories.iter().map(|history| [&[4], &history[..]].concat())).collect()
+        let scenarios = cluster::scenarios().into_iter().map(|scenario| scenario.join(SEPARATOR));
+        let scenarios = scenarios.flat_map(|scenario| [8, 0x30].map(|shape| [&[shape], &scenario[..]].concat()));
+        scenarios.chain(self.histories.iter().map(|history| [&[4], &history[..]].concat())).collect()
     }
 
-    /// Each command on each story, and one on each sample.
+    /// Each command on each scenario, and one on each sample.
     fn commands(&self) -> Vec<Vec<u8>> {
         let all = || 0..COMMANDS.len() as u8;
-        let stories = cluster::scenarios().into_iter().map(|story| story.join(SEPARATOR));
-        let stories = stories.flat_map(|story| all().map(move |command| [&[command, 8], &story[..]].concat()));
+        let scenarios = cluster::scenarios().into_iter().map(|scenario| scenario.join(SEPARATOR));
+        let scenarios =
+            scenarios.flat_map(|scenario| all().map(move |command| [&[command, 8], &scenario[..]].concat()));
         let samples = all().zip(&self.histories).map(|(command, history)| [&[command, 4], &history[..]].concat());
-        stories.chain(samples).collect()
+        scenarios.chain(samples).collect()
     }
 
     fn batches(&self) -> Vec<Vec<u8>> {
