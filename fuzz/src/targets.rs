@@ -3,6 +3,7 @@
 use super::cluster;
 pub use super::recovery::{plan_file, recover};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::base::problem::Defects;
 use kraftlens::internal::base::text;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::diff::{Selection, diff};
@@ -149,8 +150,10 @@ fn read_frames(path: &Path, options: &LogOptions) {
     let Ok(log) = Log::open(path, options) else {
         return;
     };
-    black_box(log.check_record_frames());
+    let mut defects = Defects::default();
     for batch in log.batches() {
+        batch.check_frames(&mut defects);
+        batch.records().filter_map(Result::err).for_each(|error| drop(batch.record_error_defect(&error)));
         for record in batch.records().filter_map(Result::ok) {
             assert_eq!(
                 log.record(record.reference).map(|r| r.offset),
@@ -280,8 +283,8 @@ fn assert_harmless(text: &str) {
     let mut has = [false; 256];
     text.bytes().for_each(|byte| has[usize::from(byte)] = true);
     has[usize::from(b'\n')] = false;
-    let acts = has[..32].contains(&true) || has[127] || text.contains('\u{9b}') || text.contains('\u{202e}');
-    assert!(!acts, "a raw control character in {text:?}");
+    let has_control = has[..32].contains(&true) || has[127] || text.contains('\u{9b}') || text.contains('\u{202e}');
+    assert!(!has_control, "a raw control character in {text:?}");
 }
 
 /// The stdout and stderr of a valid command line.
@@ -730,7 +733,7 @@ pub fn filter(data: &[u8]) {
 pub fn browser(data: &[u8]) {
     use kraftlens::internal::tui::FuzzDriver;
     thread_local! {
-        static STAGE: (FuzzDriver, tempfile::TempDir) = {
+        static DRIVER: (FuzzDriver, tempfile::TempDir) = {
             let dir = tempfile::tempdir().expect("a temporary directory");
             for (name, bytes) in make_files(8, &parts(&cluster::full_history().join(SEPARATOR))) {
                 std::fs::write(dir.path().join(name), bytes).expect("a temporary file");
@@ -739,7 +742,7 @@ pub fn browser(data: &[u8]) {
         };
     }
     let script = &data[..data.len().min(12)];
-    let check_struct = STAGE.with(|(stage, _)| stage.run_script(script, usize::MAX));
-    assert_harmless(&check_struct);
-    assert!(script.contains(&b'S') || !check_struct.contains(cluster::PASSWORD), "a password in {check_struct}");
+    let screen = DRIVER.with(|(driver, _)| driver.run_script(script, usize::MAX));
+    assert_harmless(&screen);
+    assert!(script.contains(&b'S') || !screen.contains(cluster::PASSWORD), "a password in {screen}");
 }

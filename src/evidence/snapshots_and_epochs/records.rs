@@ -24,7 +24,7 @@ fn check_trusted_batches(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + S
 pub(super) fn check_replayed_framing(log: &Log) -> Defects {
     check_trusted_batches(log, |batch, defects| {
         if is_replayed(batch) {
-            check_batch_framing(batch, defects);
+            batch.check_frames(defects);
         }
     })
 }
@@ -33,20 +33,11 @@ fn is_replayed(batch: &Batch<'_>) -> bool {
     !batch.in_snapshot() && batch.header.next_offset() > batch.log.first_applied_offset()
 }
 
-fn check_batch_framing(batch: &Batch<'_>, defects: &mut Defects) {
-    for (index, record) in (0i64..).zip(batch.records()) {
-        // Framing and decompression errors are reported when the state is read.
-        let Ok(record) = record else { return };
-        batch.check_record(index, &record, defects);
-    }
-    batch.check_offset_span(defects);
-}
-
 /// Decodes every record, and checks the frames that [`check_replayed_framing`] leaves out.
 pub(super) fn check_records(log: &Log) -> Defects {
     check_trusted_batches(log, |batch, defects| {
         if !is_replayed(batch) {
-            check_batch_framing(batch, defects);
+            batch.check_frames(defects);
         }
         for record in batch.records().filter_map(Result::ok) {
             if batch.header.is_control() {

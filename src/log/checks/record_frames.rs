@@ -2,28 +2,8 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, DataLoss, Defect, Defects};
-use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::header::HEADER_SIZE;
-use crate::log::{Batch, Log, Record, RecordError, RecordErrorKind};
-
-impl Log {
-    /// Checks the frames of all records.
-    pub fn check_record_frames(&self) -> Defects {
-        // Such batches cannot be fully parsed, and are already reported.
-        let reported = BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED | BatchEntry::TRUNCATED;
-        let mut defects = Defects::default();
-        for batch in self.batches().filter(|batch| !batch.entry.has_flag(reported)) {
-            for (index, record) in (0..).zip(batch.records()) {
-                match record {
-                    Ok(record) => batch.check_record(index, &record, &mut defects),
-                    Err(error) => defects.push(batch.record_error_defect(&error)),
-                }
-            }
-            batch.check_offset_span(&mut defects);
-        }
-        defects
-    }
-}
+use crate::log::{Batch, Record, RecordError, RecordErrorKind};
 
 impl Batch<'_> {
     /// Returns a defect if the batch is empty, which no metadata writer produces.
@@ -37,7 +17,7 @@ impl Batch<'_> {
     }
 
     /// Converts an error of [`Batch::records`] to a defect.
-    pub(crate) fn record_error_defect(&self, error: &RecordError) -> Defect {
+    pub fn record_error_defect(&self, error: &RecordError) -> Defect {
         use RecordErrorKind::{
             BadFields, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount, NotDecompressed, TooFewRecords,
         };
@@ -62,8 +42,17 @@ impl Batch<'_> {
             .kafka_behavior("its Raft reader stops at this batch")
     }
 
+    /// Checks each record's frame, and their count. Stops at one that does not parse: reading it reports that.
+    pub fn check_frames(&self, defects: &mut Defects) {
+        for (index, record) in (0i64..).zip(self.records()) {
+            let Ok(record) = record else { return };
+            self.check_record(index, &record, defects);
+        }
+        self.check_offset_span(defects);
+    }
+
     /// Checks the offset delta and form of the batch's `index`th record.
-    pub(crate) fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
+    fn check_record(&self, index: i64, record: &Record<'_>, defects: &mut Defects) {
         let delta = record.offset_delta;
         if i64::from(delta) != index {
             let message = format!("record {index} of the batch has offset delta {delta}");
@@ -86,7 +75,7 @@ impl Batch<'_> {
     }
 
     /// Checks that the header's offset range matches its record count. They differ only in compacted topics.
-    pub(crate) fn check_offset_span(&self, defects: &mut Defects) {
+    fn check_offset_span(&self, defects: &mut Defects) {
         let (count, span) = (self.header.record_count, i64::from(self.header.last_offset_delta) + 1);
         if span != i64::from(count) {
             let message = format!("{count} records declared for {span} offsets");

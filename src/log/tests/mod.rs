@@ -28,13 +28,22 @@ use super::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snap
 use super::{BatchHeader, Codec, FileKind, Log, LogOptions, RecordErrorKind};
 use crate::base::error::ErrorKind;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
-use crate::base::problem::{Code, Defect, Severity};
+use crate::base::problem::{Code, Defect, Defects, Severity};
 use std::path::{Path, PathBuf};
 
 mod continuity;
 mod directories;
 
 const TIME: Timestamp = Timestamp(1_767_225_600_000);
+
+fn frame_defects(log: &Log) -> Defects {
+    let mut defects = Defects::default();
+    for batch in log.batches() {
+        batch.check_frames(&mut defects);
+        batch.records().filter_map(Result::err).for_each(|error| defects.push(batch.record_error_defect(&error)));
+    }
+    defects
+}
 
 fn batch(base: i64, epoch: i32, values: &[&[u8]]) -> Vec<u8> {
     let empty = BatchWriter::new(Offset(base), Epoch(epoch), TIME);
@@ -146,7 +155,7 @@ fn records_have_origin() {
     assert_eq!((origin.offset, origin.epoch, origin.time), (Offset(5), Epoch(7), TIME));
     assert_eq!(origin.position, record.reference.position());
     assert!(!origin.in_snapshot);
-    assert!(log.defects().is_empty() && log.check_record_frames().is_empty());
+    assert!(log.defects().is_empty() && frame_defects(&log).is_empty());
 }
 
 #[test]
@@ -162,7 +171,7 @@ fn headers_keys_and_times_are_read_and_reported() {
     let headers: Vec<_> = record.headers().collect();
     assert_eq!(headers, [(&b"a"[..], Some(&b"b"[..])), (&b"c"[..], None)]);
     assert_eq!(log.record(record.reference).unwrap().key, Some(&b"k"[..]));
-    let defects = log.check_record_frames();
+    let defects = frame_defects(&log);
     assert_eq!(defects.stored()[0].code, Code::UnexpectedRecordForm);
     assert_eq!(defects.stored()[0].location.offset, Some(Offset(6)));
 }
@@ -390,7 +399,7 @@ fn wrong_record_counts_are_reported() {
         update_crc(&mut bytes);
         let log = open_segment(bytes);
         let read = log.batches().next().unwrap().records().filter(Result::is_ok).count();
-        let codes: Vec<_> = log.check_record_frames().stored().iter().map(|defect| defect.code).collect();
+        let codes: Vec<_> = frame_defects(&log).stored().iter().map(|defect| defect.code).collect();
         assert!(codes.iter().all(|c| *c == Code::RecordCountMismatch), "{codes:?}");
         (read, codes.is_empty())
     };
@@ -442,7 +451,7 @@ fn every_truncation_and_bit_flip_is_reported() {
         out.set_len(bytes.len() as u64).unwrap();
         let log = Log::open(&metadata, &LogOptions::default()).unwrap();
         let mut all = log.defects().clone();
-        all.extend(log.check_record_frames());
+        all.extend(frame_defects(&log));
         for batch in log.batches() {
             for record in batch.records().flatten() {
                 let _ = log.origin(record.reference);

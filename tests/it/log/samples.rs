@@ -3,7 +3,7 @@
 use crate::support::{files, samples, trees};
 use kraftlens::internal::base::error::ErrorKind;
 use kraftlens::internal::base::ids::{Epoch, NodeId, Offset};
-use kraftlens::internal::base::problem::Severity;
+use kraftlens::internal::base::problem::{Defects, Severity};
 use kraftlens::internal::log::{FileKind, Log, LogOptions};
 use serde_json::Value;
 use std::path::Path;
@@ -13,9 +13,10 @@ fn batches_and_record_offsets_match_kafka() {
     let mut batches = 0;
     for file in files("records.jsonl") {
         let log = Log::open(&file.sample, &LogOptions::default()).unwrap();
-        let mut found = Vec::new();
+        let (mut found, mut defects) = (Vec::new(), Defects::default());
         for batch in log.batches() {
             assert!(batch.is_trusted());
+            batch.check_frames(&mut defects);
             let h = &batch.header;
             found.push(format!(
                 "batch {} to {} epoch {} at {} size {} control {} codec {} crc {} count {}",
@@ -40,7 +41,7 @@ fn batches_and_record_offsets_match_kafka() {
         }
         let expected: Vec<_> = file.text().lines().map(line).collect();
         assert_eq!(found, expected, "{}", file.name());
-        assert!(log.check_record_frames().is_empty(), "{}", file.name());
+        assert!(defects.is_empty(), "{}", file.name());
         batches += log.batch_count();
     }
     assert!(batches > 1000, "{batches} batches in all samples");
