@@ -1,7 +1,7 @@
-//! What the browser's keys cost over 2,000,000 partitions, or over the path that is given as an argument. Goals: the
-//! first screen within twice the time of reading, a frame within 16 ms of every key, a filter within 100 ms.
+//! Measures the browser's key latency on 2,000,000 partitions, or on the path given as an argument. Goals: the first
+//! screen within twice the time of reading, a frame within 16 ms of every key, a filter within 100 ms.
 
-#![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
+#![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::image::Timeline;
@@ -17,9 +17,9 @@ mod large;
 
 const TOPICS: u32 = 100_000;
 const PARTITIONS: u32 = 20;
-/// The end of the snapshot, behind which the log begins.
+/// The end offset of the snapshot, where the log begins.
 const BASE: i64 = 50_000_000;
-/// So many batches stand there, each with one change of a partition.
+/// The number of batches in the log, each with one partition change.
 const BATCHES: i64 = 100_000;
 
 fn write_log(dir: &Path) {
@@ -42,7 +42,8 @@ fn median(mut times: Vec<Duration>) -> f64 {
     times[times.len() / 2].as_secs_f64() * 1000.0
 }
 
-/// Prints how long the last key of `typed` takes to its frame, and until all panels are filled in. `undo` leads back.
+/// Presses `typed`, then prints the time from the key `last` to the next frame, and until all panels are filled in.
+/// `undo` restores the previous state.
 fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]) {
     let (mut frames, mut filled) = (Vec::new(), Vec::new());
     for _ in 0..5 {

@@ -1,14 +1,14 @@
-//! What commands cost on a large cluster, as whole processes. It prints the table of docs/performance.md:
+//! Measures commands on a large cluster, as separate processes. Prints the table of docs/performance.md:
 //!
 //!     cargo bench --bench commands                 # inputs by our own encoder
-//!     cargo bench --bench commands -- --kafka      # inputs by Kafka's writers, and Kafka's tools beside ours; needs Java
+//!     cargo bench --bench commands -- --kafka      # inputs by Kafka's writers; also times Kafka's tools; needs Java
 //!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
 //!     cargo bench --bench commands -- --export     # only `export`
 //!     cargo bench --bench commands -- --count      # instructions, compared with those in instructions.txt
 //!
 //! Output is read from a pipe and dropped.
 
-#![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
+#![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
@@ -28,10 +28,10 @@ const TOPICS: u32 = 100_000;
 /// 10,000 partitions are enough to count instructions.
 const FEW_TOPICS: u32 = 500;
 const PARTITIONS: u32 = 20;
-/// How much more than they did commands may do.
+/// The highest allowed ratio of an instruction count to the recorded one.
 const MAX_RATIO: f64 = 1.1;
 
-/// Reads the state and prints next to nothing. PATH stands for the input.
+/// Reads the state and prints almost nothing. PATH is replaced with the input.
 const READ: &[&str] = &["cat", "PATH", "/image/provenance"];
 const COMMANDS: &[&[&str]] = &[
     READ,
@@ -63,18 +63,18 @@ fn main() -> ExitCode {
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
     if arguments.iter().any(|arg| arg == "--export") {
-        exports(&write_snapshot(&dir.path().join("large"), TOPICS, with_kafka), &dir.path().join("tables"));
+        measure_exports(&write_snapshot(&dir.path().join("large"), TOPICS, with_kafka), &dir.path().join("tables"));
         return ExitCode::SUCCESS;
     }
     let other = arguments.iter().find(|arg| !arg.starts_with("--"));
     let snapshot = write_snapshot(&dir.path().join("large"), TOPICS, with_kafka);
-    // All take turns, because the speed of a shared machine drifts.
+    // The measurements are interleaved, because the speed of a shared machine drifts.
     let round = || {
         let kafka = with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
         if let Some((replay, dump)) = kafka {
             println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s");
         }
-        let read = median(KRAFTLENS, &snapshot, READ);
+        let read = median_time(KRAFTLENS, &snapshot, READ);
         let row = |command: &&[&str]| {
             let ours = run(KRAFTLENS, &snapshot, command);
             let kafka = kafka.and_then(|(replay, dump)| match command[0] {
@@ -90,7 +90,7 @@ fn main() -> ExitCode {
     let rounds = [(); 5].map(|()| round());
     println!("{:36} {:>8} {:>8} {:>8} {:>8}", "", "seconds", "reads", "x Kafka", "x other");
     for (n, command) in COMMANDS.iter().enumerate() {
-        let cells = [0, 1, 2, 3].map(|column| middle(rounds.each_ref().map(|round| round[n][column])));
+        let cells = [0, 1, 2, 3].map(|column| median(rounds.each_ref().map(|round| round[n][column])));
         let cells = cells.map(|cell| if cell.is_nan() { " ".repeat(8) } else { format!("{cell:8.2}") });
         println!("{:36} {}", command.join(" "), cells.join(" "));
     }
@@ -98,12 +98,13 @@ fn main() -> ExitCode {
     let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &LogOptions::default()).unwrap());
     let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
     println!("memory beside the files: {} MiB", memory(&snapshot, READ));
-    exports(&snapshot, &dir.path().join("tables"));
-    diffs(&dir.path().join("diffs"));
+    measure_exports(&snapshot, &dir.path().join("tables"));
+    measure_diffs(&dir.path().join("diffs"));
     for times in [1, 3] {
         large::write_partition_changes(directory, &topics, PARTITIONS, times);
-        let (read, changed) = (median(KRAFTLENS, &snapshot, READ), median(KRAFTLENS, directory, READ));
-        let (each, info) = ((changed / read - 1.0) / f64::from(times), median(KRAFTLENS, directory, &["info", "PATH"]));
+        let (read, changed) = (median_time(KRAFTLENS, &snapshot, READ), median_time(KRAFTLENS, directory, READ));
+        let (each, info) =
+            ((changed / read - 1.0) / f64::from(times), median_time(KRAFTLENS, directory, &["info", "PATH"]));
         print!(
             "every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ",
             memory(directory, READ)
@@ -113,26 +114,26 @@ fn main() -> ExitCode {
     for topics in [TOPICS / 10, TOPICS, TOPICS * 4] {
         let directory = dir.path().join(topics.to_string());
         let path = if topics == TOPICS { snapshot.clone() } else { write_snapshot(&directory, topics, with_kafka) };
-        let each = median(KRAFTLENS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
+        let each = median_time(KRAFTLENS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
         println!("{} partitions: {each:.0} ns each", topics * PARTITIONS);
     }
     let busy = dir.path().join("busy/__cluster_metadata-0");
     large::busy::write(&busy);
     for command in BUSY_COMMANDS {
-        let (read, ours) = (median(KRAFTLENS, &busy, READ), median(KRAFTLENS, &busy, command));
+        let (read, ours) = (median_time(KRAFTLENS, &busy, READ), median_time(KRAFTLENS, &busy, command));
         println!("busy cluster: {:50} {ours:.2} s, {:.1} reads", command.join(" "), ours / read);
     }
     let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
-    println!("info of a small directory: {:.1} ms", median(KRAFTLENS, &small, &["info", "PATH"]) * 1e3);
+    println!("info of a small directory: {:.1} ms", median_time(KRAFTLENS, &small, &["info", "PATH"]) * 1e3);
     ExitCode::SUCCESS
 }
 
-/// Parquet should take at most 10 reads, and at most 200 MiB more than reading does.
-fn exports(snapshot: &Path, out: &Path) {
+/// Parquet should take at most 10 times as long as `READ`, and at most 200 MiB more.
+fn measure_exports(snapshot: &Path, out: &Path) {
     for format in ["parquet", "csv", "jsonl"] {
         let command = ["export", "PATH", "-o", format, "--out", out.to_str().unwrap(), "--cluster-id", "c", "--force"];
-        let rounds = [(); 5].map(|()| (median(KRAFTLENS, snapshot, READ), run(KRAFTLENS, snapshot, &command)));
-        let (seconds, reads) = (middle(rounds.map(|(_, ours)| ours)), middle(rounds.map(|(read, ours)| ours / read)));
+        let rounds = [(); 5].map(|()| (median_time(KRAFTLENS, snapshot, READ), run(KRAFTLENS, snapshot, &command)));
+        let (seconds, reads) = (median(rounds.map(|(_, ours)| ours)), median(rounds.map(|(read, ours)| ours / read)));
         let more = memory(snapshot, &command).saturating_sub(memory(snapshot, READ));
         println!("export -o {format:8} {seconds:.2} s, {reads:.1} reads, {more} MiB more than reading");
         fs::remove_dir_all(out).unwrap();
@@ -140,15 +141,16 @@ fn exports(snapshot: &Path, out: &Path) {
 }
 
 /// Compares two snapshots in which few partitions differ, and two in which all do. The first should take at most 2.5
-/// reads, and no option should need more than 1 GB.
-fn diffs(directory: &Path) {
+/// times as long as `READ`, and no option should need more than 1 GB.
+fn measure_diffs(directory: &Path) {
     let [base, few, all] = [0, 1000, TOPICS * PARTITIONS].map(|shrunk| {
         let directory = directory.join(shrunk.to_string());
         fs::create_dir_all(&directory).unwrap();
         // Moved replicas and leaders are the worst case for `-o commands`.
         large::write_snapshot_with_changes(&directory, TOPICS, PARTITIONS, shrunk, 5)
     });
-    let reads = median(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median(KRAFTLENS, &base, READ);
+    let reads =
+        median_time(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median_time(KRAFTLENS, &base, READ);
     println!("diff, 1,000 partitions differ: {reads:.2} reads");
     for options in ["", "-q", "-v", "-o json", "-o csv", "-o commands"] {
         let command: Vec<&str> =
@@ -174,27 +176,27 @@ fn write_snapshot(directory: &Path, topics: u32, with_kafka: bool) -> PathBuf {
         large::write_snapshot(directory, topics, PARTITIONS);
     }
     let path = fs::read_dir(directory).unwrap().next().unwrap().unwrap().path();
-    // Or the system writes it while we measure.
+    // Otherwise the system would flush it during the measurement.
     fs::File::open(&path).unwrap().sync_all().unwrap();
     path
 }
 
-/// Seconds by Kafka's own count, without the start of Java.
+/// The replay time in seconds as Kafka measures it, without JVM startup.
 fn kafka_replay(snapshot: &Path) -> f64 {
     let stdout = String::from_utf8(Command::new(KAFKA).arg("time").arg(snapshot).output().unwrap().stdout).unwrap();
     stdout.split(|c: char| !c.is_ascii_digit()).filter_map(|arg| arg.parse::<f64>().ok()).next_back().unwrap() / 1e3
 }
 
-fn median(program: &str, path: &Path, command: &[&str]) -> f64 {
-    middle([(); 5].map(|()| run(program, path, command)))
+fn median_time(program: &str, path: &Path, command: &[&str]) -> f64 {
+    median([(); 5].map(|()| run(program, path, command)))
 }
 
-fn middle(mut times: [f64; 5]) -> f64 {
+fn median(mut times: [f64; 5]) -> f64 {
     times.sort_by(f64::total_cmp);
     times[2]
 }
 
-/// Seconds on the clock.
+/// Runs a command and returns its wall-clock time in seconds.
 fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
     let (mut buffer, started) = (vec![0; 1 << 17], Instant::now());
     let mut child =
@@ -204,7 +206,7 @@ fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
     started.elapsed().as_secs_f64()
 }
 
-/// The most memory that a command takes beside mapped files, in MiB; 0 where there is no /proc.
+/// A command's peak memory in MiB, excluding mapped files; 0 without /proc.
 fn memory(path: &Path, command: &[&str]) -> u64 {
     let mut child = with_path(Command::new(KRAFTLENS), path, command).stdout(Stdio::null()).spawn().unwrap();
     let mut peak = 0;
@@ -223,14 +225,14 @@ fn with_path(mut program: Command, path: &Path, command: &[&str]) -> Command {
     program
 }
 
-/// Counts the instructions of each command on one core, for time depends on the machine. Those that are known were
-/// counted in what one compiler made; what another one makes is only told.
+/// Counts each command's instructions on one core, since time depends on the machine. A regression fails only with the
+/// compiler that produced the recorded counts; with another one, the counts are just printed.
 fn count(snapshot: &Path) -> ExitCode {
     let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("benches/instructions.txt");
     let known = fs::read_to_string(&file).unwrap_or_default();
     let compiler = Command::new("rustc").arg("--version").output().unwrap().stdout;
     let compiler = String::from_utf8(compiler).unwrap().trim().to_owned();
-    let is_same = known.lines().next() == Some(&compiler);
+    let is_same_compiler = known.lines().next() == Some(&compiler);
     let (mut counted, mut has_regressed) = (vec![compiler], false);
     for command in COMMANDS {
         let name = command.join(" ");
@@ -250,7 +252,7 @@ fn count(snapshot: &Path) -> ExitCode {
         fs::write(file, counted.join("\n") + "\n").unwrap();
         return ExitCode::SUCCESS;
     }
-    match (has_regressed, is_same) {
+    match (has_regressed, is_same_compiler) {
         (true, true) => {
             println!("Commands do more than they did. If that is wanted: KRAFTLENS_REWRITE=1");
             ExitCode::FAILURE

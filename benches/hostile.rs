@@ -1,13 +1,12 @@
-//! What the processors work on files of at most 1 MiB that are made to cost as much as they can, with each
-//! command. What was promised: less than two seconds.
+//! Measures each command's CPU time on hostile files of at most 1 MiB. The target is less than two seconds.
 
-#![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot go on has failed")]
+#![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
 #[path = "../tests/support/hostile/mod.rs"]
 mod hostile;
 
 fn main() {
-    for wrong in hostile::check_all() {
-        println!("{wrong}");
+    for failure in hostile::check_all() {
+        println!("{failure}");
     }
 }

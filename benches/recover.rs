@@ -117,7 +117,7 @@ fn write_cluster(root: &Path, topics: i32, batches: i32) -> usize {
             fs::write(templates.join(name), content).unwrap();
         };
         replace("partition.metadata", format!("version: 0\ntopic_id: {}", uuid(1, topic)).as_bytes());
-        // A file can have 65,000 links.
+        // A file can have at most 65,000 hard links.
         if topic % 1000 == 0 {
             files.iter().zip([&segment[..], &index, b"0\n1\n0 0\n"]).for_each(|(name, content)| replace(name, content));
         }

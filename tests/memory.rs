@@ -1,6 +1,6 @@
-//! What an image and the browser over it take of the heap. A binary of its own: it counts every allocation of the process.
+//! Heap usage of an image and of the browser. This is a separate binary because it counts every allocation.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 #[path = "support/large/mod.rs"]
 mod large;
@@ -13,10 +13,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 #[global_allocator]
 static HEAP: PeakAlloc = PeakAlloc;
 
-/// One test at a time: the heap is that of the process.
+/// Runs one test at a time, because all tests share the process's heap.
 static HEAP_LOCK: Mutex<()> = Mutex::new(());
 
-/// The bound that the design sets: 64 bytes of the image's own a partition, topics included.
+/// The design limit: an image takes at most 64 bytes per partition, including its topics.
 #[test]
 fn image_takes_at_most_64_bytes_per_partition() {
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
@@ -26,21 +26,21 @@ fn image_takes_at_most_64_bytes_per_partition() {
     let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
     let before = HEAP.current_usage();
     let state = State::read(log);
-    let taken = HEAP.current_usage() - before;
+    let allocated = HEAP.current_usage() - before;
     let count = state.image().topics().partition_count();
     assert_eq!(count, (topics * partitions) as usize);
-    let per_partition = taken as f64 / count as f64;
-    println!("{per_partition:.1} bytes a partition");
-    assert!(per_partition <= 64.0, "{per_partition:.1} bytes a partition");
+    let per_partition = allocated as f64 / count as f64;
+    println!("{per_partition:.1} bytes per partition");
+    assert!(per_partition <= 64.0, "{per_partition:.1} bytes per partition");
     // A clone shares topics: it copies the maps that lead to them, not the partitions.
     let before = HEAP.current_usage();
     let clone = state.image().clone();
-    let taken = HEAP.current_usage() - before;
+    let allocated = HEAP.current_usage() - before;
     assert_eq!(clone.topics().partition_count(), count);
-    assert!(taken as f64 / count as f64 <= 8.0, "a clone takes {taken} bytes");
+    assert!(allocated as f64 / count as f64 <= 8.0, "a clone takes {allocated} bytes");
 }
 
-/// When a broker starts again, most partitions change: what they take stays the same.
+/// A broker restart changes most partitions. Changed partitions must stay within the same limit.
 #[test]
 fn changed_partition_takes_no_more_memory() {
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
@@ -51,16 +51,16 @@ fn changed_partition_takes_no_more_memory() {
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let before = HEAP.current_usage();
     let state = State::read(log);
-    let taken = HEAP.current_usage() - before;
+    let allocated = HEAP.current_usage() - before;
     let all = state.image().topics().iter().flat_map(|topic| topic.partitions());
     let changed = all.filter(|partition| partition.last_record() != partition.creation_record()).count();
     assert_eq!(changed, (topics * partitions) as usize);
-    let per_partition = taken as f64 / changed as f64;
-    assert!(per_partition <= 64.0, "{per_partition:.1} bytes a partition");
+    let per_partition = allocated as f64 / changed as f64;
+    assert!(per_partition <= 64.0, "{per_partition:.1} bytes per partition");
 }
 
-/// The browser was promised to take less than 50 MB beyond the image of 2,000,000 partitions: 25 bytes a
-/// partition, also while it works. What does not grow with them is left out.
+/// The browser's budget is 50 MB on top of an image of 2,000,000 partitions, or 25 bytes per partition, including
+/// peaks. Fixed overhead is not counted.
 #[cfg(feature = "cli")]
 #[test]
 fn browser_takes_at_most_25_bytes_per_partition() {
@@ -76,10 +76,10 @@ fn browser_takes_at_most_25_bytes_per_partition() {
     let count = (topics * partitions) as usize;
     let before = HEAP.current_usage();
     let mut browser = HeadlessApp::new(state);
-    // The diagnosis and the past of the nodes each replay the log into an image of their own, and free it again.
+    // The diagnosis and the node history each replay the log into a temporary image, which is then freed.
     browser.wait_for_screen();
     let mut over_budget = Vec::new();
-    for (keys, seen) in [
+    for (keys, expected) in [
         ("", "Brokers: "),
         ("2", "Timeline"),
         ("3", "Topics: 3,500"),
@@ -95,7 +95,7 @@ fn browser_takes_at_most_25_bytes_per_partition() {
         (":partitions<Enter>H", "in the snapshot"),
     ] {
         HEAP.reset_peak_usage();
-        // A key at a time, as a person types: `<Enter>` is one.
+        // Press one key at a time, as a person would. `<Enter>` is one key.
         let mut is_named = false;
         for key in keys.split_inclusive(|c| {
             is_named = c == '<' || is_named && c != '>';
@@ -104,21 +104,21 @@ fn browser_takes_at_most_25_bytes_per_partition() {
             browser.press(key).wait_for_screen();
         }
         let screen = browser.wait_for_screen();
-        assert!(screen.contains(seen), "{keys}:\n{screen}");
+        assert!(screen.contains(expected), "{keys}:\n{screen}");
         let per_partition = |bytes: usize| {
             let own = bytes.saturating_sub(before).saturating_sub(FIXED);
             own as f64 / count as f64
         };
         let (held, peak) = (per_partition(HEAP.current_usage()), per_partition(HEAP.peak_usage()));
-        println!("{keys:24} {held:5.1} bytes a partition, {peak:5.1} at most");
+        println!("{keys:24} {held:5.1} bytes per partition, peak {peak:5.1}");
         if peak > 25.0 {
             over_budget.push(keys);
         }
     }
-    assert!(over_budget.is_empty(), "more than 25 bytes a partition: {over_budget:?}");
+    assert!(over_budget.is_empty(), "more than 25 bytes per partition: {over_budget:?}");
 }
 
-/// At a prompt the process does not end after a command.
+/// The shell process outlives its commands, so they must free their memory.
 #[cfg(feature = "cli")]
 #[test]
 fn shell_commands_free_their_memory() {
@@ -147,12 +147,12 @@ fn diff_of_all_partitions_retains_few_changes() {
         State::read(Arc::new(Log::open(&path, &LogOptions::default()).unwrap()))
     });
     let selection = kraftlens::internal::diff::Selection::default();
-    let held = HEAP.current_usage();
+    let baseline = HEAP.current_usage();
     HEAP.reset_peak_usage();
     let (_, totals) =
         kraftlens::internal::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
     assert_eq!(totals.changes, u64::from(topics * partitions));
     // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
-    let per_partition = (HEAP.peak_usage() - held) / (topics * partitions) as usize;
-    assert!(per_partition < 200, "{per_partition} bytes a partition");
+    let per_partition = (HEAP.peak_usage() - baseline) / (topics * partitions) as usize;
+    assert!(per_partition < 200, "{per_partition} bytes per partition");
 }

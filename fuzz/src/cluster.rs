@@ -1,4 +1,4 @@
-//! A small cluster with hostile names, and what may happen to it. Its records refer to each other, which chance would
+//! A small cluster with hostile names, and scenarios for it. Its records refer to each other, which random input would
 //! not achieve. An empty value ends a batch.
 
 use kraftlens::internal::base::ids::Uuid;
@@ -110,7 +110,7 @@ pub fn full_history() -> Values {
     [small_cluster(), quorum(), security(), with_passwords(), failure()].concat()
 }
 
-/// Short logs that begin alike.
+/// Short logs that all begin with the same small cluster.
 pub fn scenarios() -> Vec<Values> {
     let offline = [change(0).set("Leader", -1), change(1).set("Leader", -1), broker_change(1, "Fenced", 1)];
     let stop = |id| batches(&[&[broker_change(id, "InControlledShutdown", 1)]]);

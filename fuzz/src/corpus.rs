@@ -1,4 +1,4 @@
-//! What fuzzing begins with: pieces of the samples, and texts of the grammars.
+//! The seed corpus: pieces of the samples, and example texts for the parsers.
 
 use super::cluster;
 use super::targets::{COMMANDS, SEPARATOR};
@@ -13,11 +13,11 @@ type KeyAndValue = (Vec<u8>, Vec<u8>);
 pub struct Seeds {
     /// Logs and snapshots by their paths below the samples.
     files: Vec<(String, Vec<u8>)>,
-    /// Small files beside them by their directories.
+    /// Small side files, by directory and name.
     side_files_by_dir: BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>,
     /// Values of data records: one of each type, version and rough length.
     values: Vec<Vec<u8>>,
-    /// Of each file the first two records of each type, in their order.
+    /// For each file, the first two records of each type, in log order.
     histories: Vec<Vec<u8>>,
     /// Keys and values of control records.
     controls: Vec<KeyAndValue>,
@@ -25,7 +25,7 @@ pub struct Seeds {
     compressed: Vec<(Codec, Vec<u8>)>,
 }
 
-/// How much of a file becomes a seed: the time of a run grows with its input.
+/// How much of a file becomes a seed: larger inputs make runs slower.
 const MAX_SEED_BYTES: usize = 1 << 10;
 
 /// The first batches of a file, and the footer of a snapshot.
@@ -56,16 +56,16 @@ fn walk(dir: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
     Ok(())
 }
 
-/// Parts with separators between them.
+/// Joins parts with [`SEPARATOR`].
 fn joined(parts: &[&[u8]]) -> Vec<u8> {
     parts.join(SEPARATOR)
 }
 
 impl Seeds {
-    /// Those of a directory of samples.
+    /// Collects seeds from a directory of samples.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If the directory cannot be read.
     pub fn from_samples(samples: &Path) -> io::Result<Self> {
         let mut paths = Vec::new();
         walk(samples, &mut paths)?;
@@ -162,7 +162,7 @@ impl Seeds {
         }
     }
 
-    /// The shape of files, then their records: each scenario with a snapshot and without, then the samples.
+    /// Seeds of a shape byte and records: each scenario with and without a snapshot, then the samples.
     fn logs(&self) -> Vec<Vec<u8>> {
         let scenarios = cluster::scenarios().into_iter().map(|scenario| scenario.join(SEPARATOR));
         let scenarios = scenarios.flat_map(|scenario| [8, 0x30].map(|shape| [&[shape], &scenario[..]].concat()));
@@ -200,7 +200,7 @@ impl Seeds {
     fn side_files(&self) -> Vec<Vec<u8>> {
         let none = BTreeMap::new();
         let dirs = self.side_files_by_dir.iter().map(|(dir, own)| {
-            // The meta.properties of a log dir stands above the metadata directory.
+            // meta.properties is in the log directory, one level above the metadata directory.
             let above = dir.parent().and_then(|p| self.side_files_by_dir.get(p)).unwrap_or(&none);
             let get = |name: &str| {
                 let found = own.get(name).or_else(|| above.get(name));
@@ -216,7 +216,7 @@ impl Seeds {
         dirs.collect()
     }
 
-    /// What is a properties file, and the grammar of Java's that nobody uses.
+    /// The samples' properties files, rarely used parts of Java's properties syntax, and voter lists.
     fn properties(&self) -> Vec<Vec<u8>> {
         let all = self.side_files_by_dir.values().flatten();
         let own = all.filter(|(name, _)| name.ends_with(".properties"));
@@ -239,7 +239,7 @@ impl Seeds {
         by_dir
     }
 
-    /// Small directories of the samples, as choice, names and contents.
+    /// Small directories of the samples: a choice byte, then names and contents.
     fn dirs(&self) -> Vec<Vec<u8>> {
         let dirs = self.small_dirs().into_values().zip((0..6).cycle()).map(|(files, subject)| {
             let parts: Vec<&[u8]> = files
@@ -254,14 +254,14 @@ impl Seeds {
         dirs.collect()
     }
 
-    /// Small directories of the samples as archives: tars to be put right, some gzipped after that, and
-    /// gzips and zips as they are.
+    /// Small directories of the samples as archives: tars whose checksums the target fixes (and optionally gzips), and
+    /// gzip, zstd and zip files that it uses unchanged.
     fn archives(&self) -> Vec<Vec<u8>> {
         let dirs = self.small_dirs().into_iter();
         let forms = dirs.flat_map(|(dir, files)| {
             let tar = make_tar(dir, &files);
             let chosen = |choice, bytes: &[u8]| [&[choice], bytes].concat();
-            let zstd = zstd::encode_all(&tar[..], 1).expect("memory takes all");
+            let zstd = zstd::encode_all(&tar[..], 1).expect("writing to memory");
             [
                 chosen(8, &tar),
                 chosen(24, &tar),
@@ -274,7 +274,7 @@ impl Seeds {
     }
 }
 
-/// A tar with all that tars may have: names too long for the header, links, a sparse file.
+/// A tar with special entries: a name too long for the header, links and a sparse file.
 fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     let mut tar = tar::Builder::new(Vec::new());
     let header = |size: usize, kind| {
@@ -285,7 +285,7 @@ fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
         header
     };
     let mut add = |path: &str, kind, bytes: &[u8]| {
-        tar.append_data(&mut header(bytes.len(), kind), path, bytes).expect("memory takes all");
+        tar.append_data(&mut header(bytes.len(), kind), path, bytes).expect("writing to memory");
     };
     for (name, bytes) in files.iter().take(2) {
         add(&format!("{dir}/{name}"), tar::EntryType::Regular, bytes);
@@ -298,7 +298,7 @@ fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
             (tar::EntryType::Link, "hard/00000000000000000000.log"),
         ] {
             let target = format!("/{dir}/{name}");
-            tar.append_link(&mut header(0, kind), link, target).expect("memory takes all");
+            tar.append_link(&mut header(0, kind), link, target).expect("writing to memory");
         }
     }
     let mut sparse = header(3, tar::EntryType::GNUSparse);
@@ -307,14 +307,14 @@ fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
         gnu.sparse[0].numbytes = *b"00000000003\0";
         gnu.realsize = *b"00000000020\0";
     }
-    tar.append_data(&mut sparse, "sparse/partition.metadata", &b"abc"[..]).expect("memory takes all");
-    tar.into_inner().expect("memory takes all")
+    tar.append_data(&mut sparse, "sparse/partition.metadata", &b"abc"[..]).expect("writing to memory");
+    tar.into_inner().expect("writing to memory")
 }
 
 fn make_gzip(bytes: &[u8]) -> Vec<u8> {
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
-    gzip.write_all(bytes).expect("memory takes all");
-    gzip.finish().expect("memory takes all")
+    gzip.write_all(bytes).expect("writing to memory");
+    gzip.finish().expect("writing to memory")
 }
 
 fn make_zip(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
@@ -322,7 +322,7 @@ fn make_zip(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     crate::zip::zip(named, dir.len().is_multiple_of(2))
 }
 
-/// Keys for the browser: each view, and what can be done there.
+/// Key sequences for the browser: each view and its actions.
 const SCRIPTS: &[&str] = &[
     "\n\n",
     "11\n",
@@ -356,7 +356,7 @@ fn texts(texts: &[&str]) -> Vec<Vec<u8>> {
     texts.iter().map(|text| text.as_bytes().to_vec()).collect()
 }
 
-/// Files of schemas, as Kafka and a fork have them, with a body behind.
+/// Schema files in the style of Kafka and of a fork, each followed by a record body.
 fn schemas() -> Vec<Vec<u8>> {
     let texts = [
         r#"{"apiKey": 300, "type": "metadata", "name": "ShelfRecord", "validVersions": "0-1",

@@ -1,5 +1,4 @@
-//! What is fuzzed, and what fuzzing begins with. The same bodies run on a stable compiler in the
-//! project's own tests.
+//! The fuzz targets and their seeds. The project's own tests run the same targets on a stable compiler.
 
 mod cluster;
 pub mod corpus;

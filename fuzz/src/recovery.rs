@@ -61,7 +61,7 @@ impl Dir {
         .map(|(name, bytes)| (format!("{}/{name}", self.path(self.suffix)), bytes))
     }
 
-    /// Whether the leader of the repaired partition has all its messages, or the plan says that it has not.
+    /// Whether the repaired partition's leader has all messages of this directory, or the plan announces their loss.
     fn is_kept_or_announced(&self, root: &Path, state: &State, recovery: &Recovery) -> bool {
         let (name, id) = TOPICS[self.topic];
         let announces = |code, subject: &str| {
@@ -120,7 +120,10 @@ pub fn recover(data: &[u8]) {
     with_files(&files, |root| {
         let read = || collect(&[root.into()], &[], &LogOptions::default());
         let Ok(recovery) = recover::recover(&read(), &Evidence::default(), &options) else { return };
-        assert_eq!(RecoveryPlan::parse(&recovery.plan.to_bytes()).expect("its own file"), recovery.plan);
+        assert_eq!(
+            RecoveryPlan::parse(&recovery.plan.to_bytes()).expect("a written plan can be parsed"),
+            recovery.plan
+        );
         if !apply(&recovery.plan, root) {
             return;
         }

@@ -1,4 +1,4 @@
-//! One function for each target, with one subject, so that a run is short. What it asserts must hold for any bytes.
+//! One function per target, each with a single subject so that runs are short. The assertions must hold for any input.
 
 use super::cluster;
 pub use super::recovery::{plan_file, recover};
@@ -51,10 +51,10 @@ pub const ALL: &[Target] = &[
     ("browser", browser),
 ];
 
-/// What separates the parts of inputs that have several.
+/// Separates the parts of a multi-part input.
 pub const SEPARATOR: &[u8] = b"\n--\n";
 
-/// The input at `SEPARATOR`s.
+/// Splits the input at each `SEPARATOR`.
 pub(crate) fn parts(mut data: &[u8]) -> Vec<&[u8]> {
     let mut parts = Vec::new();
     while let Some(position) =
@@ -67,7 +67,7 @@ pub(crate) fn parts(mut data: &[u8]) -> Vec<&[u8]> {
     parts
 }
 
-/// A first byte that chooses, and the rest.
+/// Splits off the first byte, which selects options.
 fn choice(data: &[u8]) -> Option<(u8, &[u8])> {
     data.split_first().map(|(first, rest)| (*first, rest))
 }
@@ -85,8 +85,7 @@ fn options(choice: u8) -> LogOptions {
     }
 }
 
-/// Gives every batch that lengths lead to the CRC of its bytes, so that what stands behind a CRC is
-/// reached.
+/// Recomputes the CRC of every batch that can be found by its length, so that fuzzing gets past the CRC check.
 pub fn update_crcs(bytes: &mut [u8]) {
     let mut position = 0;
     while let Some(header) = bytes.get(position..).and_then(|rest| BatchHeader::parse(rest).ok()) {
@@ -104,7 +103,7 @@ thread_local! {
     static TEMP_DIR: tempfile::TempDir = tempfile::tempdir().expect("a temporary directory");
     static STATE: Arc<State> = {
         let log = Log::open(&small_sample(), &LogOptions::default());
-        Arc::new(State::read(Arc::new(log.expect("a sample reads"))))
+        Arc::new(State::read(Arc::new(log.expect("the sample is readable"))))
     };
 }
 
@@ -115,7 +114,7 @@ fn small_sample() -> PathBuf {
     found.expect("the samples").join("every-record")
 }
 
-/// Files by name below a directory of their own, which is empty before.
+/// Writes the files into an empty temporary directory, and calls `act` with it.
 pub(crate) fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
     TEMP_DIR.with(|dir| {
         let inside = dir.path().join("f");
@@ -158,7 +157,7 @@ fn read_frames(path: &Path, options: &LogOptions) {
             assert_eq!(
                 log.record(record.reference).map(|r| r.offset),
                 Some(record.offset),
-                "a record is found again where it stands"
+                "a record can be read again by its reference"
             );
             for header in record.headers() {
                 black_box(header);
@@ -167,9 +166,9 @@ fn read_frames(path: &Path, options: &LogOptions) {
     }
 }
 
-/// Sound files of any values. A value that begins with zero is a control record behind its key, and an empty one ends a
-/// batch. The bits of `shape` choose the time between batches (two), whether each record has its own batch, whether the
-/// node is known, and how many records are also in a snapshot (four).
+/// Builds valid files from arbitrary values. A value that begins with zero is a control record's key and value, and an
+/// empty one ends a batch. The bits of `shape` choose the time between batches (two bits), whether each record has its
+/// own batch, whether there is a meta.properties, and how many records are also in a snapshot (four bits).
 pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| value.first().is_some_and(|first| *first != 0);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
@@ -222,7 +221,7 @@ pub fn image(data: &[u8]) {
     });
 }
 
-/// What `audit` runs; `@` is the path. Add new ones at the end, since inputs name them by their place.
+/// The commands of the `audit` target; `@` is the path. Append new ones, since inputs refer to them by index.
 pub const COMMANDS: &[&str] = &[
     "audit @",
     "audit @ -v",
@@ -277,7 +276,7 @@ pub const COMMANDS: &[&str] = &[
     "diff @ --from 5 -o commands",
 ];
 
-/// Asserts that text cannot act on a terminal.
+/// Asserts that the text has no characters that a terminal would interpret.
 fn assert_harmless(text: &str) {
     // No early exit: the fuzzer would record a comparison for each byte.
     let mut has = [false; 256];
@@ -317,7 +316,7 @@ pub fn audit(data: &[u8]) {
             _ => assert_harmless(&out),
         }
         assert_harmless(&err);
-        // An escape shows that a word is hostile. In a command for pasting, it must be in quotes.
+        // An escape marks a hostile name, which must be quoted in a command that is meant for pasting.
         for flag in ["--topic ", "--entity-name ", "--delete-config ", "--bootstrap-server ", "--bootstrap-controller "]
         {
             let is_bare = |rest: &str| rest.trim_start_matches(char::is_alphanumeric).starts_with("\\x");
@@ -325,7 +324,7 @@ pub fn audit(data: &[u8]) {
             assert!(!has_bare || String::from_utf8_lossy(rest).contains(flag.trim()), "{line}: bare {flag}in {out}");
         }
         if out.contains(cluster::PASSWORD) || err.contains(cluster::PASSWORD) {
-            // In a record that was changed it may be no password any more.
+            // In a mutated record, the text may no longer be in a secret field.
             let original = cluster::with_passwords();
             let mut changed = values.iter().filter(|value| !original.iter().any(|original| original == *value));
             let is_public = changed.any(|value| String::from_utf8_lossy(value).contains(cluster::PASSWORD));
@@ -358,8 +357,8 @@ pub fn report_export(data: &[u8]) {
     });
 }
 
-/// A segment, or a snapshot, of any bytes. The first byte chooses the trust, whether CRCs are put
-/// right, and the name.
+/// A segment or snapshot of arbitrary bytes. The first byte chooses the trust mode, whether CRCs are fixed, and the
+/// file name.
 pub fn batches(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -379,7 +378,7 @@ pub fn batches(data: &[u8]) {
     });
 }
 
-/// Asserts that places lie inside the value.
+/// Asserts that all spans are inside the value.
 struct SpanBounds(usize);
 
 impl SpanSink for SpanBounds {
@@ -398,7 +397,7 @@ impl SpanSink for SpanBounds {
     }
 }
 
-/// The value of a metadata record: the typed reading and the one by schema agree.
+/// The value of a metadata record: the typed decoder and the schema-driven one agree.
 pub fn record(value: &[u8]) {
     let typed = record::read(value);
     let spanned = record::read_with_spans(value, &mut SpanBounds(value.len()));
@@ -421,7 +420,7 @@ pub fn record(value: &[u8]) {
         None => assert_eq!(planned, ""),
         Some(tags) => {
             let (data, mut exact) =
-                (by_schema.as_ref().expect("a template writes only sound records").data, String::new());
+                (by_schema.as_ref().expect("a template writes only valid records").data, String::new());
             json::JsonWriter { is_lossless: true, redact: None }.write_fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tag_mask()));
             assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));
@@ -435,7 +434,7 @@ pub fn record(value: &[u8]) {
     }
 }
 
-/// Every field of a struct lies inside it and can be shown.
+/// Asserts that every field's span is inside its struct.
 fn check_struct(data: &dynamic::Struct<'_>) {
     let outer = data.span();
     for view in data.fields() {
@@ -461,7 +460,7 @@ pub fn control(data: &[u8]) {
     assert_eq!(typed.is_ok(), spanned.is_ok());
     let by_schema = dynamic::decode_control(Schemas::builtin(), key, value);
     match (&typed, &by_schema) {
-        // Those of data logs have no schema.
+        // The control records of data logs have no schema.
         (_, Ok(None)) | (Ok(_), Ok(Some(_))) | (Err(_), Err(_)) => {}
         _ => panic!("typed {typed:?}, by schema {by_schema:?}"),
     }
@@ -500,7 +499,7 @@ pub fn side_files(data: &[u8]) {
     });
 }
 
-/// A file of record schemas, then bodies of records of them. The schemas may replace built-in ones.
+/// A schema file, then record bodies to decode with it. The schemas may replace built-in ones.
 pub fn schema(data: &[u8]) {
     let parts = parts(data);
     let Ok(text) = std::str::from_utf8(parts[0]) else {
@@ -541,9 +540,10 @@ pub fn properties(data: &[u8]) {
     let _ = black_box(log::parse_voter_ids(text));
 }
 
-/// A server log: what is recognized is in the line that it names.
+/// A server log: each recognized message occurs in the line that is reported for it.
 pub fn server_log(data: &[u8]) {
-    for message in kraftlens::internal::diagnosis::explain::find_server_log_matches(data).expect("memory can be read") {
+    for message in kraftlens::internal::diagnosis::explain::find_server_log_matches(data).expect("reading from memory")
+    {
         let line = data.split(|byte| *byte == b'\n').nth(message.last_line as usize - 1).expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");
@@ -551,7 +551,7 @@ pub fn server_log(data: &[u8]) {
     }
 }
 
-/// Files in a directory: a choice, then name and content by turns, with separators between them.
+/// Files in a directory: a choice byte, then alternating names and contents, with separators between them.
 pub fn directory(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -571,7 +571,7 @@ pub fn directory(data: &[u8]) {
     });
 }
 
-/// Pairs of a name and a content.
+/// Parses alternating file names and contents.
 fn named_files(choice: u8, rest: &[u8]) -> Vec<(String, Vec<u8>)> {
     let parts = parts(rest);
     parts
@@ -591,8 +591,8 @@ fn named_files(choice: u8, rest: &[u8]) -> Vec<(String, Vec<u8>)> {
         .collect()
 }
 
-/// Files as in [`directory`], and the same bytes as a `server.properties`. Their bundle matches its manifest and has the
-/// same logs, and no part of it passes for all.
+/// Files as in [`directory`], and the same bytes as a `server.properties`. Their bundle matches its manifest and has
+/// the same logs, and a truncated bundle is never treated as complete.
 pub fn bundle(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -637,7 +637,7 @@ pub fn bundle(data: &[u8]) {
     });
 }
 
-/// Gives the headers of a tar's members the sums of their bytes, and the batches in them their CRC.
+/// Recomputes the checksums of a tar's headers, and the CRCs of the batches in its members.
 fn update_tar_checksums(bytes: &mut [u8]) {
     const BLOCK: usize = 512;
     let mut position = 0;
@@ -653,7 +653,8 @@ fn update_tar_checksums(bytes: &mut [u8]) {
     }
 }
 
-/// An archive: a tar, a gzip or a zip as it is, or a tar that is put right, and gzipped after that.
+/// An archive of arbitrary bytes. The first byte chooses whether tar checksums are fixed and whether it is then
+/// gzipped.
 pub fn archive(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -664,8 +665,8 @@ pub fn archive(data: &[u8]) {
     }
     if choice & 16 != 0 {
         let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-        gzip.write_all(&bytes).expect("memory takes all");
-        bytes = gzip.finish().expect("memory takes all");
+        gzip.write_all(&bytes).expect("writing to memory");
+        bytes = gzip.finish().expect("writing to memory");
     }
     with_files(&[("archive".into(), bytes)], |dir| {
         let path = dir.join("archive");
@@ -676,7 +677,7 @@ pub fn archive(data: &[u8]) {
     });
 }
 
-/// A path with wildcards, and a name for each of its patterns.
+/// A path with wildcards, then names to match against it.
 pub fn glob(data: &[u8]) {
     let parts = parts(data);
     let texts: Vec<_> = parts.iter().filter_map(|p| std::str::from_utf8(p).ok()).collect();
@@ -727,8 +728,8 @@ pub fn filter(data: &[u8]) {
     }
 }
 
-/// The browser over a small cluster, with a few events as `FuzzDriver::run_script` reads them: what it shows is
-/// harmless, and passwords are masked. Only the last screen is drawn: the earlier ones are those of shorter inputs.
+/// Runs a few events (see `FuzzDriver::run_script`) in the browser on a small cluster: the screen has no control
+/// characters, and passwords are masked. Only the last screen is drawn, since shorter inputs cover the earlier ones.
 #[cfg(feature = "cli")]
 pub fn browser(data: &[u8]) {
     use kraftlens::internal::tui::FuzzDriver;
@@ -738,7 +739,7 @@ pub fn browser(data: &[u8]) {
             for (name, bytes) in make_files(8, &parts(&cluster::full_history().join(SEPARATOR))) {
                 std::fs::write(dir.path().join(name), bytes).expect("a temporary file");
             }
-            (FuzzDriver::open(&[dir.path()]).expect("a sound log"), dir)
+            (FuzzDriver::open(&[dir.path()]).expect("an intact log"), dir)
         };
     }
     let script = &data[..data.len().min(12)];

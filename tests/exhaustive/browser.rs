@@ -1,5 +1,5 @@
-//! A million random keys, clicks and sizes of the screen: the browser neither panics nor hangs, draws inside
-//! its screen, and keeps its cursor in sight.
+//! A million random keys, clicks and resizes: the browser neither panics nor hangs, draws inside the screen, and keeps
+//! its cursor visible.
 
 use kraftlens::internal::tui::FuzzDriver;
 use rayon::prelude::*;
@@ -13,7 +13,7 @@ const SAMPLES: [&str; 4] = [
     "sample-snapshots/transactions",
 ];
 const WALKS: u64 = 100;
-/// Of which 10,000 events are made: some take more than a byte.
+/// Enough for 10,000 events, some of which take more than one byte.
 const BYTES: usize = 11_500;
 
 #[test]
@@ -30,5 +30,5 @@ fn browser_survives_million_random_keys() {
         catch_unwind(walked).is_err()
     };
     let bad: Vec<u64> = (0..WALKS).into_par_iter().filter(panics).collect();
-    assert!(bad.is_empty(), "walks that ended badly, see above: {bad:?}");
+    assert!(bad.is_empty(), "seeds that panicked, see above: {bad:?}");
 }

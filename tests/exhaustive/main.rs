@@ -1,9 +1,9 @@
-//! Every single-bit flip and every cut of small real files: nothing panics or hangs, and every flip that
-//! a CRC covers is reported at its batch. Files made to cost as much as they can, and a million random keys in
-//! the browser. Takes some minutes of release code, so it is apart from the other tests:
+//! Every single-bit flip and every truncation of small real files: nothing panics or hangs, and every flip that a CRC
+//! covers is reported at its batch. Also runs the hostile files, and a million random keys in the browser. Takes some
+//! minutes in a release build, so it is separate from the other tests:
 //! `cargo test --release --features exhaustive --test exhaustive`.
 
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 
 mod browser;
 #[path = "../support/hostile/mod.rs"]
@@ -19,8 +19,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Files of each codec, with marked controllers, transactions and static configs, and one between others,
-/// as directory and file. The files of the same directory stand beside the damaged one, as on a disk.
+/// The directory and name of each file to damage. They cover every codec, decommissioned controllers, transactions,
+/// static configs and a middle segment. The other files of the directory stay intact beside the damaged one.
 const FILES: &[(&str, &str)] = &[
     ("sample-snapshots/codecs/none", "00000000000000000900.log"),
     ("sample-snapshots/codecs/gzip", "00000000000000000900-0000000002.checkpoint"),
@@ -40,11 +40,12 @@ const FILES: &[(&str, &str)] = &[
     ("tests/cases/configs/static-default-and-override/__cluster_metadata-0", "00000000000000000000.log"),
 ];
 
-/// The bytes of a batch that its CRC stands for, and the CRC itself.
+/// The byte range of a batch that holds the CRC and everything it covers.
 const CRC: Range<u64> = 17..u64::MAX;
 
 struct Damaged {
-    /// Has only the directory of `file`: opening a log lists its parent too, and the system's may be large.
+    /// Contains only the directory of `file`: opening a log also lists its parent, and the system's temporary directory
+    /// may be large.
     _parent: tempfile::TempDir,
     file: PathBuf,
     bytes: Vec<u8>,
@@ -66,16 +67,16 @@ impl Damaged {
         let file = copy.join(name);
         let bytes = std::fs::read(&file).unwrap();
         let intact = Log::open(&file, &LogOptions::default()).unwrap();
-        assert!(!mentions(&intact, Code::CrcMismatch, None), "{dir} is sound");
+        assert!(!mentions(&intact, Code::CrcMismatch, None), "{dir} must be intact");
         let batches = intact.batches().map(|b| b.position().0..b.position().0 + b.bytes().len() as u64).collect();
         Self { _parent: parent, file, bytes, batches }
     }
 
-    /// Reads the directory with these bytes in the file, as far as a reader can: state, and if `deep` every
-    /// node with its facts.
+    /// Writes these bytes to the file and reads the state of the directory. With `deep`, also visits every tree node
+    /// and its fields.
     fn read(&self, bytes: &[u8], deep: bool) -> Option<Arc<Log>> {
         std::fs::write(&self.file, bytes).unwrap();
-        // What is no metadata at all any more is an error with words, and that is an answer.
+        // An error is acceptable: the file may no longer be recognizable as metadata.
         let log = Arc::new(Log::open(self.file.parent().unwrap(), &LogOptions::default()).ok()?);
         let state = State::read(Arc::clone(&log));
         if deep {
@@ -143,7 +144,7 @@ fn every_truncation_is_reported() {
                 && !is_batch_boundary
                 && end > 0
             {
-                // The first bytes of an offset may be zeros, which are told as such.
+                // The first bytes of an offset may be zeros, which are reported as a zero tail.
                 let reported = mentions(&log, Code::TruncatedBatch, None) || mentions(&log, Code::ZeroTail, None);
                 assert!(reported, "{dir}/{name} cut at {end}");
             }

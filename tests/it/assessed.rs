@@ -1,4 +1,4 @@
-//! Runs the whole pipeline on paths, and picks out of its answer what tests compare.
+//! Runs the whole pipeline on paths, and extracts the parts of the assessment that tests compare.
 
 use crate::support::copy_dir;
 use kraftlens::internal::base::problem::{Problem, Severity};
@@ -16,12 +16,12 @@ pub(crate) fn evidence(paths: &[PathBuf], configs: &[ServerProperties]) -> Evide
     evidence
 }
 
-/// The answer for each cluster.
+/// Assesses each cluster.
 pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<Assessment> {
     evidence.clusters.into_iter().map(|cluster| assess(cluster, options, &()).unwrap()).collect()
 }
 
-/// The answer for the only cluster.
+/// Assesses the only cluster.
 #[track_caller]
 pub(crate) fn assess_only(evidence: Evidence, options: &DiagnoseOptions) -> Assessment {
     let paths = |cluster: &Cluster| cluster.nodes.iter().map(|node| node.path().to_owned()).collect::<Vec<_>>();
@@ -39,12 +39,12 @@ pub(crate) fn assess_path(path: &Path) -> Assessment {
     assess_paths(&[path.to_owned()])
 }
 
-/// The answer for a log by itself, without the disks around it.
+/// Assesses a log alone, without its log directories.
 pub(crate) fn assess_log(log: Arc<Log>) -> Assessment {
     assess_only(Evidence::from_log(log, None), &DiagnoseOptions::default())
 }
 
-/// The answer for a changed copy of a directory. The copy is gone afterwards.
+/// Assesses a modified copy of a directory, then deletes the copy.
 #[track_caller]
 pub(crate) fn assess_changed(from: &Path, change: impl FnOnce(&Path)) -> Assessment {
     let temp = tempfile::tempdir().unwrap();
@@ -54,7 +54,7 @@ pub(crate) fn assess_changed(from: &Path, change: impl FnOnce(&Path)) -> Assessm
     assess_path(&copy)
 }
 
-/// The errors and warnings that nothing else explains, in the order of the answer.
+/// The errors and warnings that are not symptoms of another problem, in reported order.
 pub(crate) fn alarms(answer: &Assessment) -> Vec<(Severity, &'static str)> {
     answer.diagnosis.actionable_causes().map(|cause| (cause.problem.severity, cause.problem.code.as_str())).collect()
 }
@@ -64,7 +64,7 @@ pub(crate) fn codes(answer: &Assessment) -> Vec<&'static str> {
     alarms(answer).into_iter().map(|(_, code)| code).collect()
 }
 
-/// The first problem with this code, be it a cause or a symptom.
+/// The first problem with this code, whether a cause or a symptom.
 pub(crate) fn find<'a>(answer: &'a Assessment, code: &str) -> Option<&'a Problem> {
     answer.diagnosis.causes.iter().flat_map(|cause| cause.problems()).find(|problem| problem.code.as_str() == code)
 }

@@ -1,6 +1,6 @@
-//! The integration tests, as one binary: each file of this directory is a module listed here.
+//! The integration tests, built as one binary. Every module in this directory must be listed here.
 
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
 
 mod assessed;
 #[cfg(feature = "cli")]

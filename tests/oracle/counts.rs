@@ -1,4 +1,4 @@
-//! Counts of partitions that are offline, short of replicas and so on are those of Kafka's metrics and tools.
+//! The counts of offline, under-replicated and other partitions match Kafka's metrics and tools.
 
 use crate::harness;
 use crate::support::random_history::History;
@@ -18,9 +18,9 @@ fn partition_counts_match_kafka() {
     let dir = tempfile::tempdir().unwrap();
     let mut paths: Vec<PathBuf> = trees().into_iter().map(|tree| tree.sample).collect();
     for seed in 20_000..20_000 + HISTORIES {
-        let dir_of = dir.path().join(seed.to_string());
-        History::new(seed).write(&dir_of);
-        paths.push(dir_of);
+        let seed_dir = dir.path().join(seed.to_string());
+        History::new(seed).write(&seed_dir);
+        paths.push(seed_dir);
     }
     let arguments = std::iter::once(OsString::from("counts")).chain(paths.iter().map(OsString::from));
     let expected = harness::run(arguments);
@@ -42,7 +42,7 @@ fn partition_counts_match_kafka() {
     assert!(seen.iter().all(|count| *count > 100), "{seen:?}");
 }
 
-/// Those of the state as the log leaves it; the diagnosis looks at the one before a shutdown.
+/// The counts at the end of the log. The diagnosis would use the state before a shutdown instead.
 fn counts(path: &Path) -> [u64; 7] {
     let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
     let state = State::read(log);

@@ -1,4 +1,4 @@
-//! Kafka replays the demo's day without a fault, and has the same tree.
+//! Kafka replays the demo's log without a fault, and builds the same tree.
 
 use crate::harness;
 use crate::support::{demo, tree_diff};

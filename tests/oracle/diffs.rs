@@ -1,5 +1,5 @@
-//! `diff --only image` of two states names exactly the nodes that differ in Kafka's trees of both, and of a
-//! state and the snapshot that Kafka writes from it, exactly what Kafka's writer drops.
+//! `diff --only image` of two states names exactly the nodes that differ between Kafka's trees of them. For a state and
+//! Kafka's snapshot of it, it names exactly what Kafka's writer drops.
 
 use crate::harness;
 use crate::support::builder::{LogBuilder, WRITE_TIME};
@@ -18,10 +18,10 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// So many of each level.
+/// The number of histories that start at each level.
 const HISTORIES_PER_LEVEL: u64 = 8;
 
-/// At so many moments each is looked at.
+/// The maximum number of offsets at which a history is compared.
 const MOMENTS: usize = 12;
 
 fn seeds() -> std::ops::Range<u64> {
@@ -29,14 +29,15 @@ fn seeds() -> std::ops::Range<u64> {
     first..first + HISTORIES_PER_LEVEL * LEVELS.count() as u64
 }
 
-/// A state at a moment, with Kafka's tree of it.
+/// A state at some offset, with Kafka's tree of it.
 struct Observation {
     what: String,
     state: State,
     kafka: TreeNodes,
 }
 
-/// What Kafka and kraftlens see at moments of a path, each the end of a batch; all by one process.
+/// Reads each path up to its batch end offset, with kraftlens and with one Kafka process. If `valid`, Kafka must report
+/// no faults.
 fn observe(moments: &[(PathBuf, i64)], valid: bool) -> Vec<Observation> {
     let dir = tempfile::tempdir().unwrap();
     let mut arguments = vec![OsString::from("moments"), dir.path().into()];
@@ -57,7 +58,7 @@ fn observe(moments: &[(PathBuf, i64)], valid: bool) -> Vec<Observation> {
     all
 }
 
-/// Holds a diff against Kafka's trees; how many nodes differ.
+/// Compares a diff with Kafka's trees, and returns how many nodes differ.
 fn check_diff(before: &Observation, after: &Observation) -> usize {
     let what = format!("{} and {}", before.what, after.what);
     assert_diff_matches_trees((&before.state, &after.state), (&before.kafka, &after.kafka), &what)
@@ -72,7 +73,7 @@ fn history_diffs_match_kafka_trees() {
         let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
-        // Spread over the whole, each with the one after it: near moments and far ones.
+        // Pairs of adjacent offsets, spread over the history, so that both near and distant states are compared.
         let step = history.ends.len().div_ceil(MOMENTS / 2).max(2);
         let ends = history.ends.iter().enumerate();
         let ends: Vec<i64> = ends.filter(|(n, _)| n % step < 2).map(|(_, end)| *end).collect();
@@ -94,7 +95,7 @@ fn history_diffs_match_kafka_trees() {
                 }
             }
         }
-        // And a state of this cluster with one of another.
+        // Also compares states of two different clusters.
         if let (Some(last), Some(other)) = (own.last(), others.last()) {
             nodes += check_diff(last, other);
         }
@@ -103,19 +104,19 @@ fn history_diffs_match_kafka_trees() {
     assert!(nodes > 100_000 && same > 10, "{nodes} nodes, {same} the same");
 }
 
-/// The directories of logs below the samples with the ends of their data batches that can be asked.
+/// For each sample log, its directory paired with the end offset of each data batch whose state is available.
 fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
     let mut all = Vec::new();
     for golden in trees() {
         let state = open(&golden.sample, None);
         let log = state.image().log();
-        let reach = log.available_offsets();
+        let available = log.available_offsets();
         let segments = log.segments().iter();
         let mut ends: BTreeSet<i64> = segments
             .flat_map(|file| log.file_batches(file))
             .filter(|batch| !batch.header.is_control() && batch.may_be_applied())
             .map(|batch| batch.header.last_offset().0)
-            .filter(|last| reach.iter().any(|r| (r.first.0..=r.last.0).contains(last)))
+            .filter(|last| available.iter().any(|r| (r.first.0..=r.last.0).contains(last)))
             .map(|last| last + 1)
             .collect();
         ends.extend(log.end_offset().map(|end| end.0));
@@ -147,7 +148,7 @@ fn sample_diffs_match_kafka_trees() {
     assert!(pairs > 1_000 && nodes > 10_000, "{nodes} nodes in {pairs}");
 }
 
-/// `--at N` is what Kafka has when it has read up to N.
+/// `--at N` gives the same tree as Kafka after reading up to offset N.
 #[test]
 fn sample_trees_match_kafka_at_every_offset() {
     let all = observe(&sample_moments().concat(), false);
@@ -161,7 +162,7 @@ fn sample_trees_match_kafka_at_every_offset() {
 fn snapshot_diffs_match_kafka_trees() {
     let files: Vec<PathBuf> = walk(&samples())
         .into_iter()
-        // Kafka's own reader of names takes no bootstrap.checkpoint.
+        // Kafka's parser of snapshot names rejects bootstrap.checkpoint.
         .filter(|path| path.extension().is_some_and(|e| e == "checkpoint"))
         .filter(|path| !path.ends_with("bootstrap.checkpoint"))
         // The demo is at a level that Kafka 4.4.0 only knows as unstable.
@@ -173,7 +174,7 @@ fn snapshot_diffs_match_kafka_trees() {
     };
     let moments: Vec<_> = files.iter().map(end).collect();
     let all = observe(&moments, false);
-    assert!(all.len() > 10, "{} checkpoints", all.len());
+    assert!(all.len() > 10, "{} snapshots", all.len());
     let mut nodes = 0;
     for before in &all {
         for after in &all {
@@ -199,9 +200,10 @@ fn kafka_snapshots(moments: &[(PathBuf, i64)]) -> Vec<(State, State)> {
     moments.iter().enumerate().map(both).collect()
 }
 
-/// What Kafka's writer drops of a state, as the level and the ELR feature have it.
+/// The kinds of data in a difference that Kafka's writer drops at this level and ELR setting. `None` if that does not
+/// explain the difference.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord, BrokerRegistration.toRecord.
-fn drops(difference: &Difference, level: i16, elr: bool) -> Option<Vec<&'static str>> {
+fn dropped_kinds(difference: &Difference, level: i16, elr: bool) -> Option<Vec<&'static str>> {
     let gone = |below: i16, name| (difference.action == Action::Removed && level < below).then(|| vec![name]);
     let nothing = |value: &Option<Value>| match value {
         Some(Value::Bool(yes)) => !yes,
@@ -232,8 +234,8 @@ fn drops(difference: &Difference, level: i16, elr: bool) -> Option<Vec<&'static 
     }
 }
 
-/// What was dropped of states, by kind; anything else that differs is a failure.
-fn dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
+/// Counts what Kafka's snapshots drop, by kind. Panics on any other difference.
+fn count_dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
     let mut all = BTreeMap::new();
     for ((path, end), (state, snapshot)) in moments.iter().zip(kafka_snapshots(moments)) {
         let features = state.image().features();
@@ -241,10 +243,10 @@ fn dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
         let elr = features
             .non_metadata_features()
             .any(|(name, level, _)| &**name == "eligible.leader.replicas.version" && level > 0);
-        // Also what the tree does not show of the ten parts.
+        // Also selects the fields that the tree does not show.
         let selectors = ["image", "quotas", "scram"];
         for difference in differences(&state, &snapshot, &only(&selectors)) {
-            let kinds = drops(&difference, level, elr)
+            let kinds = dropped_kinds(&difference, level, elr)
                 .unwrap_or_else(|| panic!("{} before {end}, level {level}: {difference:?}", path.display()));
             for kind in kinds {
                 *all.entry(kind).or_default() += 1;
@@ -256,7 +258,7 @@ fn dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
 
 #[test]
 fn kafka_snapshot_of_sample_equals_state() {
-    // Some ends of each, and the last. Where a level was never written Kafka writes no snapshot.
+    // A few offsets of each sample, and the last. Kafka writes no snapshot without a metadata.version.
     let mut moments = Vec::new();
     for sample in sample_moments() {
         let step = sample.len().div_ceil(6).max(1);
@@ -268,7 +270,7 @@ fn kafka_snapshot_of_sample_equals_state() {
         }));
     }
     assert!(moments.len() > 20, "{} moments", moments.len());
-    assert_eq!(dropped(&moments), BTreeMap::new());
+    assert_eq!(count_dropped(&moments), BTreeMap::new());
 }
 
 #[test]
@@ -282,11 +284,11 @@ fn kafka_snapshot_of_history_equals_state() {
         let (half, last) = (history.ends[history.ends.len() / 2], history.ends.last());
         moments.extend([half, *last.unwrap()].map(|end| (path.clone(), end)));
     }
-    // Controllers write nothing that the level of the moment cannot hold.
-    assert_eq!(dropped(&moments), BTreeMap::new());
+    // Controllers write nothing that the current level cannot represent.
+    assert_eq!(count_dropped(&moments), BTreeMap::new());
 }
 
-/// Everything that the writer can drop, in one state of the lowest level.
+/// Writes a log at the lowest level with everything that Kafka's writer can drop. Returns its end offset.
 fn write_droppable_state(dir: &Path) -> i64 {
     let (topic, directory) = (Uuid([7; 16]), Uuid([9; 16]));
     let feature = |name: &str, level: i16| record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level);
@@ -345,7 +347,7 @@ fn write_droppable_state(dir: &Path) -> i64 {
 fn diff_shows_exactly_what_kafka_writer_drops() {
     let dir = tempfile::tempdir().unwrap();
     let end = write_droppable_state(dir.path());
-    let all = dropped(&[(dir.path().to_path_buf(), end)]);
+    let all = count_dropped(&[(dir.path().to_path_buf(), end)]);
     let kinds: Vec<_> = all.into_iter().collect();
     assert_eq!(
         kinds,

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
 const NODES: [u16; 3] = [1, 2, 3];
-/// Below the range from which the system hands out ports.
+/// Below the ephemeral port range.
 const BROKER_PORT: u16 = 19_760;
 const CONTROLLER_PORT: u16 = 19_770;
 const TOPICS: [&str; 2] = ["orders", "payments"];

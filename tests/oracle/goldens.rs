@@ -1,4 +1,4 @@
-//! The golden files are what Kafka says today.
+//! The golden files match Kafka's current output.
 
 use crate::harness;
 use crate::support::{goldens, walk};

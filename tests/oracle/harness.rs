@@ -4,7 +4,7 @@ use crate::support::project;
 use std::ffi::OsStr;
 use std::process::Command;
 
-/// Runs a command of the harness to its end and gives its standard output.
+/// Runs a harness command to completion and returns its stdout.
 pub(crate) fn run<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> String {
     let script = project().join("tests/oracle/run");
     let output = Command::new("bash").arg(&script).args(arguments).output().expect("bash runs the harness");

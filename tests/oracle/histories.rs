@@ -11,10 +11,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Each level is where some twenty of them begin.
+/// About twenty histories start at each level.
 const HISTORIES: u64 = 540;
 
-/// As many differing lines are told as help.
+/// The maximum number of differing lines reported for each side.
 const MAX_LISTED: usize = 4;
 
 #[test]
@@ -22,18 +22,18 @@ fn kafka_and_kraftlens_agree_on_every_history() {
     let first = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let seeds = first..first + HISTORIES;
     let dir = tempfile::tempdir().unwrap();
-    let dir_of = |seed: u64| dir.path().join(seed.to_string());
+    let seed_dir = |seed: u64| dir.path().join(seed.to_string());
     let histories: Vec<_> = seeds.clone().map(|seed| (seed, History::new(seed))).collect();
     for (seed, history) in &histories {
-        history.write(&dir_of(*seed));
+        history.write(&seed_dir(*seed));
     }
     let levels: BTreeSet<i16> = histories.iter().map(|(_, history)| history.level).collect();
     assert!(levels.into_iter().eq(LEVELS), "a level was never tried");
-    check_snapshots(&histories, &dir_of);
+    add_snapshots(&histories, &seed_dir);
 
     let kafka = dir.path().join("kafka");
     let mut arguments = vec![OsString::from("trees"), kafka.clone().into()];
-    arguments.extend(seeds.clone().map(|seed| dir_of(seed).into_os_string()));
+    arguments.extend(seeds.clone().map(|seed| seed_dir(seed).into_os_string()));
     harness::run(arguments);
     let mut failed = Vec::new();
     for (number, seed) in seeds.enumerate() {
@@ -43,18 +43,18 @@ fn kafka_and_kraftlens_agree_on_every_history() {
             continue;
         }
         let expected = fs::read_to_string(kafka.join(format!("{number}.jsonl"))).unwrap();
-        failed.extend(differences(seed, &expected, &tree(&dir_of(seed))));
+        failed.extend(differences(seed, &expected, &tree(&seed_dir(seed))));
     }
     if let Ok(keep) = std::env::var("KRAFTLENS_KEEP") {
-        // For a look at the files of a seed after the test.
+        // Keeps the files for inspection after the test.
         fs::rename(dir.keep(), keep).unwrap();
     }
     assert!(failed.is_empty(), "{} histories:\n{}", failed.len(), failed.join("\n"));
 }
 
-/// Has Kafka write snapshots into half of the directories, one or two each, and takes away what a cluster
-/// would have cleaned, or leaves behind what one that crashed would have left.
-fn check_snapshots(histories: &[(u64, History)], dir_of: &dyn Fn(u64) -> PathBuf) {
+/// Has Kafka write one or two snapshots into half of the directories. In some, also deletes the segments that a cluster
+/// would have cleaned up, or adds the files that a crash would have left.
+fn add_snapshots(histories: &[(u64, History)], seed_dir: &dyn Fn(u64) -> PathBuf) {
     let with: Vec<_> = histories
         .iter()
         .filter(|(seed, history)| seed % 2 == 1 && history.ends.len() > 4)
@@ -67,16 +67,16 @@ fn check_snapshots(histories: &[(u64, History)], dir_of: &dyn Fn(u64) -> PathBuf
             ends.insert(0, &history.ends[1]);
         }
         for end in ends {
-            let dir = dir_of(**seed).into_os_string();
+            let dir = seed_dir(**seed).into_os_string();
             arguments.extend([dir.clone(), end.to_string().into(), dir]);
         }
     }
     let written = harness::run(arguments);
     assert!(written.lines().count() >= with.len());
     for (seed, history, end) in with {
-        let dir = dir_of(*seed);
+        let dir = seed_dir(*seed);
         if seed % 3 == 0 {
-            // All segments that the snapshot makes needless.
+            // Deletes all segments that the snapshot covers.
             for pair in history.segments.windows(2) {
                 if pair[1].0 <= end {
                     fs::remove_file(dir.join(segment_name(Offset(pair[0].0)))).unwrap();
@@ -87,7 +87,7 @@ fn check_snapshots(histories: &[(u64, History)], dir_of: &dyn Fn(u64) -> PathBuf
             let name = snapshot_name(Offset(end + 1_000_000), Epoch(i32::MAX));
             let snapshot = files_ending(&dir, ".checkpoint").pop().unwrap();
             let bytes = fs::read(&snapshot).unwrap();
-            // Without its footer batch, 75 bytes, a snapshot is not complete; the others are none.
+            // A snapshot without its 75-byte footer batch is incomplete. The other two names are not snapshots.
             fs::write(dir.join(&name), &bytes[..bytes.len() - 75]).unwrap();
             fs::write(dir.join(format!("{name}.deleted")), &bytes).unwrap();
             fs::write(dir.join(name.replace(".checkpoint", "-123.checkpoint.part")), &bytes).unwrap();
@@ -101,7 +101,7 @@ fn files_ending(dir: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-/// What the command prints. Damage in a file that it passes over does not change its status.
+/// Runs kraftlens and returns its stdout. Damage in an ignored file does not change the exit status.
 fn kraftlens(arguments: &[&OsStr]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens")).args(arguments).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
@@ -109,7 +109,7 @@ fn kraftlens(arguments: &[&OsStr]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// The tree of a directory in Kafka's form, a JSON line a node.
+/// The tree of a directory in Kafka's form, with one JSON line per node.
 fn tree(path: &Path) -> String {
     let options = ["--format", "kafka-jsonl", "--reveal"].map(OsStr::new);
     let arguments = [&[OsStr::new("tree"), path.as_os_str()], &options[..]].concat();
@@ -127,9 +127,9 @@ fn history_dumps_match_kafka() {
     let dir = tempfile::tempdir().unwrap();
     let mut files = Vec::new();
     for seed in 1000..1000 + 2 * LEVELS.count() as u64 {
-        let dir_of = dir.path().join(seed.to_string());
-        History::new(seed).write(&dir_of);
-        files.extend(files_ending(&dir_of, ".log"));
+        let seed_dir = dir.path().join(seed.to_string());
+        History::new(seed).write(&seed_dir);
+        files.extend(files_ending(&seed_dir, ".log"));
     }
     let arguments = [OsStr::new("dump")].into_iter().chain(files.iter().map(|f| f.as_os_str()));
     let expected = harness::run(arguments);
@@ -146,7 +146,7 @@ fn history_dumps_match_kafka() {
     }
 }
 
-/// The first lines that only one side has. A line that comes twice must come twice on both sides.
+/// Reports the first lines that only one side has. A duplicate line must be duplicated on both sides.
 fn differences(seed: u64, expected: &str, ours: &str) -> Option<String> {
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     let (mut expected, mut ours) = (lines(expected), lines(ours));

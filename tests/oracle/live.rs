@@ -1,5 +1,5 @@
-//! A real node writes while its log is followed: through segments and snapshots the state is what it would
-//! be if it was read at that moment, and at the end what Kafka makes of the files.
+//! Follows the log of a running node across segments and snapshots. The followed state must equal a fresh read at the
+//! same offset, and at the end Kafka's own tree of the files.
 
 use crate::harness;
 use crate::support::live::{open_live, poll_and_apply};
@@ -8,23 +8,23 @@ use kraftlens::internal::image::LiveUpdate;
 use std::fs;
 use std::time::{Duration, Instant};
 
-/// Topics that the node makes, each with a config; some are deleted.
+/// The number of topics that the node creates, each with a config. Some are deleted again.
 const ROUNDS: &str = "30";
 
 #[test]
 fn live_node_is_followed() {
     let dir = tempfile::tempdir().unwrap();
-    let dir_of = dir.path().join("node");
-    let log = dir_of.join("__cluster_metadata-0");
+    let node_dir = dir.path().join("node");
+    let log = node_dir.join("__cluster_metadata-0");
     let node = {
-        let dir_of = dir_of.clone();
-        std::thread::spawn(move || harness::run(["node".as_ref(), dir_of.as_os_str(), ROUNDS.as_ref()]))
+        let node_dir = node_dir.clone();
+        std::thread::spawn(move || harness::run(["node".as_ref(), node_dir.as_os_str(), ROUNDS.as_ref()]))
     };
-    let begun = Instant::now();
+    let started = Instant::now();
     let mut followed = loop {
         match open_live(&log) {
             Ok(followed) => break followed,
-            Err(_) if begun.elapsed() < Duration::from_secs(300) && !node.is_finished() => {
+            Err(_) if started.elapsed() < Duration::from_secs(300) && !node.is_finished() => {
                 std::thread::sleep(Duration::from_millis(5));
             }
             Err(error) => panic!("{error}"),
@@ -32,11 +32,11 @@ fn live_node_is_followed() {
     };
     let (mut steps, mut snapshots_taken) = (0, 0);
     loop {
-        let over = node.is_finished();
+        let has_finished = node.is_finished();
         match poll_and_apply(&mut followed).unwrap() {
             Some(LiveUpdate::Appended { snapshots, .. }) => snapshots_taken += snapshots.len(),
-            Some(LiveUpdate::Reopened(parted)) => assert!(!parted.has_truncation_or_gap(), "{parted:?}"),
-            None if over => break,
+            Some(LiveUpdate::Reopened(reopened)) => assert!(!reopened.has_truncation_or_gap(), "{reopened:?}"),
+            None if has_finished => break,
             None => {
                 std::thread::sleep(Duration::from_millis(5));
                 continue;

@@ -1,8 +1,7 @@
-//! Compares kraftlens with real Apache Kafka. Needs Java and Maven, so it is apart from the other tests:
-//! `cargo test --release --features oracle --test oracle`. Without them it fails: a comparison that was
-//! asked for and did not happen has not passed.
+//! Compares kraftlens with real Apache Kafka. Needs Java and Maven, so it is separate from the other tests:
+//! `cargo test --release --features oracle --test oracle`. Without them the tests fail instead of being skipped.
 
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 
 #[path = "../support/mod.rs"]
 mod support;

@@ -1,4 +1,4 @@
-//! A few rows of `tests/cases/quorums.jsonl` are repeated: real controllers start on what a plan leaves of their disks.
+//! Repeats a few rows of `tests/cases/quorums.jsonl`: real controllers start on disks that a plan has repaired.
 
 use crate::support::faulty_quorum::{Scenario, TOPICS, assess_dir, contains, follow, metadata_dir, real_outcomes};
 use crate::support::{project, walk};
@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// Below the range from which the system hands out ports, since the voter records name them in advance.
+/// Below the ephemeral port range, since the voter records name the ports in advance.
 const PORT: u16 = 19_740;
 
 struct Controller(Child);

@@ -1,5 +1,5 @@
-//! `preflight` answers what Kafka's own FeatureControlManager does, with QuorumFeatures and
-//! ClusterControlManager, on random clusters: the same decision, the same reason, the same nodes in the way.
+//! On random clusters, `preflight` agrees with Kafka's FeatureControlManager, QuorumFeatures and ClusterControlManager:
+//! the same decision, the same reason and the same blocking nodes.
 
 use crate::harness;
 use crate::support::builder;
@@ -22,27 +22,27 @@ use std::path::Path;
 use std::sync::Arc;
 
 const CLUSTERS: u64 = 1000;
-/// Of each cluster so many questions are asked.
+/// The number of requests per cluster.
 const QUESTIONS: usize = 3;
 
-/// A registration of a controller that left, in every shape that one can have.
+/// The possible forms of a departed controller's registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Shape {
-    /// As it was.
+    /// Unchanged.
     Stale,
-    /// As it was, with the mark.
+    /// Unchanged ranges, with the decommission marker.
     A,
     /// Open ranges.
     G,
-    /// Open ranges, with the mark.
+    /// Open ranges, with the decommission marker.
     AandG,
-    /// The mark alone.
+    /// Only the decommission marker.
     Bare,
 }
 
 const SHAPES: [Shape; 5] = [Shape::Stale, Shape::A, Shape::G, Shape::AandG, Shape::Bare];
 
-/// What a registration lists.
+/// The feature ranges of a registration: name, minimum and maximum.
 type Ranges = Vec<(String, i16, i16)>;
 
 fn release_ranges(release: Release) -> Ranges {
@@ -65,7 +65,7 @@ fn departed_controller_ranges(random: &mut Random, shape: Shape) -> Ranges {
     }
 }
 
-/// A release from 3.3 on, the newest `skip` of the old ones left out.
+/// A random release from 3.3 on, skipping the first `from` of them.
 fn release(random: &mut Random, from: usize) -> Release {
     let all: Vec<Release> = levels::latest_level_by_release()
         .map(|(release, _)| release)
@@ -74,8 +74,8 @@ fn release(random: &mut Random, from: usize) -> Release {
     *random.pick(&all[from..])
 }
 
-fn listed(random: &mut Random, mut ranges: Ranges, odd: bool) -> Vec<Fields> {
-    // A name may stand twice: the last one counts.
+fn feature_fields(random: &mut Random, mut ranges: Ranges, odd: bool) -> Vec<Fields> {
+    // A name may occur twice: the last one wins.
     if odd && random.percent(10) && !ranges.is_empty() {
         let (name, min, max) = random.pick(&ranges).clone();
         ranges.push((name, min, max.saturating_sub(1).max(min)));
@@ -86,11 +86,11 @@ fn listed(random: &mut Random, mut ranges: Ranges, odd: bool) -> Vec<Fields> {
     ranges.into_iter().map(range).collect()
 }
 
-/// A cluster as records, and what its log does not hold.
+/// A cluster's records, and the settings that are not in its log.
 struct RandomCluster {
     records: Vec<RecordBuilder>,
     leader: i32,
-    /// What controller.quorum.voters of the leader has.
+    /// The ids in the leader's controller.quorum.voters.
     voters: Vec<i32>,
     kraft_version: i16,
     overrides: ClusterOverrides,
@@ -100,13 +100,13 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
     let dynamic = random.percent(50);
     let live: Vec<i32> = (3000..3000 + random.within(1, 3) as i32).collect();
     let leader = *random.pick(&live);
-    // Raising kraft.version came with 4.1, and older software knows other levels than the judge.
+    // Raising kraft.version came with 4.1, and older releases know other levels than the reference Kafka.
     let software = Release::new(4, random.within(1, 4) as u16);
     let (_, newest) = supported_range(METADATA_VERSION, software).unwrap();
     let lowest = if random.percent(20) { 7 } else { 15 };
     let level = random.within(lowest, newest.into()) as i16;
     let mut records = Vec::new();
-    // Logs that 3.0 to 3.2 began have none.
+    // Logs created by 3.0 to 3.2 have no metadata.version.
     if random.percent(97) {
         records.push(builder::feature(METADATA_VERSION, level));
     }
@@ -115,7 +115,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
             records.push(builder::feature(&name, random.within(min.into(), max.into()) as i16));
         }
     }
-    // Mostly a cluster whose nodes run one release, or little of it would ever be accepted.
+    // Most clusters run a single release; otherwise few requests would be accepted.
     let mixed = random.percent(40);
     for id in 0..random.below(5) as i32 {
         let release = if mixed { release(random, 0) } else { software };
@@ -124,7 +124,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
             .set("BrokerId", id)
             .set("IncarnationId", random.uuid())
             .set("BrokerEpoch", i64::from(id))
-            .set("Features", listed(random, ranges, true))
+            .set("Features", feature_fields(random, ranges, true))
             .set("Fenced", random.percent(50));
         records.push(record);
     }
@@ -153,7 +153,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
             .set("ControllerId", id)
             .set("IncarnationId", random.uuid())
             .set("ZkMigrationReady", false)
-            .set("Features", listed(random, ranges, id != leader));
+            .set("Features", feature_fields(random, ranges, id != leader));
         records.push(record);
     }
     let voter = |id: &i32| fields().set("VoterId", *id);
@@ -170,7 +170,7 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
         records.push(builder::voters(&all));
         configured.clear();
     }
-    // The setting is told: in a dynamic quorum it may have been left there, with ids that are gone.
+    // Sometimes pass controller.quorum.voters. In a dynamic quorum it may be a leftover, with ids of departed nodes.
     if random.percent(40) {
         configured = live.clone();
         if random.percent(50) {
@@ -198,7 +198,7 @@ fn request(random: &mut Random) -> Vec<FeatureChange> {
         let level = levels::level(random.within(7, 33) as i16).unwrap();
         return Request::for_release(level, kind).changes;
     }
-    // Kafka 4.4.0 does not know what 4.5 brings.
+    // Kafka 4.4.0 does not know the features of 4.5.
     let mut names: Vec<&str> = FEATURES.iter().map(|f| f.name).filter(|name| *name != "mirror.version").collect();
     names.extend([METADATA_VERSION; 6]);
     names.push("no.such.feature");
@@ -219,13 +219,13 @@ fn request(random: &mut Random) -> Vec<FeatureChange> {
     changes
 }
 
-/// The nodes that Kafka would name one after the other, and its last word.
+/// The blocking nodes that Kafka would name one after the other, and its final result.
 fn ours(verdicts: &[FeatureVerdict], leader: i32) -> (BTreeSet<String>, String) {
     let mut nodes = BTreeSet::new();
     for verdict in verdicts {
         for refusal in &verdict.refusals {
             nodes.insert(match refusal {
-                Refusal::Unsupported { node: who, .. } => match who {
+                Refusal::Unsupported { node, .. } => match node {
                     BlockingNode::ActiveController => format!("Local controller {leader}"),
                     BlockingNode::Broker(id) => format!("Broker {id}"),
                     BlockingNode::Controller(id) => format!("Controller {id}"),
@@ -238,7 +238,7 @@ fn ours(verdicts: &[FeatureVerdict], leader: i32) -> (BTreeSet<String>, String) 
     (nodes, "accepted".to_owned())
 }
 
-/// The word of JSON for a reason of Kafka.
+/// Maps a message of Kafka to the `reason` in our JSON output.
 fn reason(message: &str) -> &str {
     let known = [
         ("accepted", "accepted"),
@@ -270,22 +270,22 @@ fn preflight_matches_kafka() {
     let first = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let dir = tempfile::tempdir().unwrap();
     let mut shapes = BTreeMap::new();
-    let (mut asked, mut questions) = (Vec::new(), String::new());
+    let (mut cases, mut questions) = (Vec::new(), String::new());
     for seed in first..first + CLUSTERS {
         let random = &mut Random::new(seed);
         let generated = cluster(random, &mut shapes);
         let path = dir.path().join(seed.to_string());
         builder::write(&path, &generated.records);
         let state = read(&path);
-        // Below 3.7-IV0 no controller registers; here some did all the same, and no controller would load that.
+        // Controllers do not register below 3.7-IV0. Some do here, which no real controller would load.
         let errors = state.defects().stored().iter();
         let mut errors = errors.filter(|f| f.severity == Severity::Error);
-        // Others lack metadata.version on purpose, to see what Kafka answers then.
+        // Other logs lack metadata.version on purpose, to test Kafka's answer to that.
         let other = errors.find(|f| !matches!(f.code, Code::UnrepresentableState | Code::NoMetadataVersion));
         assert!(other.is_none(), "seed {seed}: {other:?}");
         let mut cluster = ClusterFeatures::from_image(state.image(), &generated.overrides);
         if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
-            // The Kafka that is asked runs its own release.
+            // The reference Kafka uses the ranges of its own release.
             let overrides = ClusterOverrides {
                 active_controller_release: levels::latest_level_by_release().last().map(|(release, _)| release),
                 ..generated.overrides.clone()
@@ -318,21 +318,21 @@ fn preflight_matches_kafka() {
             ]
             .join("\t");
             questions += &format!("{line}\n");
-            asked.push((line, cluster.clone(), changes));
+            cases.push((line, cluster.clone(), changes));
         }
     }
     let file = dir.path().join("questions");
     std::fs::write(&file, questions).unwrap();
     let answers = harness::run([Path::new("features"), &file]);
-    assert_eq!(answers.lines().count(), asked.len());
+    assert_eq!(answers.lines().count(), cases.len());
 
     let (mut reasons, mut failed) = (BTreeMap::new(), Vec::new());
-    for ((line, cluster, changes), answer) in asked.iter().zip(answers.lines()) {
+    for ((line, cluster, changes), answer) in cases.iter().zip(answers.lines()) {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());
         let expected = (nodes.map(str::to_owned).collect(), reason(last).to_owned());
         let mut verdicts = decide_updates(cluster, changes, KafkaVariant::Stock);
-        // That is decided by the Raft client, for which the judge has a stand-in.
+        // The Raft client decides this, and the harness uses a stub for it.
         for verdict in &mut verdicts {
             verdict.refusals.retain(|refusal| !matches!(refusal, Refusal::VoterTooOld { .. }));
         }
@@ -347,10 +347,10 @@ fn preflight_matches_kafka() {
         failed.is_empty(),
         "{} of {} differ:\n{}",
         failed.len(),
-        asked.len(),
+        cases.len(),
         failed[..failed.len().min(8)].join("\n")
     );
-    // Nothing of it was compared in passing.
+    // Checks that the random inputs covered enough cases.
     assert!(shapes.len() == SHAPES.len() && shapes.values().all(|n| *n > 50), "{shapes:?}");
     assert!(reasons.len() >= 9 && reasons["accepted"] > 150, "{reasons:?}");
 }

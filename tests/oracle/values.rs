@@ -1,4 +1,4 @@
-//! Random record values, whole and damaged: kraftlens has for each the text that kafka-dump-log prints.
+//! Random record values, intact and damaged: kraftlens prints the same text as kafka-dump-log for each.
 
 use crate::harness;
 use crate::support::random_history::random::Random;
@@ -33,7 +33,7 @@ fn random_values_print_as_in_kafka() {
     fs::write(&segment, bytes).unwrap();
     let dump = harness::run([OsString::from("dump"), segment.into()]);
 
-    // A text may hold line ends of its own, so lines are found by what a record line begins with.
+    // A payload may contain newlines, so records are found by their line prefix.
     let mut rest = dump.as_str();
     let mut failed = Vec::new();
     let mut refused = 0;
@@ -56,19 +56,19 @@ fn random_values_print_as_in_kafka() {
         };
         let is_same = ours == expected || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
         refused += usize::from(expected.starts_with("Error at "));
-        // Its number may be written in more bytes than it needs.
+        // `is_draft` misses type 30 if its varint has more bytes than needed.
         if !is_same && !expected.contains("Unknown metadata id 30") {
             failed.push(format!("{value:02x?}\n  kafka: {expected}\n  ours:  {ours}"));
         }
         rest = text;
     }
-    // Damage that nothing refuses, or refusals only, would compare little.
+    // The comparison is only useful with a mix of accepted and rejected values.
     assert!((VALUES / 10..VALUES / 2).contains(&refused), "{refused} refused");
     assert!(failed.is_empty(), "{} of {VALUES} differ:\n{}", failed.len(), failed[..failed.len().min(10)].join("\n"));
 }
 
-/// What Kafka 4.4.0 does not know and kraftlens does: RegisterBrokerRecord above version 4, MirrorTopicStateChangeRecord,
-/// and PartitionChangeRecord above version 2.
+/// Whether kraftlens knows the record but Kafka 4.4.0 does not: RegisterBrokerRecord above version 4,
+/// MirrorTopicStateChangeRecord, and PartitionChangeRecord above version 2.
 fn is_draft(value: &[u8]) -> bool {
     matches!(value, [1, 0, version, ..] if *version > 4)
         || value.starts_with(&[1, 30])
@@ -82,7 +82,7 @@ fn value(random: &mut Random) -> Vec<u8> {
     let fields = fields(random, &schema.layout, version as i16);
     let mut value = Vec::new();
     put_frame(&mut value, schema.type_id, version as i16);
-    value.extend(encode_body(schema, version as i16, &fields).expect("made by the schema"));
+    value.extend(encode_body(schema, version as i16, &fields).expect("the fields were generated from the schema"));
     if random.percent(50) {
         damage(random, schema, &mut value);
     }
@@ -120,7 +120,7 @@ fn owned(random: &mut Random, kind: &Type, version: i16) -> OwnedValue {
         Type::Int32 => OwnedValue::Int(int(random, 32)),
         Type::Uint32 => OwnedValue::Int(int(random, 32) & 0xffff_ffff),
         Type::Int64 => OwnedValue::Int(int(random, 64)),
-        // Doubles that every Java release prints alike.
+        // Doubles that every Java release prints the same way.
         Type::Float64 => OwnedValue::Float(*random.pick(&[
             0.0,
             -0.0,
@@ -143,8 +143,8 @@ fn owned(random: &mut Random, kind: &Type, version: i16) -> OwnedValue {
     }
 }
 
-/// Cuts, adds or changes bytes. The double of a quota is spared, as most doubles are printed with
-/// other digits by older Java releases.
+/// Truncates, adds or changes bytes. A quota's double is never changed, because older Java releases print most doubles
+/// with different digits.
 fn damage(random: &mut Random, schema: &RecordSchema, value: &mut Vec<u8>) {
     match random.below(if schema.name() == "ClientQuotaRecord" { 2 } else { 6 }) {
         0 => value.truncate(random.below(value.len())),

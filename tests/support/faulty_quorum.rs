@@ -1,4 +1,4 @@
-//! Quorums of controllers with faults on some disks, and a person who follows a plan for them.
+//! Controller quorums with faults on some disks, and a simulated operator who follows the repair plan.
 //!
 //! Node 1 was the leader. It has the first fault, and the rest of a bare majority has the second. Real Kafka starts on
 //! these directories.
@@ -177,14 +177,14 @@ pub(crate) fn contains(bytes: &[u8], part: &[u8]) -> bool {
     memchr::memmem::find(bytes, part).is_some()
 }
 
-/// The answer for the cluster of node directories in `root`.
+/// Assesses the cluster whose node directories are in `root`.
 pub(crate) fn assess_dir(root: &Path) -> Assessment {
     let mut clusters = collect(&[root.to_owned()], &[], &LogOptions::default()).clusters;
     assert_eq!(clusters.len(), 1, "{} holds one cluster", root.display());
     assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap()
 }
 
-/// What a person did who followed a plan, and accepted its loss.
+/// The result of following a plan and accepting its data loss.
 #[derive(Debug, Default)]
 pub(crate) struct FollowedPlan {
     /// The node ids of the first start. Empty if the plan starts nothing.
@@ -225,7 +225,7 @@ pub(crate) fn apply(edit: &FileEdit) {
             crate::support::copy_dir(from, to);
         }
         FileEdit::WriteMetaProperties { path, lines } => fs::write(path, lines.join("\n") + "\n").unwrap(),
-        FileEdit::ChangeOwner { .. } => panic!("no fault here is about owners"),
+        FileEdit::ChangeOwner { .. } => panic!("no fault here changes file owners"),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Following a log without looking at the single changes.
+//! Helpers that follow a log without observing individual changes.
 
 use kraftlens::internal::base::error::Result;
 use kraftlens::internal::image::{LiveState, LiveUpdate, NoObserver};

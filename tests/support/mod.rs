@@ -37,12 +37,12 @@ pub(crate) fn all_cases() -> Vec<PathBuf> {
     subdirs(&case("")).iter().flat_map(|subject| subdirs(subject)).collect()
 }
 
-/// The directory of Kafka's readings, which mirrors [`samples`].
+/// The directory of Kafka's expected output, which mirrors [`samples`].
 pub(crate) fn goldens() -> PathBuf {
     project().join("tests/golden")
 }
 
-/// A sample and what Kafka makes of it.
+/// A sample and Kafka's output for it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Golden {
     /// A file of [`samples`]; for a tree, its directory.
@@ -57,7 +57,7 @@ impl Golden {
         self.sample.strip_prefix(samples()).unwrap().display().to_string()
     }
 
-    /// Kafka's text.
+    /// The contents of the golden file.
     pub(crate) fn text(&self) -> String {
         fs::read_to_string(&self.golden).unwrap()
     }
@@ -72,12 +72,12 @@ pub(crate) fn trees() -> Vec<Golden> {
         .collect()
 }
 
-/// The sample that is by far the largest. It has no type of record that the others lack.
+/// Whether this is the sample that is by far the largest. It has no record type that the others lack.
 pub(crate) fn is_large(sample: &Path) -> bool {
     sample.starts_with(samples().join("kafka-4.3.1-dynamic/controller-3001"))
 }
 
-/// [`trees`] for tests of the shape of an answer, to which more of the same adds only time.
+/// [`trees`] without the large sample, for tests of the output's structure, where it would only add time.
 pub(crate) fn small_trees() -> Vec<Golden> {
     trees().into_iter().filter(|golden| !is_large(&golden.sample)).collect()
 }
@@ -130,7 +130,7 @@ pub(crate) fn copy_dir(from: &Path, to: &Path) {
     }
 }
 
-/// Whether one line has these facts in this order, none as part of a longer word or number.
+/// Whether one line contains these strings in this order, none as part of a longer word or number.
 pub(crate) fn has_facts(text: &str, facts: &[&str]) -> bool {
     fn after<'t>(text: &'t str, fact: &str) -> Option<&'t str> {
         let joins =

@@ -1,4 +1,4 @@
-//! The tables of starts: log directories, damaged ones among them, and what a real node of 4.4.0 did with each.
+//! Recorded node starts: log directories, some of them damaged, and what a real Kafka 4.4.0 node did with each.
 
 use crate::support::{copy_dir, project};
 use serde_json::Value;
@@ -39,7 +39,7 @@ pub(crate) fn starts() -> Vec<RecordedStart> {
     intact.chain(damaged).collect()
 }
 
-/// Damages a file as a line of the table says. One that an earlier step removed stays away.
+/// Applies one damage entry of the table. A file that an earlier entry removed is skipped, unless this one writes it.
 fn apply_damage(node: &Path, damage: &Value) {
     let (how, file) = ["cut", "zero", "flip", "remove", "write"]
         .into_iter()

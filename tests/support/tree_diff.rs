@@ -11,14 +11,14 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The state after the record at an offset; without one, the last.
+/// The state after the record at `offset`, or at the end of the log.
 pub(crate) fn open(path: &Path, offset: Option<i64>) -> State {
     let options = LogOptions { at: offset.map(|offset| Moment::Offset(Offset(offset))), ..LogOptions::default() };
     let log = Log::open(path, &options).unwrap_or_else(|error| panic!("{error}"));
     State::read(Arc::new(log))
 }
 
-/// What differs.
+/// Collects all differences between two states.
 pub(crate) fn differences(before: &State, after: &State, selection: &Selection) -> Vec<Difference> {
     let mut all = Vec::new();
     diff(before, after, selection, &mut |difference| {
@@ -59,7 +59,7 @@ pub(crate) fn parse_kafka_tree(text: &str) -> TreeNodes {
     text.lines().map(line).collect()
 }
 
-/// The nodes that only one tree has, or of which the texts differ; whether each is a directory.
+/// The paths that only one tree has or whose texts differ, each with whether it is a directory.
 fn differing(before: &TreeNodes, after: &TreeNodes) -> BTreeMap<String, bool> {
     let changed = before.iter().filter(|(path, text)| after.get(*path) != Some(text));
     let added = after.iter().filter(|(path, _)| !before.contains_key(*path));
@@ -67,7 +67,7 @@ fn differing(before: &TreeNodes, after: &TreeNodes) -> BTreeMap<String, bool> {
     nodes.map(|(path, text)| (path.clone(), text.is_none())).collect()
 }
 
-/// A path below `/image` as Kafka writes it: nothing is quoted. None for another one.
+/// Converts a path below `/image` to Kafka's unquoted form. Returns `None` for other paths.
 fn as_kafka(path: &str) -> Option<String> {
     let rest = path.strip_prefix("/image")?;
     if !rest.contains('"') && !rest.contains('\\') {
@@ -85,9 +85,8 @@ fn has_descendant<V>(paths: &BTreeMap<String, V>, parent: &str) -> bool {
     next.is_some_and(|(path, _)| path.starts_with(&first))
 }
 
-/// Whether a difference of a topic accounts for a node below the topic's own. One that is there on one side
-/// only does, and so does a name that leads elsewhere. A topic that was created again has other ids, and
-/// its partitions are compared one by one under the name.
+/// Whether a topic's difference accounts for a node below that topic. It does, except for the partitions of a recreated
+/// topic under `/topics/byName`, which are compared one by one.
 fn covers(topic: Action, parent: &str, node: &str) -> bool {
     let partition = node
         .strip_prefix(parent)

@@ -88,7 +88,7 @@ fn snapshot_inside_batch_or_ahead_of_log_is_reported() {
     let ahead = TestDir::new().segment(0, segment(0, 1)).snapshot(9, 1, snapshot(1).finish()).open();
     assert_eq!(only_defect(&ahead).code, Code::SnapshotAhead);
     assert_eq!((ahead.first_applied_offset(), ahead.end_offset()), (Offset(9), Some(Offset(9))));
-    // The epoch decides before the offset: Kafka drops this log too.
+    // The epoch is compared before the offset: Kafka drops this log too.
     let later = TestDir::new().segment(0, segment(0, 1)).snapshot(2, 2, snapshot(2).finish()).open();
     assert_eq!(only_defect(&later).code, Code::SnapshotAhead);
     assert_eq!(later.first_applied_offset(), Offset(6));

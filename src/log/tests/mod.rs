@@ -294,7 +294,7 @@ fn trailing_zeros_differ_from_zeros_before_batch() {
 
 #[test]
 fn short_batch_followed_by_another_is_not_truncation() {
-    // The second batch ends early, and a third one follows: its length leads past the end.
+    // The second batch ends early and a third follows. The second one's length points past the end of the file.
     let mut bytes = batch(0, 1, &[NO_OP]);
     let complete = batch(1, 1, &[NO_OP, NO_OP]);
     let third = batch(3, 1, &[NO_OP]);
@@ -314,7 +314,7 @@ fn short_batch_followed_by_another_is_not_truncation() {
         assert_eq!(salvageable, [(Offset(3), 1)]);
         let lost = hole.lost.unwrap();
         assert_eq!(lost.first_and_last_offset, Some((Offset(1), Offset(2))));
-        assert_eq!(log.batch_count(), 1, "nothing of it is applied");
+        assert_eq!(log.batch_count(), 1, "the salvageable batch is not applied");
         bytes.truncate(position as usize);
     }
 }
@@ -469,7 +469,7 @@ fn every_truncation_and_bit_flip_is_reported() {
     for bit in 0..intact * 8 {
         bytes[bit / 8] ^= 1 << (bit % 8);
         let (_, defects) = read(&bytes);
-        assert!(!defects.is_empty(), "a flip of bit {bit} goes unseen");
+        assert!(!defects.is_empty(), "a flip of bit {bit} is not reported");
         bytes[bit / 8] ^= 1 << (bit % 8);
     }
 }

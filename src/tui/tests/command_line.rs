@@ -1,4 +1,4 @@
-//! The command line at `$`: it prints what is seen.
+//! `$` shows the command line that prints the current view.
 
 use super::{DYNAMIC, STATIC, keys, open_tree};
 
@@ -21,7 +21,7 @@ fn command_line_matches_view() {
         let message = model.status_message.unwrap_or_default();
         assert_eq!(message, format!("kraftlens {command}"), "after {text}");
     }
-    // What has no flag for letters is filtered by the shell.
+    // A text filter has no flag in `records`, so the command is piped to grep.
     for (filter, grep) in [("orders", "-iF -e orders"), ("!Orders|x", "-vE -e 'Orders|x'")] {
         let mut model = open_tree(DYNAMIC, (120, 40));
         keys(&mut model, &format!("8/{filter}<Enter>$"));

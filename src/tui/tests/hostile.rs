@@ -1,4 +1,4 @@
-//! Names that would act on a terminal, or take other room than they seem to.
+//! Names with terminal escape sequences or unusual display widths.
 
 use super::{keys, loading_model, screen};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -68,7 +68,7 @@ fn hostile_names_are_escaped_and_aligned() {
     for name in ["\\x1b[2J", "日本語", "a\\u{202e}b", "e\u{301}\\n"] {
         assert!(shown.contains(name), "{name} in {shown}");
     }
-    // The columns after a wide name begin where those after a narrow one do.
+    // Columns stay aligned after wide characters.
     let terminal = screen(&model);
     let buffer = terminal.backend().buffer();
     let column_of = |row: u16| (0..100).find(|x| *x > 12 && buffer[(*x, row)].symbol() == "1");

@@ -1,5 +1,4 @@
-//! The browser without a terminal: what actions lead to, what screens look like, and that no keys
-//! bring it down.
+//! Tests the browser without a terminal: the effects of actions, the screens, and that no keys crash it.
 
 mod command_line;
 mod hostile;
@@ -32,7 +31,7 @@ const DYNAMIC: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 const DECOMMISSIONED: &str = "sample-snapshots/marked-controllers/option-a-and-g";
 const STATIC: &str = "sample-snapshots/static-configs";
 
-/// A sample, by its path in the package: tests run there, and screens show the path.
+/// Loads a sample by its path relative to the package: tests run there, and screens show the path.
 fn sample(path: &str) -> LoadedState {
     headless::load(Path::new(path)).unwrap()
 }
@@ -75,7 +74,7 @@ fn browser(model: &Model) -> &Browser {
     model.browser.as_ref().unwrap()
 }
 
-/// The path of the selected object, the row it is on, the top row.
+/// The path of the selected object, the cursor row, and the top visible row.
 fn selection(model: &Model) -> (&str, usize, usize) {
     let list = browser(model).active_view().list_cursor();
     (browser(model).detail.as_ref().map_or("", |detail| &detail.path), list.cursor(), list.top())
@@ -126,10 +125,10 @@ fn click_on(model: &mut Model, text: &str, double: bool) -> Option<Effect> {
 fn keys_request_side_effects() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     assert_eq!(press(&mut model, Key::Char('R')), Some(Effect::Load { paths: vec![DYNAMIC.into()], copy: None }));
-    // once is enough
+    // a second reload is ignored while the first is pending
     assert_eq!(press(&mut model, Key::Char('R')), None);
     assert_eq!(press(&mut model, Key::Ctrl('z')), Some(Effect::Suspend));
-    // What is being typed goes first.
+    // Ctrl-C closes an open prompt instead of quitting.
     for prompt in [":q", "/q"] {
         keys(&mut model, prompt);
         assert_eq!(press(&mut model, Key::Ctrl('c')), None, "{prompt}");
@@ -138,7 +137,7 @@ fn keys_request_side_effects() {
     assert_eq!(press(&mut model, Key::Ctrl('c')), Some(Effect::Quit));
 }
 
-/// q closes what is on top, and leaves only from a main view.
+/// q closes the top screen, and quits only from a main view.
 #[test]
 fn q_closes_top_screen_before_quitting() {
     for above in ["?", "??", "3d", "3<Enter>", "3s", "3<Enter>H", ":preflight 4.4<Enter>", "2D"] {
@@ -252,7 +251,7 @@ fn state_has_color_and_symbol() {
     }
 }
 
-/// Numbers that are the same in each run (the constants of Knuth's MMIX).
+/// Uses a deterministic generator (the multiplier of Knuth's MMIX).
 #[test]
 fn random_keys_do_not_panic() {
     let runner = FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"]).unwrap();

@@ -5,16 +5,16 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier};
 use std::fmt::Write as _;
 
-/// A cell, in pixels.
+/// The size of a cell, in pixels.
 const CELL_WIDTH: usize = 8;
 const CELL_HEIGHT: usize = 16;
-/// Around the screen.
+/// The margin around the screen, in pixels.
 const MARGIN: usize = 12;
-/// GitHub's dark background and text: the picture brings its own, so that it reads on either.
+/// GitHub's dark theme colors. The picture has its own background, so it is readable in light and dark themes.
 const BACKGROUND: [u8; 3] = [0x0d, 0x11, 0x17];
 const FOREGROUND: [u8; 3] = [0xe6, 0xed, 0xf3];
 
-/// The pictures: file, sample, columns and rows, keys that lead there.
+/// The pictures: file name, sample, terminal size, and keys to press.
 const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
     ("overview", DEMO, (120, 36), ""),
     ("timeline", DEMO, (120, 28), "2/rolling<Enter><Esc> "),
@@ -25,7 +25,7 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
     ("bytes", DYNAMIC, (100, 30), ":/image/topics/byName/orders/3<Enter>bjj"),
 ];
 
-/// Text and background of a cell, as GitHub's dark theme has the terminal's colors.
+/// The text and background colors of a cell, in GitHub's dark theme.
 fn colors(cell: &Cell) -> [String; 2] {
     let text = match cell.fg {
         Color::Reset => FOREGROUND,
@@ -33,7 +33,7 @@ fn colors(cell: &Cell) -> [String; 2] {
         Color::Green => [0x3f, 0xb9, 0x50],
         Color::Yellow => [0xe3, 0xb3, 0x41],
         Color::Cyan => [0x39, 0xc5, 0xcf],
-        other => panic!("{other:?} is in no theme"),
+        other => panic!("no theme uses {other:?}"),
     };
     let text = if cell.modifier.contains(Modifier::DIM) { text.map(|part: u8| part / 5 * 3) } else { text };
     let both = [text, BACKGROUND].map(hex);

@@ -1,4 +1,4 @@
-//! What is typed: lines at `:`, filters, and keys that come before there is anything.
+//! Typed input: the `:` prompt, filters, and keys pressed while loading.
 
 use super::{
     DYNAMIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press, sample, selection, settings,
@@ -57,7 +57,7 @@ fn partition_filter_accepts_names_brokers_and_conditions() {
     for (text, count) in [
         ("orders-3", "1 of 19 with orders-3"),
         ("offline", "19 of 19 where offline"),
-        // A broker, or a name with that number.
+        // A number matches a broker id or a name that contains it.
         ("3", "13 of 19 with 3"),
         ("9", "0 of 19 with 9"),
         ("!orders", "13 of 19 with !orders"),
@@ -92,7 +92,7 @@ fn keys_typed_while_loading_are_replayed() {
             assert_eq!(model.handle_key(Key::Char(c)), None);
         }
         if typed.starts_with(':') {
-            // A q of a line that is typed does not quit.
+            // Submits the prompt.
             model.handle_key(Key::Enter);
         }
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
@@ -123,7 +123,7 @@ fn glob_filters_tree_by_full_name() {
     assert!(found.iter().all(|name| name.ends_with('s')), "{found:?}");
 }
 
-/// Who sorts wants to see what comes first then, unless a row was gone to.
+/// Sorting selects the new first row, unless the user has moved the cursor.
 #[test]
 fn sorting_selects_first_row() {
     let mut model = open_tree(DYNAMIC, (120, 40));
@@ -140,7 +140,7 @@ fn sorting_selects_first_row() {
     }
 }
 
-/// A key of a view leads to its beginning, however deep one was.
+/// A tab's key returns to its main screen from any depth.
 #[test]
 fn tab_key_returns_to_main_screen() {
     let mut model = open_tree(DYNAMIC, (120, 40));
@@ -163,7 +163,7 @@ fn working_directory_survives_tab_switch() {
     }
 }
 
-/// A filter that was a test is not treated as the name of a topic.
+/// A filter that is a condition is not treated as a topic name.
 #[test]
 fn empty_filter_result_shows_hint() {
     let mut model = open_tree(DYNAMIC, (120, 40));
@@ -177,7 +177,7 @@ fn empty_filter_result_shows_hint() {
     }
 }
 
-/// Lines without a node have a detail too.
+/// Rows without a tree node also have a detail pane.
 #[test]
 fn default_configs_show_their_source() {
     let mut model = open_tree(DYNAMIC, (120, 40));
@@ -193,7 +193,7 @@ fn default_configs_show_their_source() {
     line_with(&model, &["ssl.keystore.password", "[redacted]"]);
 }
 
-/// The answers of background work come after the keys here, as on a busy machine.
+/// Background results arrive after the keys here, as on a busy machine.
 #[test]
 fn enter_waits_for_background_search() {
     for (typed, crumbs, path) in [

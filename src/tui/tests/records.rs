@@ -12,23 +12,23 @@ fn records_support_moving_filtering_and_jumping() {
     for (text, selected) in [
         ("8", "offset 234"),
         ("k", "offset 232"),
-        // all of them, from the same place
+        // show all records, keeping the selection
         ("a", "offset 232"),
         ("j", "offset 233"),
         ("G", "offset 235"),
         ("a", "offset 234"),
         ("g", "a record of a snapshot, at byte 61"),
         ("G", "offset 234"),
-        // what has the letters in any column
+        // the filter matches text in any column
         ("/unreg", "offset 195"),
         ("<C-u>payments-4", "offset 230"),
         ("<Enter>k", "offset 212"),
-        // the row stays selected when the others come back
+        // the row stays selected when the filter is cleared
         ("<Esc>", "offset 212"),
         ("j", "offset 213"),
-        // the filter that is left leads back to where it began
+        // canceling a filter restores the selection
         ("/voters<Esc>", "offset 213"),
-        // by offset, also to one that says nothing
+        // jump by offset, also to a NoOp record
         (":offset 163<Enter>", "offset 163"),
         (":offset 233<Enter>", "offset 233"),
         ("k", "offset 232"),
@@ -36,12 +36,12 @@ fn records_support_moving_filtering_and_jumping() {
         keys(&mut model, text);
         assert_eq!(selection(&model).0, selected, "after {text}");
     }
-    // Marks and secrets change nothing of where one is; another moment does.
+    // Setting a mark or toggling secrets keeps the selection; time travel moves it.
     for (text, selected) in [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")] {
         keys(&mut model, text);
         assert_eq!(selection(&model).0, selected, "after {text}");
     }
-    // What led to the record comes before it.
+    // The preceding records are visible above the selected one.
     let (_, cursor, top) = selection(&model);
     assert!(cursor - top >= 3);
     keys(&mut model, "$");
@@ -49,7 +49,7 @@ fn records_support_moving_filtering_and_jumping() {
     assert!(message.starts_with("kraftlens records sample-snapshots/"), "{message}");
 }
 
-/// What is lit on the screen.
+/// The highlighted text of each screen row that has any.
 fn highlighted(model: &Model) -> Vec<String> {
     let terminal = screen(model);
     let buffer = terminal.backend().buffer();
@@ -91,13 +91,13 @@ fn bytes_and_history_open_record() {
         ("<Esc>", "tree › orders", orders),
         ("r", "records", "offset 221"),
         ("<Esc>", "tree › orders", orders),
-        // the change before the last one
+        // opening the history keeps the selection
         ("HHH", "tree › orders", orders),
     ] {
         keys(&mut model, text);
         assert_eq!((breadcrumbs(&model).as_str(), selection(&model).0), (crumbs, selected), "after {text}");
     }
-    // A change before the last one.
+    // Opens an earlier change than the last one.
     keys(&mut model, "<PgDn><Enter>");
     let (path, ..) = selection(&model);
     assert_eq!(breadcrumbs(&model), "records");
@@ -106,7 +106,7 @@ fn bytes_and_history_open_record() {
 
 #[test]
 fn secrets_are_masked_in_bytes_too() {
-    // The salt of the credential, as it is in the file.
+    // The bytes view shows the credential's salt as it is in the file, unless it is masked.
     for (secrets, shown) in [(Secrets::Masked, false), (Secrets::Revealed, true)] {
         let mut model = Model::new(LoadingState::default(), settings(secrets), (200, 60));
         let loaded = sample("sample-snapshots/every-record");
@@ -118,7 +118,7 @@ fn secrets_are_masked_in_bytes_too() {
     }
 }
 
-/// A filter that finds nothing leads nowhere: leaving it comes back to the record that was selected.
+/// Clearing a filter without matches restores the selected record.
 #[test]
 fn empty_filter_result_keeps_selection() {
     let mut model = open_tree(DYNAMIC, (120, 40));
@@ -134,7 +134,7 @@ fn empty_filter_result_keeps_selection() {
     assert_eq!(selection(&model).0, found);
 }
 
-/// The offsets are those that `kraftlens records --object doomed` lists. The first topic of that name is deleted at 104.
+/// `kraftlens records --object doomed` lists these offsets. The first topic of that name is deleted at 104.
 #[test]
 fn deleted_topic_records_show_name_and_time() {
     let mut model = open_tree(DYNAMIC, (80, 40));

@@ -1,5 +1,4 @@
-//! What people come to find out, each within ten keys on a small terminal. The answers are the story in the README of
-//! the demo.
+//! Typical questions, each answered within ten keys on a small terminal. The expected answers are in the demo's README.
 
 use super::{DEMO, breadcrumbs, browser, keys, line_with, open_overview, selection};
 use crate::tui::app::Model;
@@ -80,7 +79,7 @@ fn event_opens_its_moment_and_changes() {
     assert_eq!((&*breadcrumbs(&model), has_invoices(&model)), ("overview", true));
     keys(&mut model, "<Esc>j<Enter>");
     assert!(!has_invoices(&model));
-    // The time that an event shows includes that event.
+    // Going to an event's displayed time includes that event.
     keys(&mut model, ":15:36:18<Enter>");
     assert!(has_invoices(&model));
     keys(&mut model, ":15:36:19<Enter>");

@@ -1,4 +1,4 @@
-//! Other moments: where keys lead, what changed there, what differs from a mark.
+//! Time travel: navigation keys, the changes at an offset, and comparison with a mark.
 
 use super::{DYNAMIC, browser, keys, line_with, open_tree, summary};
 use crate::base::problem::Severity;
@@ -15,7 +15,7 @@ fn keys_travel_in_time() {
     for (text, expected, message) in [
         ("", 235, None),
         ("J", 235, Some("end")),
-        // What says nothing is skipped.
+        // NoOp records are skipped.
         ("K", 234, None),
         ("K", 232, None),
         (":@100<Enter>", 100, None),
@@ -25,10 +25,10 @@ fn keys_travel_in_time() {
         ("K", 0, Some("earlier")),
         (":@2,000<Enter>", 235, end),
         (":2030-01-01<Enter>", 235, end),
-        // what cannot be reached leaves all as it is
+        // An unreachable time leaves the position unchanged.
         (":2020-01-01<Enter>", 235, Some("offset 0, 2026-11-30T06:04:46.176Z")),
         (":-1m<Enter>", 0, Some("its start")),
-        // A number that is no node is an offset.
+        // A number that is not a node id is an offset.
         (":232<Enter>", 232, None),
     ] {
         keys(&mut model, text);
@@ -84,7 +84,7 @@ fn command_line_includes_moment() {
     assert_eq!(model.status_message.as_deref(), Some(&*command));
 }
 
-/// A log that a node writes is followed by the screen, and left alone when someone looks elsewhere.
+/// The browser follows a growing log, and stops following when the user travels back.
 #[test]
 fn live_log_is_followed() {
     let dir = tempfile::tempdir().unwrap();
@@ -98,7 +98,7 @@ fn live_log_is_followed() {
     keys(&mut model, "F");
     assert_eq!(offset(&model), before);
     std::fs::write(&path, &bytes).unwrap();
-    // In a test nobody waits for news: whoever asks again has it.
+    // Tests have no background polling, so restart following to poll again.
     keys(&mut model, "FF");
     assert_eq!(offset(&model), 235);
     let following = browser(&model).time_travel.following.as_ref().unwrap();
@@ -154,12 +154,12 @@ fn travel_into_truncated_log_is_refused() {
     assert_eq!(offset(&model), 235);
     let message = model.status_message.as_deref().unwrap();
     assert!(message.contains("changed"), "{message}");
-    // What was read is still there.
+    // Data that was already read is still available.
     keys(&mut model, ":@200<Enter>");
     assert_eq!(offset(&model), 200);
 }
 
-/// What is selected in a table is followed through time, also past moments at which it does not exist.
+/// A table's selection survives time travel, even through offsets at which the object does not exist.
 #[test]
 fn selection_survives_travel() {
     for text in ["3jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "44j"] {
@@ -204,7 +204,7 @@ fn following_resumes_after_log_returns() {
     keys(&mut model, "F");
     std::fs::rename(&path, &away).unwrap();
     let poll = |model: &mut Model| {
-        // In a test nobody waits for news: this looks again.
+        // Tests have no background polling, so this polls once.
         if let Some(browser) = &mut model.browser {
             let work = browser.ctx.executor.clone();
             browser.time_travel.spawn_log_poller(&work);
@@ -214,7 +214,7 @@ fn following_resumes_after_log_returns() {
     };
     let message = poll(&mut model);
     assert!(message.starts_with("waiting for the log"), "{message}");
-    // Once is enough.
+    // The message is shown only once.
     assert_eq!(poll(&mut model), "");
     std::fs::rename(&away, &path).unwrap();
     assert!(poll(&mut model).contains("is back"));

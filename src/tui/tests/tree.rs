@@ -1,9 +1,9 @@
-//! The tree with its detail: moving, opening, filtering, and staying where one was.
+//! The tree and its detail pane: moving, opening, filtering, and keeping the selection.
 
 use super::{DECOMMISSIONED, DYNAMIC, breadcrumbs, focus, keys, open_tree, sample, selection};
 use crate::tui::app::{Action, Focus, Mode, Model};
 
-/// Presses each run of keys after the last and compares where that leads.
+/// Presses each key sequence in order and checks the selection after it.
 fn assert_selections(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {
     for (text, expected) in steps {
         keys(model, text);
@@ -13,7 +13,7 @@ fn assert_selections(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) 
 
 #[test]
 fn moves_opens_and_closes() {
-    // 24 rows leave 19 to the tree, which has 19 at first.
+    // A terminal of 24 rows leaves 19 for the tree, which starts with 19 rows.
     let mut model = open_tree(DYNAMIC, (80, 24));
     assert_selections(
         &mut model,
@@ -39,13 +39,13 @@ fn moves_opens_and_closes() {
     );
 }
 
-/// A path leads to where an object is best seen, `cd` to its row in the tree.
+/// A path opens the best view for the object; `cd` goes to its row in the tree.
 #[test]
 fn goes_to_paths() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, crumbs, path) in [
         (":cd image/topics/byName/orders<Enter>", "tree", "/image/topics/byName/orders"),
-        // from here, and a list of what a pattern matches
+        // a relative pattern lists its matches
         (":?<Enter>", "tree › ls ?", "/image/topics/byName/orders/0"),
         ("t", "tree", "/image/topics/byName/orders/0"),
         (":cd /<Enter>", "tree", "/"),
@@ -83,12 +83,12 @@ fn filter_searches_expanded_rows() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     for (text, path) in [
         (":ls /image/topics/byName<Enter>", "/image/topics/byName"),
-        // a capital is only found as a capital
+        // a filter with capitals is case-sensitive
         ("/PIN", "/"),
         ("<C-u>pin", "/image/topics/byName/pinned"),
         ("<Enter>n", "/image/topics/byName/pinned"),
         ("<Enter>j", "/image/topics/byName/pinned/0"),
-        // the row stays selected when the others come back
+        // the row stays selected when the filter is cleared
         ("<Esc>", "/image/topics/byName/pinned/0"),
         ("/^doo|^wei<Enter>n", "/image/topics/byName/doomed"),
     ] {
@@ -125,7 +125,7 @@ fn canceled_filter_restores_selection() {
             ("<Esc>", ("/image", 1, 0)),
             ("/scram<Enter>", ("/image/scram", 2, 0)),
             ("<Esc>", ("/image/scram", 10, 0)),
-            // nothing found: nothing is hidden
+            // a filter without matches hides nothing
             ("/zzz<Enter>", ("/image/scram", 10, 0)),
         ],
     );
@@ -139,7 +139,7 @@ fn focus_moves_between_panes() {
         ("<Tab>", Focus::Detail),
         ("j", Focus::Detail),
         ("<Tab>", Focus::View),
-        // a value has nothing to open but its detail
+        // opening a leaf focuses its detail pane
         (":cat /image/provenance<Enter>", Focus::Detail),
         ("<Esc>", Focus::View),
         ("l", Focus::Detail),
@@ -157,7 +157,7 @@ fn mouse_selects_opens_and_scrolls() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     let click = |column, row, double| Action::Click { column, row, double };
     for (action, expected) in [
-        // The tree begins on line 3. A name, then the arrow before it.
+        // The tree begins on screen row 3. Clicks a name, then the arrow before it.
         (click(5, 4, false), ("/image", 1, 0)),
         (click(2, 4, false), ("/image", 1, 0)),
         (click(6, 5, false), ("/quorum", 2, 0)),
@@ -180,10 +180,10 @@ fn reload_keeps_selection() {
     let before = selection(&model).0.to_owned();
     model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
     assert_eq!(selection(&model).0, before);
-    // In a state without this topic the nearest directory above is taken.
+    // If the new state lacks this topic, the nearest ancestor is selected.
     model.update(Action::Loaded(Box::new(Ok(sample(DECOMMISSIONED)))));
     assert_eq!(selection(&model).0, "/image/topics/byName");
-    // What cannot be read leaves all as it is.
+    // A failed reload changes nothing.
     model.update(Action::Loaded(Box::new(Err("gone\n".to_owned()))));
     assert_eq!(model.status_message.as_deref(), Some("gone\\n"));
     assert_eq!(selection(&model).0, "/image/topics/byName");

@@ -1,4 +1,4 @@
-//! The other views: tables, the overview, what is found and printed; and secrets in all of them.
+//! The other views (tables, the overview, search results), and the masking of secrets in them.
 
 use super::{
     DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample, screen, selection,
@@ -8,7 +8,7 @@ use crate::query::tree::Secrets;
 use crate::tui::app::{Action, LoadingState, Model};
 use crate::tui::data::context::Settings;
 
-/// The command line that `$` shows is what `list` takes.
+/// At each step, `$` shows the equivalent `list` command.
 #[test]
 fn tables_are_filtered_sorted_counted_and_drilled_into() {
     let mut model = open_tree(DYNAMIC, (80, 24));
@@ -21,7 +21,7 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         ("/<C-u>ord<Enter>", "/orders", 0, r#"topics --where 'name =~ "(?i)ord"'"#),
         ("/<C-u>!a|s<Enter>", "/doomed", 0, r#"topics --where 'not (name =~ "(?i)a|s")'"#),
         ("/<C-u>ord<Enter><Esc>", "/orders", 3, "topics"),
-        // a filter that is dropped leads back to where it began
+        // canceling a filter restores the selection
         ("k/ord<Esc>j", "/orders", 3, "topics"),
         ("<Enter>", "/orders/0", 0, orders),
         ("G", "/orders/5", 5, orders),
@@ -31,7 +31,7 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         ("t<Esc>", "/orders", 3, "topics"),
         (":partitions<Enter>/partition = 3<Enter>", "/orders/3", 0, "partitions --where 'partition = 3'"),
         ("<Esc>", "/orders/3", 7, "partitions"),
-        // no test yet: nothing is left out
+        // an incomplete condition hides no rows
         ("/leader =<Enter>", "/orders/3", 7, "partitions"),
     ] {
         keys(&mut model, text);
@@ -125,7 +125,7 @@ fn prompt_finds_objects_by_fuzzy_match() {
         (":Kw2VS5wuTUquOQK7Rq2PBQ", &format!("{topic}/0")),
         (":brokers 2", "/image/cluster/brokers/2"),
         (":scram alice", "/image/scram/SCRAM-SHA-256/alice"),
-        // the first that was found is selected by a key
+        // Down selects the first match
         (":topi<Down>", "/image/topics/byName/__transaction_state"),
     ] {
         keys(&mut model, text);

@@ -1,4 +1,4 @@
-//! What is advised: that it helps in this case, and names what it is about.
+//! Advice: each fix suits its case and names the objects that it applies to.
 
 use super::input;
 use crate::cli::{self, arg, items, kraftlens, only_cluster, start_order};
@@ -6,7 +6,7 @@ use crate::support::{copy_dir, has_facts, samples, walk};
 use serde_json::Value;
 use std::path::Path;
 
-/// The plan of a case: each step with its command, one a line.
+/// The plan of a case, one step per line, each followed by its command.
 fn steps(case: &str, properties: Option<&str>) -> String {
     let (path, file) = (input(case), properties.map(input));
     let mut args = vec!["audit", arg(&path)];
@@ -18,7 +18,7 @@ fn steps(case: &str, properties: Option<&str>) -> String {
     items(&only_cluster(&args)["plan"]["steps"]).iter().map(line).collect()
 }
 
-/// What is wrong with a file is not always mended in it.
+/// A problem in a config file is not always fixed by editing that file.
 #[test]
 fn each_config_fault_gets_its_own_fix() {
     let renamed = "quorum/voter-hostnames-changed";
@@ -42,15 +42,15 @@ fn plan_omits_steps_that_do_not_help() {
     let migration = |part: &str| steps(&format!("migration/skipped-steps/{part}"), None);
     let finish = "Do not finish";
     assert!(!migration("finished-at-once").contains(finish) && migration("state-without-a-copy").contains(finish));
-    // Controllers 3, 4 and 5 are no static voters any more.
+    // Controllers 3, 4 and 5 are no longer static voters.
     let left = steps("upgrades/blocked-by-old-controllers", None);
     assert!(!left.contains("controller.quorum.voters") && left.contains("--controller-id 3"), "{left}");
 }
 
-/// A command can be pasted as it stands.
+/// Commands name their objects instead of placeholders, so they can be pasted.
 #[test]
 fn commands_name_their_objects() {
-    for (case, named) in [
+    for (case, expected) in [
         ("partitions/elr-cleared/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
         ("partitions/offline", "partition:orders-3"),
         ("migration/broker-left-in-zookeeper-mode", "--id 2"),
@@ -58,9 +58,9 @@ fn commands_name_their_objects() {
         ("configs/values-that-brokers-ignore", "--entity-name 1 --delete-config message.max.bytes"),
     ] {
         let steps = steps(case, None);
-        assert!(steps.contains(named), "{case}: {steps}");
-        for blank in ["--id N", "--entity-name N", "--entity-name ID", "KEY", "PATH", "TOPIC-N"] {
-            assert!(!steps.contains(blank), "{case}: {blank}: {steps}");
+        assert!(steps.contains(expected), "{case}: {steps}");
+        for placeholder in ["--id N", "--entity-name N", "--entity-name ID", "KEY", "PATH", "TOPIC-N"] {
+            assert!(!steps.contains(placeholder), "{case}: {placeholder}: {steps}");
         }
     }
 }
@@ -79,7 +79,7 @@ fn commands_suggested_by_info_run() {
     }
 }
 
-/// What brokers ignore is not in force.
+/// A value that brokers ignore is not the effective value.
 #[test]
 fn ignored_value_falls_back_to_next_source() {
     let case = input("configs/values-that-brokers-ignore");
@@ -95,7 +95,7 @@ fn ignored_value_falls_back_to_next_source() {
     assert_eq!(rows, expected, "{}", ran.out);
 }
 
-fn compared(paths: &[&Path]) -> Value {
+fn run_compare(paths: &[&Path]) -> Value {
     only_cluster(&["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>())
 }
 
@@ -106,13 +106,16 @@ fn new_disks_replace_lost_voters() {
     let nodes = ["broker-1", "controller-3003", "controller-3001", "controller-3002"].map(|node| sample.join(node));
     let [broker, removed, one, two] = &nodes;
     let replaced = |paths: &[&Path]| -> Vec<Value> {
-        cli::steps(&compared(paths), "replace-voter").iter().map(|step| step["action"]["directoryId"].clone()).collect()
+        cli::steps(&run_compare(paths), "replace-voter")
+            .iter()
+            .map(|step| step["action"]["directoryId"].clone())
+            .collect()
     };
     assert_eq!(replaced(&[broker, removed]), ["JEXGHDFPRpeXXXnFhSEUpA", "OaNRPWp4S6iBzoeC7Gtk0w"]);
     assert!(replaced(&[broker, one, two]).is_empty());
 }
 
-/// One damaged voter of two is needed for the election. One of three truncates its log, and fetches the rest.
+/// With two voters, the damaged one is needed for the election. With three, it truncates its log and fetches the rest.
 #[test]
 fn damaged_voter_needed_for_election_keeps_its_log() {
     let dir = tempfile::tempdir().unwrap();
@@ -127,16 +130,16 @@ fn damaged_voter_needed_for_election_keeps_its_log() {
         to
     };
     let two = samples().join("kafka-3.9.2-static");
-    let needed = compared(&[&two.join("controller-3001"), &damaged(&two.join("controller-3002"), "needed")]);
+    let needed = run_compare(&[&two.join("controller-3001"), &damaged(&two.join("controller-3002"), "needed")]);
     assert_eq!(start_order(&needed), [[3001, 3002]], "{needed}");
     assert!(cli::steps(&needed, "edit").iter().all(|step| step["action"]["edit"]["kind"] == "copy-log"), "{needed}");
     let three = input("elections/last-election-on-one-node/stopped-in-turn");
-    let spare = compared(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
+    let spare = run_compare(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
     assert!(cli::steps(&spare, "edit").is_empty() && spare["plan"]["safety"] == "safe", "{spare}");
     assert!([needed, spare].iter().all(|cluster| cli::steps(cluster, "backup").len() == 1));
 }
 
-/// The copy of 3003 ends while broker 3 is going: nobody knows yet whether it comes back. That of 3001 has its return.
+/// The log of 3003 ends while broker 3 is shutting down. The log of 3001 continues until the broker is back.
 #[test]
 fn first_line_counts_partitions_offline_at_log_end() {
     let first = |node: &str| {

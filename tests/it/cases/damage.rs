@@ -1,4 +1,4 @@
-//! Bytes that are wrong, missing or too many.
+//! Segments with corrupt, missing or extra bytes.
 
 use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
@@ -66,7 +66,7 @@ fn batch_after_zeros_is_salvageable_but_not_applied() {
         case.context("missing offsets")
     );
     let [salvageable] = hole.salvageable_batches[..] else {
-        panic!("{}", case.context("one batch is offered"));
+        panic!("{}", case.context("one batch is salvageable"));
     };
     assert_eq!(salvageable.position, Position(5428), "{}", case.context("its position"));
     assert_eq!(salvageable.bytes, 168, "{}", case.context("its size"));
@@ -80,7 +80,7 @@ fn batch_after_zeros_is_salvageable_but_not_applied() {
 
 #[test]
 fn truncated_batch_reports_lost_bytes_and_records() {
-    // Bytes left, bytes missing, records by the header, offsets by the header, whole records.
+    // Case, bytes present, bytes missing, record count and offsets from the header, intact records.
     let all = Some((Offset(12), Offset(16)));
     for (part, left, missing, records, offsets, intact) in [
         ("a", 20, 372, None, None, 0),
@@ -89,21 +89,21 @@ fn truncated_batch_reports_lost_bytes_and_records() {
         ("c", 391, 1, Some(5), all, 4),
     ] {
         let case = Case::open_log(&format!("segments/half-written-last-batch/{part}"));
-        let cut = case.sole_problem(Code::TruncatedBatch, Severity::Warning);
-        assert_eq!(cut.location.position, Some(Position(940)), "{}", case.context("position"));
-        let lost = cut.lost.as_ref().unwrap();
+        let truncated = case.sole_problem(Code::TruncatedBatch, Severity::Warning);
+        assert_eq!(truncated.location.position, Some(Position(940)), "{}", case.context("position"));
+        let lost = truncated.lost.as_ref().unwrap();
         assert_eq!(lost.bytes, Some(left), "{}", case.context("trailing bytes"));
         let all = format!("{left} of {} bytes", left + missing);
-        assert!(cut.summary.contains(&all), "{}", case.context("missing bytes"));
-        assert_eq!(lost.record_count, records, "{}", case.context("records by the count field"));
+        assert!(truncated.summary.contains(&all), "{}", case.context("missing bytes"));
+        assert_eq!(lost.record_count, records, "{}", case.context("record count from the header"));
         assert_eq!(lost.first_and_last_offset, offsets, "{}", case.context("offsets lost"));
-        let found = cut.found.as_deref().unwrap();
+        let found = truncated.found.as_deref().unwrap();
         assert!(contains_all(found, &["offset 12", "epoch 1"]), "{}", case.context("base offset and epoch"));
         let salvageable: Vec<_> =
-            cut.salvageable_batches.iter().map(|o| (o.complete_record_count, o.verified_crc)).collect();
-        let wanted: Vec<_> = (intact > 0).then_some((intact, None)).into_iter().collect();
-        assert_eq!(salvageable, wanted, "{}", case.context("whole records, untrusted"));
-        assert!(cut.summary.contains("running node"), "{}", case.context("expected of a live copy"));
+            truncated.salvageable_batches.iter().map(|o| (o.complete_record_count, o.verified_crc)).collect();
+        let expected: Vec<_> = (intact > 0).then_some((intact, None)).into_iter().collect();
+        assert_eq!(salvageable, expected, "{}", case.context("complete records, untrusted"));
+        assert!(truncated.summary.contains("running node"), "{}", case.context("normal for a copy of a running node"));
         case.assert_provenance(11, 1, "2026-01-01T00:00:01Z");
         case.assert_topics(&["audit", "orders", "payments"]);
         case.assert_info_shows(&["byte 940"]);

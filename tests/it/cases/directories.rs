@@ -1,4 +1,4 @@
-//! Which files make the state, and what else a directory may hold.
+//! Which files of a directory the state is built from, and how other files are handled.
 
 use super::{Case, LOG, contains_all, input};
 use crate::cli::{arg, kraftlens, only_cluster};
@@ -15,7 +15,7 @@ fn control_records_are_no_damage() {
     running.assert_no_problems();
     running.assert_provenance(273, 1, "2026-01-01T00:01:30Z");
     let snapshot = running.log.snapshot().unwrap();
-    assert!(snapshot.last_contained_time.is_some() && snapshot.has_footer, "{}", running.context("both ends"));
+    assert!(snapshot.last_contained_time.is_some() && snapshot.has_footer, "{}", running.context("header and footer"));
     assert_eq!(running.field("/quorum/kraft.version", "level"), 1, "{}", running.context("kraft.version"));
     running.assert_children("/quorum/voters", &["1"], "one voter");
     let voter = running.fields("/quorum/voters/1");
@@ -82,8 +82,8 @@ fn wrong_file_is_identified_by_content() {
         }
     }
     identified.sort_unstable();
-    let wanted = ["PNG", "offset index", "producer state snapshot", "quorum-state"];
-    assert_eq!(identified, wanted, "content tells, not the suffix");
+    let expected = ["PNG", "offset index", "producer state snapshot", "quorum-state"];
+    assert_eq!(identified, expected, "files are identified by content, not by suffix");
     let right = Case::open(&format!("{metadata}/00000000000000000000.log"));
     right.assert_no_problems();
     right.assert_provenance(16, 1, "2026-01-01T00:00:01.250Z");
@@ -97,7 +97,7 @@ fn assert_refused(path: &str, description: &str) {
         assert_eq!(ran.out, "", "{path}: {command} shows nothing of it");
         assert!(ran.err.contains(description), "{path}: {command} says {description:?}: {}", ran.err);
         assert!(!ran.err.contains("corrupt"), "{path}: it is not corrupt");
-        assert!(contains_all(&ran.err, &["hint: ", LOG]), "{path}: a hint leads to the log: {}", ran.err);
+        assert!(contains_all(&ran.err, &["hint: ", LOG]), "{path}: a hint points to the log: {}", ran.err);
     }
 }
 
@@ -106,19 +106,19 @@ fn reading_changes_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let node = dir.path().join("node");
     copy_dir(&input("segments/three-segments-two-snapshots/node"), &node);
-    let wanted = kraftlens(["info", arg(&node)]);
-    assert_eq!(wanted.status, 0, "it opens");
+    let expected = kraftlens(["info", arg(&node)]);
+    assert_eq!(expected.status, 0, "it opens");
     let lock = std::fs::File::create(node.join(".lock")).unwrap();
     lock.lock().unwrap();
     let before = contents(&node);
     let locked = kraftlens(["info", arg(&node)]);
-    assert_eq!((locked.status, &locked.out), (0, &wanted.out), "a lock changes nothing");
-    assert_eq!(contents(&node), before, "looking leaves all as it was");
+    assert_eq!((locked.status, &locked.out), (0, &expected.out), "a lock changes nothing");
+    assert_eq!(contents(&node), before, "reading modifies no file");
     for path in walk(&node) {
         set_read_only(&path);
     }
-    let frozen = kraftlens(["info", arg(&node)]);
-    assert_eq!((frozen.status, &frozen.out), (0, &wanted.out), "nothing need be writable");
+    let read_only = kraftlens(["info", arg(&node)]);
+    assert_eq!((read_only.status, &read_only.out), (0, &expected.out), "read-only files can be read");
 }
 
 fn contents(dir: &Path) -> Vec<(std::path::PathBuf, Vec<u8>, SystemTime)> {
@@ -156,8 +156,8 @@ fn dir_is_snapshot_plus_later_log() {
             .map(|p| (p.path.file_name().unwrap().to_str().unwrap(), p.reason.as_str()))
             .collect();
         let older = ("00000000000000000008-0000000001.checkpoint", "older than the snapshot that is used");
-        assert_eq!(ignored, [older], "{}", case.context("checkpoint passed over"));
-        assert_eq!(case.log.first_applied_offset(), Offset(16), "{}", case.context("segments 0 and 8 are history"));
+        assert_eq!(ignored, [older], "{}", case.context("ignored snapshot"));
+        assert_eq!(case.log.first_applied_offset(), Offset(16), "{}", case.context("segments 0 and 8 are not applied"));
         case.assert_children("/image/cluster/brokers", &["1", "2"], "brokers");
         assert_eq!(case.field("/image/cluster/brokers/1", "epoch"), 5, "{}", case.context("broker 1"));
         assert_eq!(case.field("/image/cluster/brokers/2", "epoch"), 12, "{}", case.context("broker 2"));
@@ -174,8 +174,8 @@ fn dir_is_snapshot_plus_later_log() {
         let retention = case.kafka_text("/image/configs/TOPIC:orders/retention.ms");
         assert_eq!(retention.trim(), "7200000", "{}", case.context("retention.ms"));
         let epochs = case.field("/files/leader-epoch-checkpoint", "epochs");
-        let wanted = serde_json::json!([{"epoch": 1, "startOffset": 0}, {"epoch": 2, "startOffset": 11}]);
-        assert_eq!(epochs, wanted, "{}", case.context("leader epochs"));
+        let expected = serde_json::json!([{"epoch": 1, "startOffset": 0}, {"epoch": 2, "startOffset": 11}]);
+        assert_eq!(epochs, expected, "{}", case.context("leader epochs"));
         assert_eq!(case.field("/files/meta.properties", "nodeId"), 1, "{}", case.context("node"));
         let cluster = case.field("/files/meta.properties", "clusterId");
         assert_eq!(cluster, "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.context("cluster"));
@@ -190,11 +190,11 @@ fn single_segment_reports_missing_history() {
     let first = Case::open(&segment(0));
     first.assert_no_problems();
     first.assert_provenance(7, 1, "2026-01-01T00:00:00.500Z");
-    for (base, meets) in [(8, 13), (16, 19)] {
+    for (base, unknown_topic_offset) in [(8, 13), (16, 19)] {
         let case = Case::open(&segment(base));
         let missing = (Code::LoneSegment, base as i64);
         case.assert_problems(Severity::Error, &[]);
-        case.assert_problems(Severity::Warning, &[missing, (Code::UnknownTopic, meets)]);
+        case.assert_problems(Severity::Warning, &[missing, (Code::UnknownTopic, unknown_topic_offset)]);
         let message = format!("history before offset {base} is missing");
         assert!(case.problems(Severity::Warning)[0].summary.contains(&message), "{}", case.context(&message));
         case.assert_info_shows(&["metadata.version unknown"]);
@@ -277,7 +277,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     let d = Case::open_log("segments/log-starts-above-zero/d");
     let ahead = d.sole_problem(Code::SnapshotAhead, Severity::Info);
     assert!(ahead.summary.contains("120 to 139"), "{}", d.context("only in the snapshot"));
-    assert!(ahead.kafka_behavior.as_deref().unwrap().contains(" 140"), "{}", d.context("where Kafka begins again"));
+    assert!(ahead.kafka_behavior.as_deref().unwrap().contains(" 140"), "{}", d.context("where Kafka restarts the log"));
     assert_eq!(only_cluster(&["verify", arg(&input(&d.name))])["nodes"][0]["atStart"][0]["effect"], "drops-log");
     let p = d.state.image().provenance();
     assert_eq!((p.offset, p.epoch), (Offset(139), Epoch(2)), "{}", d.context("state as of"));

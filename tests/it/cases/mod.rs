@@ -1,5 +1,5 @@
-//! The inputs of tests/cases, each with the facts that a right answer has. Expected values come from how
-//! an input was made and from what Kafka does with it, never from what this program prints.
+//! Tests on the inputs in tests/cases. Expected values come from how an input was made and from what Kafka does with
+//! it, never from what this program prints.
 
 mod advice;
 mod damage;
@@ -28,7 +28,7 @@ use std::sync::Arc;
 /// The metadata directory of a case.
 const LOG: &str = "__cluster_metadata-0";
 
-/// An input with what is read from it.
+/// A test input, with its log and state.
 struct Case {
     name: String,
     log: Arc<Log>,
@@ -36,19 +36,19 @@ struct Case {
 }
 
 impl Case {
-    /// Reads the metadata directory below a directory.
+    /// Opens the metadata directory inside `dir`.
     fn open_log(dir: &str) -> Self {
         Self::open(&format!("{dir}/{LOG}"))
     }
 
-    /// Reads a path.
+    /// Opens a path relative to tests/cases.
     fn open(path: &str) -> Self {
         let log = Log::open(&input(path), &LogOptions::default());
         let log = Arc::new(log.unwrap_or_else(|error| panic!("{path}: {error}")));
         Self { name: path.to_owned(), log: Arc::clone(&log), state: State::read(log) }
     }
 
-    /// A message: the case and the fact.
+    /// An assertion message: the case name, the checked fact and the problems found.
     fn context(&self, fact: &str) -> String {
         let found = self.state.defects().stored();
         let found: Vec<_> = found.iter().map(|f| format!("{} {}: {}", f.severity, f.code, f.summary)).collect();
@@ -65,7 +65,7 @@ impl Case {
         found.remove(0)
     }
 
-    /// Kafka's text of a node.
+    /// The text that Kafka's metadata shell prints for a tree node.
     fn kafka_text(&self, path: &str) -> String {
         let text = self.tree().metadata_shell_text(&self.node(path));
         text.unwrap_or_else(|| panic!("{}: {path} has a text", self.name))
@@ -84,7 +84,7 @@ impl Case {
         fact.unwrap_or_else(|| panic!("{}: {path} has {key}: {facts}", self.name)).clone()
     }
 
-    /// The names below a node, sorted.
+    /// The sorted names of a tree node's children.
     fn names(&self, path: &str) -> Vec<String> {
         let children = self.tree().children(&self.node(path));
         let mut names: Vec<_> = children.into_iter().map(|c| c.name.into()).collect();
@@ -97,7 +97,7 @@ impl Case {
         assert_eq!(self.names(path), names, "{}", self.context(fact));
     }
 
-    /// That the topics are these and no others, by name and by id.
+    /// Asserts that exactly these topics exist by name, and as many by id.
     #[track_caller]
     fn assert_topics(&self, names: &[&str]) {
         self.assert_children("/image/topics/byName", names, "topics");
@@ -105,13 +105,13 @@ impl Case {
         assert_eq!(ids, names.len(), "{}", self.context("as many topics by id"));
     }
 
-    /// Up to where the state goes.
+    /// Asserts the offset, epoch and time at which the state ends.
     #[track_caller]
     fn assert_provenance(&self, offset: i64, epoch: i32, time: &str) {
         let p = self.state.image().provenance();
         let found = (p.offset.0, p.epoch.0, Rfc3339(p.time).to_string());
-        let wanted = (offset, epoch, time.to_owned());
-        assert_eq!(found, wanted, "{}", self.context("state as of"));
+        let expected = (offset, epoch, time.to_owned());
+        assert_eq!(found, expected, "{}", self.context("state as of"));
     }
 
     fn problems(&self, severity: Severity) -> Vec<&Defect> {
@@ -119,23 +119,23 @@ impl Case {
         all.iter().filter(|f| f.severity == severity).collect()
     }
 
-    /// That the problems of a weight have these codes and offsets, in this order, and no others.
+    /// Asserts that the problems of a severity have exactly these codes and offsets, in this order.
     #[track_caller]
-    fn assert_problems(&self, severity: Severity, wanted: &[(Code, i64)]) {
+    fn assert_problems(&self, severity: Severity, expected: &[(Code, i64)]) {
         let found: Vec<_> =
             self.problems(severity).into_iter().map(|f| (f.code, f.location.offset.map_or(-1, |o| o.0))).collect();
-        let fact = format!("every problem of weight {severity}, with its offset");
-        assert_eq!(found, wanted, "{}", self.context(&fact));
+        let fact = format!("every problem of severity {severity}, with its offset");
+        assert_eq!(found, expected, "{}", self.context(&fact));
     }
 
-    /// That there is no problem of any weight.
+    /// Asserts that there is no problem of any severity.
     #[track_caller]
     fn assert_no_problems(&self) {
         let found = self.state.defects();
         assert!(found.is_empty(), "{}", self.context("no problems at all"));
     }
 
-    /// That there is one problem and no other.
+    /// Asserts that there is exactly one problem, and returns it.
     #[track_caller]
     fn sole_problem(&self, code: Code, severity: Severity) -> &Defect {
         let all = self.state.defects().stored();
@@ -144,7 +144,7 @@ impl Case {
         &all[0]
     }
 
-    /// That `info` finds exactly these problems in a complete state.
+    /// Asserts that `info` reports exactly these problems, and that the state is complete.
     #[track_caller]
     fn assert_info_codes(&self, codes: &[&str]) {
         let cluster = only_cluster(&["info", arg(&input(&self.name))]);
@@ -152,7 +152,7 @@ impl Case {
         assert!(cluster["nodes"][0]["incomplete"].is_null(), "{}", self.name);
     }
 
-    /// That `info -v` answers, and shows these facts.
+    /// Asserts that `info -v` succeeds and prints these facts.
     #[track_caller]
     fn assert_info_shows(&self, facts: &[&str]) {
         let ran = kraftlens(["info", "-v", arg(&input(&self.name))]);
@@ -162,22 +162,22 @@ impl Case {
         assert!(missing.is_empty(), "{}: {missing:?} not in:\n{}", self.name, ran.out);
     }
 
-    /// The same, and that it finds an error.
+    /// Like `assert_info_shows`, and asserts that `info` reports an error.
     #[track_caller]
     fn assert_info_shows_error(&self, facts: &[&str]) {
         self.assert_info_shows(facts);
         assert_eq!(kraftlens(["info", "--fail-on=error", arg(&input(&self.name))]).status, 1, "{}", self.name);
     }
 
-    /// Positions of the file of all batches, and whether each is trusted.
+    /// The file position of each batch, and whether it is trusted.
     fn batches(&self) -> Vec<(u64, bool)> {
         let batches = self.log.batches();
         batches.map(|b| (b.position().0, b.is_trusted())).collect()
     }
 
-    /// The position of the batch that a problem's place is in.
+    /// The position of the batch that contains a problem's location.
     fn batch_position(&self, problem: &Defect) -> u64 {
-        let (batch, _) = self.log.find_at_location(&problem.location).expect("the place is in a batch");
+        let (batch, _) = self.log.find_at_location(&problem.location).expect("the location is in a batch");
         batch.position().0
     }
 }

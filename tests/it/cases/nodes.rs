@@ -1,4 +1,4 @@
-//! Log directories of nodes: whose they are, and what is missing in them.
+//! Log directories: which node they belong to, and what they lack.
 
 use super::input;
 use crate::cli::{arg, codes, kraftlens, only_cluster};
@@ -25,11 +25,11 @@ fn log_dir_cases_report_expected_codes() {
     }
 }
 
-/// A directory that never was a log directory is wrong usage, and no broken node.
+/// A directory that never was a log directory is a usage error, not a broken node.
 #[test]
 fn unrelated_dir_is_usage_error() {
     let dir = tempfile::tempdir().unwrap();
-    // The first is a new disk that waits to be formatted.
+    // With only lost+found, it is a new, unformatted disk.
     for (name, status) in [("lost+found", 1), ("photos", 2)] {
         std::fs::create_dir(dir.path().join(name)).unwrap();
         assert_eq!(kraftlens(["verify", arg(dir.path())]).status, status, "{name}");

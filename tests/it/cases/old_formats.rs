@@ -12,7 +12,7 @@ fn kafka_3_0_log_has_no_metadata_version() {
     let kafka = level.kafka_behavior.as_deref().unwrap();
     assert!(contains_all(kafka, &["3.0-IV1", "stops", "unknown metadata version"]), "{}", case.context("Kafka"));
     let recorded = case.field("/image/features/metadataVersion", "level");
-    assert_eq!(recorded, Value::Null, "{}", case.context("never a level as if recorded"));
+    assert_eq!(recorded, Value::Null, "{}", case.context("no level is assumed"));
     case.assert_provenance(5, 1, "2022-01-01T00:00:01Z");
     case.assert_children("/image/cluster/brokers", &["2"], "broker");
     let broker = case.fields("/image/cluster/brokers/2");
@@ -34,7 +34,7 @@ fn kafka_2_8_preview_records_are_not_applied() {
     case.assert_problems(Severity::Error, &[1, 2, 3].map(|offset| (Code::PreviewFrame, offset)));
     case.assert_problems(Severity::Warning, &[]);
     for problem in case.problems(Severity::Error) {
-        assert!(contains_all(&problem.summary, &["2.8 preview", "cannot upgrade"]), "{}", case.context("words"));
+        assert!(contains_all(&problem.summary, &["2.8 preview", "cannot upgrade"]), "{}", case.context("summary"));
     }
     let batches = case.log.batches().map(|b| {
         assert!(b.is_trusted(), "{}", case.context("CRCs are valid"));
@@ -65,7 +65,7 @@ fn withdrawn_record_types_are_reported() {
     assert!(
         contains_all(&found[2].summary, &["AccessControlRecord", "3.5 and later"]),
         "{}",
-        case.context("apiKey 6 by the schema of 3.3, and that no later release knows it")
+        case.context("apiKey 6 is named as in 3.3, and is unknown to 3.5 and later")
     );
     assert!(
         contains_all(&found[3].summary, &["FeatureLevelRecord", "2 bytes"]),
@@ -73,7 +73,7 @@ fn withdrawn_record_types_are_reported() {
         case.context("2 bytes too many")
     );
     let level = case.field("/image/features/metadataVersion", "level");
-    assert_eq!(level, Value::Null, "{}", case.context("no level 1 as if it were sound"));
+    assert_eq!(level, Value::Null, "{}", case.context("the malformed record sets no level"));
     case.assert_topics(&["audit", "orders"]);
     case.assert_info_shows(&["metadata.version unknown"]);
 }

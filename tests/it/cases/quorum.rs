@@ -26,16 +26,16 @@ fn split_quorum_dirs_each_show_own_history() {
     }
     let id = |case: &Case, topic: &str| case.field(&format!("/image/topics/byName/{topic}"), "id");
     let first = Case::open_log("copies/two-histories/controller-1");
-    for (topic, wanted) in [
+    for (topic, expected) in [
         ("orders", "9pPqnw4KQE6VFsWMWUab1A"),
         ("__consumer_offsets", "SdM6nnMySGKy21KmT2tlFQ"),
         ("audit", "8SzHiQCCT6-fOTfh9MhlCQ"),
     ] {
-        assert_eq!(id(&first, topic), wanted, "{}", first.context(topic));
+        assert_eq!(id(&first, topic), expected, "{}", first.context(topic));
     }
     let second = Case::open_log("copies/two-histories/controller-2");
-    for (topic, wanted) in [("orders", "m-vPc9tZQRaKJkF7EO_2Bw"), ("__consumer_offsets", "y_28PgYBRYCAbKwyUvZioA")] {
-        assert_eq!(id(&second, topic), wanted, "{}", second.context(topic));
+    for (topic, expected) in [("orders", "m-vPc9tZQRaKJkF7EO_2Bw"), ("__consumer_offsets", "y_28PgYBRYCAbKwyUvZioA")] {
+        assert_eq!(id(&second, topic), expected, "{}", second.context(topic));
     }
 }
 
@@ -56,10 +56,10 @@ fn removed_controllers_stay_registered() {
     let three = case.field("/image/cluster/controllers/3", "originTime");
     assert_eq!(three, "2024-01-01T00:00:00.500Z", "{}", case.context("registered when"));
     let leader = case.fields("/quorum/epoch-leaders/2");
-    assert_eq!(leader["voters"], json!([90, 91, 92]), "{}", case.context("voters by the leader change"));
+    assert_eq!(leader["voters"], json!([90, 91, 92]), "{}", case.context("voters in the leader change"));
     assert_eq!(leader["originOffset"], 60, "{}", case.context("leader change"));
     let voters = case.field("/files/quorum-state", "currentVoters");
-    assert_eq!(voters, json!([90, 91, 92]), "{}", case.context("voters by quorum-state"));
+    assert_eq!(voters, json!([90, 91, 92]), "{}", case.context("voters in quorum-state"));
     assert_eq!(case.field("/image/features/metadataVersion", "level"), 19, "{}", case.context("level"));
     assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.context("kraft.version"));
     case.assert_info_shows(&["static (kraft.version 0)", "90, 91 and 92", "3.0-IV1 to 3.7-IV4 (1-19)"]);
@@ -119,9 +119,9 @@ fn static_quorum_voters_come_from_leader_change() {
     case.assert_children("/quorum/voters", &["1", "2", "3"], "static voters");
     let state = case.fields("/files/quorum-state");
     assert_eq!(state["dataVersion"], 0, "{}", case.context("quorum-state"));
-    assert_eq!(state["currentVoters"], json!([1, 2, 3]), "{}", case.context("voters by quorum-state"));
+    assert_eq!(state["currentVoters"], json!([1, 2, 3]), "{}", case.context("voters in quorum-state"));
     let leader = case.fields("/quorum/epoch-leaders/1");
-    assert_eq!(leader["voters"], json!([1, 2, 3]), "{}", case.context("voters by the leader change"));
+    assert_eq!(leader["voters"], json!([1, 2, 3]), "{}", case.context("voters in the leader change"));
     assert_eq!(leader["originOffset"], 0, "{}", case.context("leader change"));
     case.assert_info_shows(&["static (kraft.version 0)", "1, 2 and 3"]);
 }
@@ -146,8 +146,8 @@ fn metadata_disk_identity_and_registered_dirs_are_shown() {
         assert_eq!(broker["logDirs"], dirs, "{}", case.context("registered directories"));
         assert_eq!(broker["originOffset"], offset, "{}", case.context("registered at"));
     }
-    // Disks without a log are named, and what holds the log is found from above.
+    // Given the node's directory, `info` finds the disk with the log and reports an error.
     let ran = kraftlens(["info", "-v", "--fail-on=error", arg(&input("disks/identity-mismatch/node-1001"))]);
-    assert_eq!(ran.status, 1, "{}", case.context("from the node's folder"));
+    assert_eq!(ran.status, 1, "{}", case.context("exit status for the node's directory"));
     assert!(ran.out.contains("LlXnk0FXT5CWQ-AJF7_A0A"), "{}", case.context("its directory"));
 }

@@ -1,4 +1,4 @@
-//! Records that nobody knows, records that cannot apply, and how many there are of which kind.
+//! Unknown record types, records that cannot be applied, and record counts by type.
 
 use super::{Case, LOG, contains_all, input};
 use crate::cli::{arg, kraftlens};
@@ -91,7 +91,7 @@ fn last_of_alternating_registrations_wins() {
     // 201 of broker 1, one each of brokers 0 and 2.
     assert_eq!(registrations.records, 203, "{}", case.context("registrations"));
     let broker = case.fields("/image/cluster/brokers/1");
-    assert_eq!(broker["epoch"], 207, "{}", case.context("present epoch"));
+    assert_eq!(broker["epoch"], 207, "{}", case.context("current epoch"));
     assert_eq!(broker["fenced"], true, "{}", case.context("fenced"));
     assert_eq!(broker["incarnationId"], "MibSLyPhS_CR6QT1OnBhCw", "{}", case.context("incarnation"));
     assert_eq!(broker["endpoints"]["PLAINTEXT"]["host"], "broker-1a.example", "{}", case.context("host"));
@@ -104,8 +104,8 @@ fn every_record_type_is_known() {
     let case = Case::open_log("records/acls-and-every-type/every-type");
     case.assert_no_problems();
     let kinds: Vec<_> = case.state.log_tally().metadata().map(|(key, _)| key).collect();
-    let wanted: Vec<_> = (0..=29).filter(|key| ![6, 13, 16].contains(key)).collect();
-    assert_eq!(kinds, wanted, "{}", case.context("apiKeys"));
+    let expected: Vec<_> = (0..=29).filter(|key| ![6, 13, 16].contains(key)).collect();
+    assert_eq!(kinds, expected, "{}", case.context("apiKeys"));
     assert_eq!(case.state.log_tally().record_count(), 41, "{}", case.context("records 0 to 40"));
     case.assert_children(
         "/image/features",
@@ -134,7 +134,7 @@ fn every_record_type_is_known() {
     case.assert_children("/image/scram/SCRAM-SHA-512", &[], "bob is gone");
     case.assert_children("/image/delegationToken", &["tok-1"], "tok-2 is gone");
     let state = case.field("/transactions/1", "state");
-    assert_eq!(state, "aborted", "{}", case.context("topic never was in an aborted transaction"));
+    assert_eq!(state, "aborted", "{}", case.context("the transaction of topic `never` is aborted"));
     case.assert_info_shows(&["ZooKeeper migration state"]);
 }
 
@@ -144,7 +144,7 @@ fn idle_log_is_mostly_no_op() {
     case.assert_no_problems();
     case.assert_provenance(1602, 1, "2026-01-01T00:05:01Z");
     let log = case.state.log_tally();
-    assert_eq!((log.record_count(), log.batch_count()), (603, 603), "{}", case.context("one record a batch"));
+    assert_eq!((log.record_count(), log.batch_count()), (603, 603), "{}", case.context("one record per batch"));
     assert_eq!(tally(&case, 20).records, 600, "{}", case.context("NoOp records"));
     let bytes = case.log.segments()[0].size;
     assert_eq!(bytes, 43_487, "{}", case.context("bytes"));
@@ -168,7 +168,7 @@ fn tally(case: &Case, api_key: i16) -> TypeTally {
 
 #[test]
 fn oversized_batch_is_reported() {
-    // A batch as large as the one of the report, made here: it is no input to keep.
+    // A batch as large as the one in the bug report. It is generated here rather than checked in.
     let no_op = [1, 20, 0, 0];
     let mut batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(1_700_000_000_000));
     for _ in 0..17_446 {
@@ -179,8 +179,8 @@ fn oversized_batch_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
     let ran = kraftlens(["info", "-v", arg(dir.path())]);
-    assert_eq!(ran.status, 0, "a large batch is sound");
+    assert_eq!(ran.status, 0, "a large batch is valid");
     let output = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
     let parts = [" 0 to 17445 ", "byte 0", "17,446 records", "10,000"];
-    assert!(contains_all(&output, &parts), "it is named: {}", ran.out);
+    assert!(contains_all(&output, &parts), "the batch is reported: {}", ran.out);
 }

@@ -1,4 +1,4 @@
-//! Security objects: ACLs, tokens, credentials; and secrets, which never show.
+//! ACLs, tokens and credentials, and that secrets are never printed.
 
 use super::{Case, input};
 use crate::cli::{arg, kraftlens};

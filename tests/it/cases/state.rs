@@ -1,4 +1,4 @@
-//! States that are sound to read and odd to look at.
+//! Unusual cluster states in logs that are readable.
 
 use super::{Case, contains_all, input};
 use crate::cli::{arg, kraftlens};
@@ -11,23 +11,23 @@ use serde_json::{Value, json};
 fn duplicate_topic_name_keeps_both_ids() {
     let case = Case::open_log("copies/two-histories/one-log");
     let [a, b] = ["slfoSOhPRbO9qUtxlEq3YQ", "QzfzwnS5SQicTjoRQIs8Jg"];
-    let twice = case.sole_problem(Code::DuplicateTopicName, Severity::Error);
-    assert!(contains_all(&twice.summary, &["__consumer_offsets", a, b]), "{}", case.context("both ids"));
-    let other = &twice.conflict.as_ref().unwrap().0;
-    let offsets = [&twice.location, other].map(|p| p.offset.unwrap().0);
+    let duplicate = case.sole_problem(Code::DuplicateTopicName, Severity::Error);
+    assert!(contains_all(&duplicate.summary, &["__consumer_offsets", a, b]), "{}", case.context("both ids"));
+    let other = &duplicate.conflict.as_ref().unwrap().0;
+    let offsets = [&duplicate.location, other].map(|p| p.offset.unwrap().0);
     assert_eq!(offsets, [163, 40], "{}", case.context("both offsets"));
-    assert_eq!(case.batch_position(twice), 3479, "{}", case.context("position of the second"));
+    assert_eq!(case.batch_position(duplicate), 3479, "{}", case.context("position of the second"));
     let (first, _) = case.log.find_at_location(other).unwrap();
     assert_eq!(first.position().0, 1050, "{}", case.context("position of the first"));
-    assert!(twice.kafka_behavior.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
+    assert!(duplicate.kafka_behavior.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
     case.assert_children("/image/topics/byId", &[b, a], "both by id");
     for (id, partitions, name_taken) in [(a, 2, true), (b, 1, false)] {
         let topic = case.fields(&format!("/image/topics/byId/{id}"));
         assert_eq!(topic["partitions"], partitions, "{}", case.context("partitions"));
-        assert_eq!(topic["nameTaken"], name_taken, "{}", case.context("whom the name leads to"));
+        assert_eq!(topic["nameTaken"], name_taken, "{}", case.context("whether another topic took the name"));
     }
     let named = case.fields("/image/topics/byName/__consumer_offsets");
-    assert_eq!(named["id"], b, "{}", case.context("the name leads to the last"));
+    assert_eq!(named["id"], b, "{}", case.context("the name resolves to the newer topic"));
     case.assert_info_shows_error(&[a, b]);
 }
 
@@ -85,7 +85,7 @@ fn reserved_directory_ids_are_shown_by_name() {
         let parts = ["3 replicas", "2 directories"];
         assert!(contains_all(&problem.summary, &parts), "{}", c.context("both lengths"));
     }
-    assert_eq!(c.field("/image/topics/byName/orders", "partitions"), 0, "{}", c.context("orders-0 is not in"));
+    assert_eq!(c.field("/image/topics/byName/orders", "partitions"), 0, "{}", c.context("orders-0 is not applied"));
     let kept = c.field("/image/topics/byName/audit/0", "replicas");
     assert_eq!(kept, json!([1, 2]), "{}", c.context("audit-0 stays"));
     c.assert_info_shows_error(&[]);
@@ -112,7 +112,7 @@ fn clear_elr_record_empties_elr() {
             let topic = image.topics().by_name(topic).unwrap();
             min.for_partition(topic, topic.partition(0).unwrap())
         };
-        assert_eq!(value("a"), (1, ConfigSource::Broker), "{}", case.context("a-0: its leader's own"));
+        assert_eq!(value("a"), (1, ConfigSource::Broker), "{}", case.context("a-0: its leader's config"));
         assert_eq!(value("b"), (2, ConfigSource::ClusterDefault), "{}", case.context("b-0: the default"));
         case.assert_info_shows(&["1 under min ISR", "the leading broker's dynamic config"]);
     }
@@ -145,7 +145,7 @@ fn offline_partitions_show_isr_and_elr() {
 #[test]
 fn static_default_and_override_keep_their_origins() {
     let case = Case::open_log("configs/static-default-and-override");
-    // "A 4.4.0 controller stops on it", which is all that is to say.
+    // "A 4.4.0 controller stops on it". Nothing else is reported.
     case.assert_problems(Severity::Info, &[(Code::DraftVersion, 59)]);
     case.assert_problems(Severity::Warning, &[]);
     case.assert_problems(Severity::Error, &[]);
@@ -184,7 +184,7 @@ fn default_empty_and_named_quota_entities_differ() {
     }
     found.sort();
     let rate = |value: &str| format!(r#"{{"producer_byte_rate":{value}}}"#);
-    let mut wanted = [
+    let mut expected = [
         ("user<default>", rate("1000.0")),
         ("clientId<default>", rate("2000.0")),
         ("clientId<default>_user(alice)", rate("3000.0")),
@@ -194,8 +194,8 @@ fn default_empty_and_named_quota_entities_differ() {
         ("user()", rate("8000.0")),
     ]
     .map(|(entity, quotas)| (entity.to_owned(), quotas));
-    wanted.sort();
-    assert_eq!(found, wanted, "{}", case.context("seven quotas, each once, bob's gone"));
+    expected.sort();
+    assert_eq!(found, expected, "{}", case.context("seven quotas, each once, bob's gone"));
     case.assert_info_shows(&["7 quotas"]);
 }
 
@@ -219,9 +219,9 @@ fn fresh_cluster_shows_empty_dirs() {
     assert_eq!(next.trim(), "-1", "{}", case.context("Kafka's text for no producer id"));
     let dir = input(&case.name);
     let found = kraftlens(["find", arg(&dir)]);
-    assert_eq!(found.status, 0, "{}", case.context("a search from the root ends well"));
+    assert_eq!(found.status, 0, "{}", case.context("find succeeds from the root"));
     let paths: Vec<_> = found.out.lines().collect();
-    assert!(paths.len() > 30, "{}", case.context("and comes far"));
+    assert!(paths.len() > 30, "{}", case.context("find lists many paths"));
     for path in paths {
         assert_eq!(case.tree().find(path).len(), 1, "{}", case.context(&format!("{path} opens")));
     }

@@ -72,8 +72,8 @@ fn records_after_abort_in_same_batch_warn() {
     let case = case("f-abort-and-more-in-one-batch");
     case.assert_topics(&["before", "late"]);
     case.assert_problems(Severity::Error, &[]);
-    let returns = case.sole_problem(Code::RecordsAfterAbort, Severity::Warning);
-    let kafka = returns.kafka_behavior.as_deref().unwrap();
+    let problem = case.sole_problem(Code::RecordsAfterAbort, Severity::Warning);
+    let kafka = problem.kafka_behavior.as_deref().unwrap();
     assert!(kafka.contains("apply"), "{}", case.context("how Kafka's image differs"));
     case.assert_info_shows(&[]);
 }

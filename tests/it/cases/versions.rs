@@ -1,4 +1,4 @@
-//! Levels, and record versions that do not go with them.
+//! metadata.version levels, and record versions that do not match them.
 
 use super::{Case, contains_all};
 use kraftlens::internal::base::problem::{Code, Severity};
@@ -8,7 +8,7 @@ fn raised_level_shows_its_origin() {
     let case = Case::open_log("upgrades/level-raised/a-as-reported");
     case.assert_no_problems();
     case.assert_provenance(1612, 1, "2026-01-01T00:00:05.250Z");
-    level_is_20_since_1609(&case);
+    assert_level_20_since_1609(&case);
     case.assert_info_shows(&["3.8-IV0 (20)"]);
 }
 
@@ -19,12 +19,12 @@ fn record_version_ahead_of_level_warns() {
     assert_eq!(ahead.location.offset.unwrap().0, 1613, "{}", case.context("where"));
     let parts = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
     assert!(contains_all(&ahead.summary, &parts), "{}", case.context("version, level, and the level it needs"));
-    level_is_20_since_1609(&case);
+    assert_level_20_since_1609(&case);
     case.assert_info_codes(&["elr-without-feature"]);
     case.assert_info_shows_error(&["3.8-IV0 (20)"]);
 }
 
-fn level_is_20_since_1609(case: &Case) {
+fn assert_level_20_since_1609(case: &Case) {
     let level = case.fields("/image/features/metadataVersion");
     assert_eq!(level["level"], 20, "{}", case.context("level"));
     assert_eq!(level["levelName"], "3.8-IV0", "{}", case.context("its name"));

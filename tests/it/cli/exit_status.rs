@@ -1,4 +1,4 @@
-//! Exit status and what is said on stderr.
+//! Exit statuses and messages on stderr.
 
 use super::{arg, kraftlens, only_cluster, problems, shows, write_raw_segment};
 use crate::support::{builder, has_facts, project, samples};
@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 fn topic(name: &str) -> Vec<u8> {
-    // Names of one length would share the id.
+    // The id is derived from the length of the name, so topics need names of different lengths.
     let id = kraftlens::internal::base::ids::Uuid([u8::try_from(name.len()).unwrap(); 16]);
     let topic = record("TopicRecord", 0).set("Name", name).set("TopicId", id);
     topic.to_bytes().unwrap()
@@ -18,7 +18,7 @@ fn level() -> Vec<u8> {
     level.to_bytes().unwrap()
 }
 
-/// A directory with a segment in it, whose bytes are then damaged.
+/// Writes a segment to `dir`, then applies `damage` to its bytes.
 fn damaged(dir: &Path, damage: impl FnOnce(&mut Vec<u8>)) {
     write_raw_segment(dir, &[level(), topic("one"), level()]);
     let file = dir.join("00000000000000000000.log");
@@ -35,14 +35,14 @@ fn exit_status_and_stderr() {
     write_raw_segment(&intact, &[level(), topic("orders")]);
     let flipped = path_of("flipped");
     damaged(&flipped, |bytes| *bytes.last_mut().unwrap() ^= 1);
-    let cut = path_of("cut");
-    damaged(&cut, |bytes| bytes.truncate(bytes.len() - 3));
+    let truncated = path_of("cut");
+    damaged(&truncated, |bytes| bytes.truncate(bytes.len() - 3));
     let zeros = path_of("zeros");
     damaged(&zeros, |bytes| bytes.extend([0; 100]));
     let unknown = path_of("unknown");
     write_raw_segment(&unknown, &[level(), vec![1, 99, 0]]);
     let marked = samples().join("marked-controllers/marked-live-voter");
-    let (four, text) = (samples().join("kafka-4.4.0-dynamic"), samples().join("README.md"));
+    let (kafka_4_4, text) = (samples().join("kafka-4.4.0-dynamic"), samples().join("README.md"));
     let empty = path_of("empty");
     fs::create_dir(&empty).unwrap();
 
@@ -58,8 +58,8 @@ fn exit_status_and_stderr() {
         (with(&intact, &["--strict"]), 0, &[]),
         (ls(&flipped), 0, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
         (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
-        (ls(&cut), 0, &[": warning: ", "[cut-batch]"]),
-        (with(&cut, &["--strict"]), 2, &["[cut-batch]", "--strict"]),
+        (ls(&truncated), 0, &[": warning: ", "[cut-batch]"]),
+        (with(&truncated, &["--strict"]), 2, &["[cut-batch]", "--strict"]),
         (ls(&zeros), 0, &["[zero-tail]"]),
         (ls(&unknown), 0, &[": warning: ", "[unknown-record-type]"]),
         (with(&unknown, &["--strict"]), 2, &["[unknown-record-type]"]),
@@ -68,12 +68,12 @@ fn exit_status_and_stderr() {
         // A warning is enough for verify, which reports it on stdout.
         (vec!["verify".into(), arg(&intact).into()], 0, &[]),
         (vec!["verify".into(), arg(&flipped).into()], 1, &[]),
-        (vec!["verify".into(), arg(&cut).into()], 1, &[]),
+        (vec!["verify".into(), arg(&truncated).into()], 1, &[]),
         (vec!["verify".into(), arg(&marked).into()], 1, &[]),
         (vec!["verify".into(), arg(&text).into()], 2, &["a text file"]),
-        (vec!["verify".into(), arg(&four).into()], 0, &[]),
+        (vec!["verify".into(), arg(&kafka_4_4).into()], 0, &[]),
         (vec!["verify".into(), arg(&intact).into(), "--at".into(), "1".into()], 2, &["'--at'"]),
-        // A rule that the state breaks is no damage of the bytes: info and /problems tell it.
+        // A rule violation in the state is not file damage: only `info` and /problems report it.
         (ls(&marked), 0, &[]),
         (with(&marked, &["--strict"]), 0, &[]),
         (ls(&path_of("nothing")), 2, &["nothing: No such file or directory"]),
@@ -119,7 +119,7 @@ fn exit_status_and_stderr() {
             assert_eq!(ran.err, "", "{args:?}");
         }
     }
-    // What could be answered is, beside what could not.
+    // A missing node gives status 2, but the nodes that exist are still printed.
     let mixed = kraftlens(["cat", arg(&intact), "/nope", "/image/features/metadataVersion"]);
     assert_eq!(mixed.status, 2);
     assert!(mixed.out.contains("4.0-IV3"), "{}", mixed.out);
@@ -129,7 +129,7 @@ fn exit_status_and_stderr() {
     }
 }
 
-/// `info` goes on with the copies that can be read.
+/// `info` still reports on the copies that can be read.
 #[test]
 fn unreadable_copy_does_not_hide_others() {
     let temp = tempfile::tempdir().unwrap();
@@ -145,7 +145,7 @@ fn unreadable_copy_does_not_hide_others() {
     assert!(ran.err.contains("b/__cluster_metadata-0"), "{}", ran.err);
 }
 
-/// A log that was lost must not pass for one that is well.
+/// A lost log must not be reported as healthy.
 #[test]
 fn dir_without_records_is_not_healthy() {
     let temp = tempfile::tempdir().unwrap();
@@ -169,12 +169,12 @@ fn newest_copy_counts_control_records() {
 fn closed_pipe_is_not_an_error() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
     for command in ["find", "tree"] {
-        // It goes first, or the whole answer might fit in the pipe.
+        // Close the read end before the command starts, or its whole output might fit in the pipe buffer.
         let (_, pipe) = std::io::pipe().unwrap();
-        let ended =
+        let output =
             super::command().args([command, arg(&sample), "/", "--format", "jsonl"]).stdout(pipe).output().unwrap();
-        assert_eq!(ended.status.code(), Some(0), "{command}");
-        assert_eq!(String::from_utf8_lossy(&ended.stderr), "", "{command}");
+        assert_eq!(output.status.code(), Some(0), "{command}");
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{command}");
     }
 }
 
@@ -208,12 +208,12 @@ fn path_named_like_command_opens() {
     let temp = tempfile::tempdir().unwrap();
     write_raw_segment(&temp.path().join("info"), &[level()]);
     let mut command = super::command();
-    let ended = command.current_dir(temp.path()).arg("./info").output().unwrap();
-    assert_eq!(ended.status.code(), Some(0));
-    assert!(String::from_utf8_lossy(&ended.stdout).contains("4.0-IV3"));
+    let output = command.current_dir(temp.path()).arg("./info").output().unwrap();
+    assert_eq!(output.status.code(), Some(0));
+    assert!(String::from_utf8_lossy(&output.stdout).contains("4.0-IV3"));
 }
 
-/// Names that would move the cursor, clear the screen or turn the line around.
+/// Names that would move the cursor, clear the screen or reverse the text direction.
 #[test]
 fn control_characters_in_names_are_escaped() {
     let temp = tempfile::tempdir().unwrap();
@@ -249,7 +249,7 @@ fn control_characters_in_names_are_escaped() {
         let found: Vec<char> = output.chars().filter(|&c| raw(c)).collect();
         assert!(found.is_empty(), "{args:?}: {found:?} in {output}");
     }
-    // The path that is printed leads to the topic all the same.
+    // The escaped path still resolves to the topic.
     let found = kraftlens(["find", path, "/image/topics/byName"]).out;
     let printed = found.lines().nth(1).unwrap();
     let ran = kraftlens(["cat", path, printed, "--format", "jsonl"]);
@@ -262,8 +262,8 @@ fn suggested_path_resolves() {
     let temp = tempfile::tempdir().unwrap();
     write_raw_segment(temp.path(), &[level(), topic("cl\\(x\\)-orders"), topic("a/b\nlong")]);
     let path = arg(temp.path());
-    for near in ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""] {
-        let output = kraftlens(["cat", path, near]).err;
+    for misspelled in ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""] {
+        let output = kraftlens(["cat", path, misspelled]).err;
         let suggested = output.lines().last().unwrap().strip_prefix("hint: did you mean ");
         let ran = kraftlens(["ls", path, suggested.unwrap()]);
         assert_eq!(ran.status, 0, "{output}{}", ran.err);
@@ -280,7 +280,7 @@ fn color_follows_option() {
     }
 }
 
-/// What is said at the package's root must hold: no path of the machine leaks into messages.
+/// Messages use the relative path as typed, so the absolute path on this machine does not appear in them.
 #[test]
 fn locations_use_paths_as_typed() {
     let ran = kraftlens(["ls", "sample-snapshots/every-record"]);
@@ -288,7 +288,7 @@ fn locations_use_paths_as_typed() {
     assert!(!ran.err.contains(arg(project())));
 }
 
-/// An offset that is not there yet is a slip; a time after the last record means the newest state.
+/// An offset past the end of the log is a mistake. A time after the last record means the newest state.
 #[test]
 fn offset_past_end_is_refused_and_time_is_clamped() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
@@ -312,7 +312,7 @@ fn offset_past_end_is_refused_and_time_is_clamped() {
     assert!(earlier.out.contains("as requested"), "{}", earlier.out);
 }
 
-/// The bytes are sound, and the status is theirs; what ails the cluster stands in the first lines.
+/// The files are intact, so the status is 0, but the cluster's first problem is shown in the first lines.
 #[test]
 fn info_headline_shows_first_problem() {
     for (case, code) in [
@@ -333,7 +333,7 @@ fn info_headline_shows_first_problem() {
     }
 }
 
-/// Nearly every text file reads as properties.
+/// Almost any text file parses as a properties file, so a file without Kafka configs is refused.
 #[test]
 fn server_properties_needs_kafka_configs() {
     let temp = tempfile::tempdir().unwrap();
@@ -350,7 +350,7 @@ fn server_properties_needs_kafka_configs() {
     }
 }
 
-/// Nobody writes to it, so that a reader would wait for ever.
+/// The pipe has no writer, so reading it would block forever.
 #[test]
 fn named_pipe_is_refused() {
     let temp = tempfile::tempdir().unwrap();
@@ -362,7 +362,7 @@ fn named_pipe_is_refused() {
     assert!(ran.err.contains("a pipe"), "{}", ran.err);
 }
 
-/// Words that people know from elsewhere lead to what they mean, and errors to the help that helps.
+/// Familiar names resolve to the intended object, and errors suggest the right path or help page.
 #[test]
 fn near_misses_get_suggestions() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
@@ -386,7 +386,7 @@ fn near_misses_get_suggestions() {
     }
 }
 
-/// The table of the case's right answer, with what is only in the log after the newest snapshot.
+/// The expected values of the case, including a config that was set after the newest snapshot.
 #[test]
 fn effective_configs_are_listed() {
     let case = "tests/cases/configs/static-default-and-override";

@@ -1,4 +1,4 @@
-//! `--follow` against a writer: what it writes is told, and every way to end it ends well.
+//! `--follow` on a log that is being written: new records are printed, and every way of stopping exits cleanly.
 
 use super::arg;
 use crate::support::builder::batch_bytes;
@@ -12,13 +12,13 @@ use std::process::{Child, ChildStdout, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
-/// Far beyond what any step takes, also on a machine that is busy.
+/// Much longer than any step takes, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// For a step of the follower that prints nothing to wait for.
+/// How long to sleep when the follower prints nothing that the test could wait for.
 const SILENT_STEP_TIME: Duration = Duration::from_secs(3);
 
-/// A node that writes records, one a batch.
+/// Simulates a node that appends one record per batch.
 struct Writer {
     dir: tempfile::TempDir,
     segment: PathBuf,
@@ -58,7 +58,7 @@ impl Writer {
     }
 }
 
-/// A command that follows, and the lines it writes.
+/// A running `--follow` command and its output lines.
 struct Follower {
     child: Child,
     lines: Receiver<String>,
@@ -87,7 +87,7 @@ impl Follower {
         Self { child, lines }
     }
 
-    /// Reads lines up to one that has these words.
+    /// Reads lines until one contains `expected`, and returns that line.
     fn wait_for(&self, expected: &str) -> String {
         let mut seen = String::new();
         loop {
@@ -99,7 +99,7 @@ impl Follower {
         }
     }
 
-    /// Ends it as Ctrl-C does; the rest that it wrote, and its status.
+    /// Sends SIGINT, like Ctrl-C. Returns the remaining output and the exit status.
     fn interrupt(mut self) -> (String, Option<i32>) {
         let id = self.child.id().to_string();
         let sent = std::process::Command::new("kill").args(["-INT", &id]).status();
@@ -131,7 +131,7 @@ fn appended_records_are_printed() {
     let mut node = Writer::new(&[topic("orders", 1)]);
     let follower = Follower::start(&["records"], node.dir.path());
     follower.wait_for("topic orders");
-    // Half a batch is waited for.
+    // The follower waits for the rest of a half-written batch.
     let batch = node.batch(&config("orders", "1000"));
     let (begin, rest) = batch.split_at(30);
     node.append(begin);
@@ -150,7 +150,7 @@ fn appended_records_are_printed() {
     node.write(&no_op());
     std::thread::sleep(SILENT_STEP_TIME);
     let (rest, status) = follower.interrupt();
-    // Records of an idle cluster are told together, at the end too.
+    // NoOp records are folded into one line, and pending ones are printed on exit.
     assert_eq!(status, Some(0));
     assert!(rest.starts_with("NoOp x 1, offset 6"), "{rest}");
 }
@@ -184,7 +184,7 @@ fn history_follows_and_reports_truncation() {
     node.write(&config("orders", "2"));
     let changed = event("changed");
     assert_eq!((&changed["offset"], &changed["fields"][0]["before"]), (&2.into(), &"1".into()));
-    // Another leader did not have that record.
+    // A new leader did not have that record, so the log is truncated.
     std::fs::write(&node.segment, &kept).unwrap();
     (node.next, node.epoch) = (2, 2);
     node.write(&config("orders", "3"));
@@ -195,7 +195,7 @@ fn history_follows_and_reports_truncation() {
     assert_eq!(follower.interrupt(), (String::new(), Some(0)));
 }
 
-/// As after `| head -1`, while nothing is written for hours.
+/// As with `| head -1`: the command must exit even if no more records are written.
 #[test]
 fn follow_ends_when_stdout_closes() {
     let node = Writer::new(&[topic("orders", 1)]);

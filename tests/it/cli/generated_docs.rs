@@ -1,4 +1,4 @@
-//! What the command line says of itself.
+//! The generated reference pages and schemas in `docs/` are up to date.
 
 use crate::support::project;
 use kraftlens::internal::base::problem::Code;
@@ -7,7 +7,7 @@ use kraftlens::internal::model::{Field, FieldType, Kind};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
-/// `docs/cli.md` is made of the help texts; KRAFTLENS_REWRITE=1 writes it again.
+/// `docs/cli.md` is generated from the help texts; KRAFTLENS_REWRITE=1 regenerates it.
 #[test]
 fn cli_reference_is_current() {
     let mut page = String::from(
@@ -20,7 +20,7 @@ fn cli_reference_is_current() {
     check_generated("docs/cli.md", &page);
 }
 
-/// `docs/audit-rules.md` is made of the rules themselves; KRAFTLENS_REWRITE=1 writes it again.
+/// `docs/audit-rules.md` is generated from the rules; KRAFTLENS_REWRITE=1 regenerates it.
 #[test]
 fn rule_reference_is_current() {
     let mut page = String::from(
@@ -50,7 +50,7 @@ fn rule_reference_is_current() {
     check_generated("docs/audit-rules.md", &page);
 }
 
-/// `docs/fields.md` is made of the object model; KRAFTLENS_REWRITE=1 writes it again.
+/// `docs/fields.md` is generated from the object model; KRAFTLENS_REWRITE=1 regenerates it.
 #[test]
 fn field_reference_is_current() {
     let mut page = String::from(
@@ -78,7 +78,7 @@ fn field_reference_is_current() {
     check_generated("docs/fields.md", &page);
 }
 
-/// `docs/schema/tables.json` is made of the object model; KRAFTLENS_REWRITE=1 writes it again.
+/// `docs/schema/tables.json` is generated from the object model; KRAFTLENS_REWRITE=1 regenerates it.
 #[test]
 fn table_schema_is_current() {
     let counts = json!({
@@ -129,13 +129,13 @@ fn table_schema_is_current() {
     check_generated("docs/schema/tables.json", &page);
 }
 
-/// What the values of a type are in JSON.
+/// The JSON schema of a field type.
 fn json_type(kind: FieldType) -> Value {
     let levels = json!({"type": "object", "properties": {"min": {"type": "integer"}, "max": {"type": "integer"}}});
     let list = |element: &str| json!({"type": ["array", "null"], "items": {"type": element}});
     match kind {
         FieldType::Number | FieldType::Size => json!({"type": ["integer", "null"]}),
-        // NaN and infinities are texts.
+        // NaN and infinities are strings.
         FieldType::Real => json!({"type": ["number", "string", "null"]}),
         FieldType::Bool => json!({"type": ["boolean", "null"]}),
         FieldType::Text | FieldType::Time | FieldType::Uuid => json!({"type": ["string", "null"]}),
@@ -147,12 +147,12 @@ fn json_type(kind: FieldType) -> Value {
     }
 }
 
-/// Holds a page of the docs against what it is made of, or writes it.
+/// Compares a file with its generated content. With KRAFTLENS_REWRITE set, writes the file first.
 fn check_generated(name: &str, page: &str) {
     let path = project().join(name);
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         std::fs::write(&path, page).unwrap();
     }
     let written = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(written == page, "{name} is stale: KRAFTLENS_REWRITE=1 writes it again");
+    assert!(written == page, "{name} is stale: KRAFTLENS_REWRITE=1 regenerates it");
 }

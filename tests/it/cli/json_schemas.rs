@@ -1,4 +1,4 @@
-//! JSON answers have the documented shapes.
+//! JSON output conforms to the schemas in `docs/schema`.
 
 use super::{arg, kraftlens};
 use crate::support::{all_cases, project, samples, small_trees, walk};
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Mutex;
 
-/// A compiled schema: the part of JSON Schema that ours use, and a panic at any other.
+/// A compiled schema. Supports only the JSON Schema keywords that our schemas use, and panics on any other.
 struct Schema(Vec<Rule>);
 
 enum Rule {
@@ -25,14 +25,14 @@ enum Rule {
     Items(Schema),
 }
 
-/// What holds for properties that are not listed.
+/// The rule for properties that are not listed.
 enum ExtraKeys {
     Allowed,
     Forbidden,
     Fit(Schema),
 }
 
-/// Where a value does not fit, and the keyword that it breaks.
+/// The JSON pointer of an invalid value, and the keyword that it violates.
 type Violation = (String, &'static str);
 
 impl Schema {
@@ -87,8 +87,8 @@ impl Schema {
     }
 
     fn check(&self, value: &Value) -> Result<(), Violation> {
-        let holds = |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
-        let below = |name: &dyn Display, checked: Result<(), Violation>| {
+        let require = |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
+        let prefix_location = |name: &dyn Display, checked: Result<(), Violation>| {
             checked.map_err(|(location, keyword)| (format!("/{name}{location}"), keyword))
         };
         for rule in &self.0 {
@@ -96,15 +96,17 @@ impl Schema {
                 Rule::Ref(file, pointer, schema) => {
                     schema.get_or_init(|| Self::from_pointer(file, pointer)).check(value)?
                 }
-                Rule::Const(constant) => holds(constant == value, "const")?,
-                Rule::Enum(values) => holds(values.contains(value), "enum")?,
-                Rule::Type(types) => holds(types.iter().any(|name| name == type_of(value)), "type")?,
+                Rule::Const(constant) => require(constant == value, "const")?,
+                Rule::Enum(values) => require(values.contains(value), "enum")?,
+                Rule::Type(types) => require(types.iter().any(|name| name == type_of(value)), "type")?,
                 Rule::AllOf(all) => all.iter().try_for_each(|one| one.check(value))?,
-                Rule::AnyOf(all) => holds(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?,
+                Rule::AnyOf(all) => require(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?,
                 Rule::Properties(listed, others) => {
                     for (name, value) in value.as_object().into_iter().flatten() {
                         match (listed.get(name), others) {
-                            (Some(schema), _) | (None, ExtraKeys::Fit(schema)) => below(name, schema.check(value))?,
+                            (Some(schema), _) | (None, ExtraKeys::Fit(schema)) => {
+                                prefix_location(name, schema.check(value))?
+                            }
                             (None, ExtraKeys::Forbidden) => return Err((format!("/{name}"), "additionalProperties")),
                             (None, ExtraKeys::Allowed) => {}
                         }
@@ -112,17 +114,17 @@ impl Schema {
                 }
                 Rule::Required(names) => {
                     for name in names {
-                        below(name, holds(value.get(name).is_some(), "required"))?;
+                        prefix_location(name, require(value.get(name).is_some(), "required"))?;
                     }
                 }
                 Rule::Tuple(schemas) => {
                     for (n, (schema, item)) in schemas.iter().zip(value.as_array().into_iter().flatten()).enumerate() {
-                        below(&n, schema.check(item))?;
+                        prefix_location(&n, schema.check(item))?;
                     }
                 }
                 Rule::Items(schema) => {
                     for (n, item) in value.as_array().into_iter().flatten().enumerate() {
-                        below(&n, schema.check(item))?;
+                        prefix_location(&n, schema.check(item))?;
                     }
                 }
             }
@@ -148,7 +150,7 @@ fn histories_fit_their_schema() {
     let schema = Schema::read("history.json");
     let mut events = 0;
     for golden in small_trees() {
-        // Without an object it is the story of the cluster.
+        // Without an object, `history` covers the whole cluster.
         for object in ["", "broker:1", "topic:orders", "voters", "epoch-leaders", "static-configs"] {
             let path = arg(&golden.sample);
             let history = |format| {
@@ -258,7 +260,7 @@ fn tables_fit_their_schema() {
             };
             let document: Value = serde_json::from_str(&list(&["--format", "json"])).unwrap();
             assert_eq!(schema.check(&document), Ok(()), "{sample} {kind}");
-            // A line is a row of the document, with every field.
+            // Each jsonl line equals a row of the JSON document, and has every field.
             let mut names: Vec<&str> = kind.fields().map(|field| field.name).collect();
             names.sort_unstable();
             let lines = list(&["--format", "jsonl"]);
@@ -294,18 +296,18 @@ fn lines_of_records_fit_their_schema() {
                 let line: Value = serde_json::from_str(line).unwrap();
                 let kind = line["kind"].as_str().unwrap().to_owned();
                 *lines.entry(kind).or_insert(0) += 1;
-                // Thousands are alike.
+                // Thousands of lines have the same shape, so check only the first few of each.
                 let keys: Vec<String> = line.as_object().unwrap().keys().cloned().collect();
-                let alike = shapes.entry((keys, line["type"].to_string(), line["data"]["version"].to_string()));
-                let alike = alike.or_insert(0);
-                *alike += 1;
-                if *alike < 10 {
+                let shape_count = shapes.entry((keys, line["type"].to_string(), line["data"]["version"].to_string()));
+                let shape_count = shape_count.or_insert(0);
+                *shape_count += 1;
+                if *shape_count < 10 {
                     assert_eq!(schema.check(&line), Ok(()), "{}", file.display());
                 }
             }
         }
     }
-    // Every kind of line was there, faults and problems in the odd logs.
+    // Every kind of line occurred. Faults and problems come from the odd logs in tests/dump-log.
     assert_eq!(lines.len(), 4);
     assert!(lines["record"] > 2500 && lines["fault"] > 2, "{lines:?}");
 }
@@ -321,7 +323,7 @@ fn jsonl_lines_equal_json_nodes() {
     assert_eq!(document["nodes"].as_array().unwrap(), &lines);
 }
 
-/// The checker itself finds what does not fit.
+/// Tests the validator itself.
 #[test]
 fn schema_violations_are_detected() {
     let schema = Schema::read("nodes.json");

@@ -1,4 +1,4 @@
-//! The commands as they are run: what they say on both streams, and their exit status.
+//! Runs the commands and checks their stdout, stderr and exit status.
 
 pub(crate) mod commands;
 mod exit_status;
@@ -18,7 +18,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::process::{Command, Output};
 
-/// How a run ended.
+/// The exit status and output of a command.
 pub(super) struct RunOutput {
     pub(super) status: i32,
     pub(super) out: String,
@@ -31,7 +31,7 @@ pub(super) fn command() -> Command {
     command
 }
 
-/// Runs a command. Starting the binary takes longer than most commands, so those that change no input run in this process.
+/// Runs a command. Starting the binary takes longer than most commands, so read-only commands run in this process.
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
     const IN_PROCESS: &str = "info audit verify compare list diff history ls cat tree find preflight explain records \
                                 whatif growth recover report export";
@@ -45,7 +45,7 @@ pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Ru
         (status.into(), out, err)
     } else {
         let Output { status, stdout, stderr } = command().args(args).output().unwrap();
-        (status.code().expect("it ends by itself, not by a signal"), stdout, stderr)
+        (status.code().expect("the process was killed by a signal"), stdout, stderr)
     };
     RunOutput { status, out: String::from_utf8(out).unwrap(), err: String::from_utf8(err).unwrap() }
 }

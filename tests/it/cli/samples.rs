@@ -1,4 +1,4 @@
-//! Every command on every sample: its exit status, no word out of place, and not a byte changed.
+//! Every command on every sample: the exit status is right, stderr has nothing unexpected, and no file changes.
 
 use super::{arg, kraftlens};
 use crate::support::{samples, trees, walk};
@@ -6,14 +6,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// What of a file would tell that it was touched.
+/// The modification time and content of each file, to detect changes.
 fn file_states(dir: &Path) -> BTreeMap<PathBuf, (SystemTime, Vec<u8>)> {
-    let trace = |path: PathBuf| {
+    let file_state = |path: PathBuf| {
         let modified = path.metadata().unwrap().modified().unwrap();
         let bytes = std::fs::read(&path).unwrap();
         (path, (modified, bytes))
     };
-    walk(dir).into_iter().map(trace).collect()
+    walk(dir).into_iter().map(file_state).collect()
 }
 
 fn command_lines(path: &str) -> Vec<Vec<&str>> {
@@ -46,8 +46,8 @@ fn every_command_answers_and_changes_nothing() {
             assert_eq!(ran.status, 0, "{}: {}", sample.name(), ran.err);
         }
         // A decommissioned voter and a removed one should not be started as they are.
-        let unfit = ["marked-live-voter", "kafka-4.4.0-dynamic/controller-3003/__cluster_metadata-0"];
-        let status = i32::from(unfit.iter().any(|name| sample.sample.ends_with(name)));
+        let not_startable = ["marked-live-voter", "kafka-4.4.0-dynamic/controller-3003/__cluster_metadata-0"];
+        let status = i32::from(not_startable.iter().any(|name| sample.sample.ends_with(name)));
         for format in ["text", "json"] {
             let ran = kraftlens(["verify", arg(&sample.sample), "--format", format]);
             assert_eq!(ran.status, status, "{}: {}", sample.name(), ran.out);
@@ -57,7 +57,7 @@ fn every_command_answers_and_changes_nothing() {
     for args in command_lines(arg(&every_record)) {
         let ran = kraftlens(&args);
         assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
-        // `info` has the damage in its answer; the others add a line about it.
+        // `info` reports the damage on stdout; the other commands print one line on stderr.
         let is_info = args[0] == "info" || args.len() == 1;
         assert_eq!(ran.err.lines().count(), usize::from(!is_info), "{args:?}: {}", ran.err);
     }
@@ -70,13 +70,13 @@ fn every_sample_file_opens_alone() {
         let cluster = super::only_cluster(&["info", arg(&golden.sample)]);
         let is_damage = |problem: &&serde_json::Value| problem["damage"] == true && problem["severity"] == "error";
         let is_damaged = super::problems(&cluster).iter().any(is_damage);
-        // A segment whose beginning is not here has no state.
-        let cut_off = !golden.name().ends_with("00000000000000000000.log") && golden.name().ends_with(".log");
-        assert!(cut_off || is_damaged == golden.name().starts_with("every-record"), "{cluster}");
+        // A segment that does not start at offset 0 has no complete state on its own.
+        let starts_above_zero = !golden.name().ends_with("00000000000000000000.log") && golden.name().ends_with(".log");
+        assert!(starts_above_zero || is_damaged == golden.name().starts_with("every-record"), "{cluster}");
     }
 }
 
-/// Whatever `find` prints leads back to one node.
+/// Every path that `find` prints resolves to exactly that node.
 #[test]
 fn printed_paths_are_valid_arguments() {
     let mut dirs: Vec<PathBuf> = trees().into_iter().map(|tree| tree.sample).collect();
@@ -98,15 +98,15 @@ fn printed_paths_are_valid_arguments() {
     }
 }
 
-/// What the READMEs of the samples promise can be read.
+/// The commands show the facts that the samples' READMEs describe.
 #[test]
 fn planned_facts_can_be_read() {
     let marked = samples().join("marked-controllers");
     let configs = samples().join("static-configs");
-    let four = samples().join("kafka-4.4.0-dynamic");
+    let kafka_4_4 = samples().join("kafka-4.4.0-dynamic");
     for (args, facts) in [
         (
-            vec!["info", "-v", arg(&four)],
+            vec!["info", "-v", arg(&kafka_4_4)],
             vec![
                 "voters 3001  JEXGHDFPRpeXXXnFhSEUpA  CONTROLLER localhost:19101",
                 "3002  OaNRPWp4S6iBzoeC7Gtk0w  CONTROLLER localhost:19102",
@@ -172,8 +172,12 @@ fn planned_facts_can_be_read() {
     ] {
         let ran = kraftlens(&args);
         for fact in facts {
-            let squeezed = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-            assert!(squeezed(&ran.out).contains(&squeezed(fact)), "{args:?}: no {fact:?} in\n{}", ran.out);
+            let collapse_whitespace = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+            assert!(
+                collapse_whitespace(&ran.out).contains(&collapse_whitespace(fact)),
+                "{args:?}: no {fact:?} in\n{}",
+                ran.out
+            );
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Canaries: secrets planted in every place that is masked, looked for in every answer.
+//! Plants a canary secret in every place that is masked, and searches every output for it.
 
 use super::{arg, kraftlens, write_raw_segment};
 use crate::support::builder;
@@ -9,7 +9,7 @@ use kraftlens::internal::log::writer::{BatchWriter, control_key, segment_name};
 use kraftlens::internal::record::{OwnedValue, fields, record};
 use std::path::Path;
 
-/// One word for each hiding place, so that a leak names its place.
+/// Each place has its own canary, so that a leak shows where it came from.
 const SCRAM: [&str; 3] = ["canary-salt-01", "canary-stored-02", "canary-server-03"];
 const SHOWN_WHEN_REVEALED: [(&str, &str); 16] = [
     ("ssl.keystore.password", "canary-bare-04"),
@@ -23,7 +23,7 @@ const SHOWN_WHEN_REVEALED: [(&str, &str); 16] = [
     ("private.thing", "canary-private-12"),
     ("db.pwd", "canary-pwd-18"),
     ("passwd", "canary-passwd-19"),
-    // Keys that tell of nothing, and one that Kafka defines.
+    // Keys that do not look secret, and one that Kafka defines.
     ("metrics.url", "https://user:canary-url-20@host/x"),
     ("opts", "-Djavax.net.ssl.keyStorePassword=canary-option-21"),
     ("header", "Authorization: Bearer canary-bearer-22"),
@@ -32,10 +32,10 @@ const SHOWN_WHEN_REVEALED: [(&str, &str); 16] = [
 ];
 const STATIC: [(&str, &str); 2] =
     [("vendor.secret", "canary-static-13"), ("log.dirs", "ftp://u:canary-reported-25@host")];
-/// In records that do not decode: only whole values show them.
-const UNREAD: [&str; 3] = ["canary-undecodable-14", "canary-leftover-15", "canary-broken-16"];
+/// Canaries in bytes that cannot be decoded. They appear only when the raw record value is printed.
+const UNDECODABLE: [&str; 3] = ["canary-undecodable-14", "canary-leftover-15", "canary-broken-16"];
 
-/// The word in a value that is looked for.
+/// Extracts the canary from a value.
 fn canary(value: &str) -> &str {
     let from = value.find("canary-").unwrap();
     let rest = &value[from..];
@@ -77,16 +77,16 @@ pub(crate) fn write_secrets(dir: &Path) {
             .to_bytes()
             .unwrap(),
     );
-    // A ConfigRecord that ends in the middle, one with bytes left over, a credential cut short.
-    let mut cut = config(4, "2", "ssl.keystore.password", UNREAD[0]).to_bytes().unwrap();
-    cut.truncate(cut.len() - 1);
-    values.push(cut);
-    let leftover = config(4, "3", "log.cleaner.threads", "1").trailing_bytes(UNREAD[1].as_bytes());
+    // A truncated ConfigRecord, one with trailing bytes, and a truncated SCRAM credential.
+    let mut truncated = config(4, "2", "ssl.keystore.password", UNDECODABLE[0]).to_bytes().unwrap();
+    truncated.truncate(truncated.len() - 1);
+    values.push(truncated);
+    let leftover = config(4, "3", "log.cleaner.threads", "1").trailing_bytes(UNDECODABLE[1].as_bytes());
     values.push(leftover.to_bytes().unwrap());
     let mut broken = record("UserScramCredentialRecord", 0)
         .set("Name", "bob")
         .set("Mechanism", 1i8)
-        .set("Salt", UNREAD[2].as_bytes())
+        .set("Salt", UNDECODABLE[2].as_bytes())
         .set("Iterations", 4096i32)
         .to_bytes()
         .unwrap();
@@ -95,8 +95,8 @@ pub(crate) fn write_secrets(dir: &Path) {
     write_raw_segment(dir, &values);
 }
 
-/// The word as it is, and as hex and base64 would carry it. Of base64 the inner part for each of the
-/// three ways in which bytes before it may shift it.
+/// The word in plain text, hex and base64. Base64 depends on the preceding bytes, so for each of the three alignments
+/// this returns the part that depends only on the word.
 pub(crate) fn encodings(word: &str) -> Vec<String> {
     let mut all = vec![word.to_owned()];
     let hex: String = word.bytes().map(|b| format!("{b:02x}")).collect();
@@ -105,7 +105,7 @@ pub(crate) fn encodings(word: &str) -> Vec<String> {
         let shifted = [vec![0; shift], word.as_bytes().to_vec()].concat();
         for engine in [STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD] {
             let text = engine.encode(&shifted);
-            // Whole groups of three bytes from after the shift on.
+            // Keep only the complete three-byte groups after the shift.
             let from = shift.div_ceil(3) * 4;
             let to = shifted.len() / 3 * 4;
             all.push(text[from..to].to_owned());
@@ -116,7 +116,7 @@ pub(crate) fn encodings(word: &str) -> Vec<String> {
 
 pub(crate) fn canaries() -> Vec<&'static str> {
     let configs = SHOWN_WHEN_REVEALED.iter().map(|(_, value)| canary(value));
-    SCRAM.into_iter().chain(configs).chain(STATIC.map(|(_, value)| canary(value))).chain(UNREAD).collect()
+    SCRAM.into_iter().chain(configs).chain(STATIC.map(|(_, value)| canary(value))).chain(UNDECODABLE).collect()
 }
 
 fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
@@ -181,23 +181,23 @@ fn no_output_has_secrets_without_reveal() {
         let output = ran.out + &ran.err;
         for word in canaries() {
             for encoding in encodings(word) {
-                assert!(!output.contains(&encoding), "{args:?} tells {word} as {encoding}");
+                assert!(!output.contains(&encoding), "{args:?} leaks {word} as {encoding}");
             }
         }
         masked.push_str(&output);
-        let mut open = args.clone();
-        open.push("--reveal");
-        let ran = kraftlens(&open);
+        let mut reveal_args = args.clone();
+        reveal_args.push("--reveal");
+        let ran = kraftlens(&reveal_args);
         revealed.push_str(&ran.out);
     }
     assert!(masked.contains("[redacted]"));
-    // The canaries are there to be found.
+    // With --reveal the canaries do appear, which proves that they were planted.
     let readable =
         SHOWN_WHEN_REVEALED.iter().map(|(_, value)| canary(value)).chain(STATIC.map(|(_, value)| canary(value)));
     for word in readable {
         assert!(revealed.contains(word), "{word} was never planted");
     }
-    for word in UNREAD {
+    for word in UNDECODABLE {
         let found = encodings(word).iter().any(|d| revealed.contains(d));
         assert!(found, "{word} was never planted");
     }
@@ -207,7 +207,7 @@ fn no_output_has_secrets_without_reveal() {
     }
 }
 
-/// The user and the mechanism are no secrets, nor is that there is a value.
+/// The user, the mechanism and the presence of a value are not secret.
 #[test]
 fn only_the_secret_part_is_masked() {
     let temp = tempfile::tempdir().unwrap();
@@ -220,7 +220,7 @@ fn only_the_secret_part_is_masked() {
     );
 }
 
-/// A filter sees what is shown: else one could guess a secret by asking whether it begins with a letter.
+/// Filters see the masked value. Otherwise a secret could be guessed one letter at a time.
 #[test]
 fn filters_do_not_match_masked_values() {
     let temp = tempfile::tempdir().unwrap();
@@ -245,7 +245,7 @@ fn diff_masks_secrets_of_new_topic() {
     assert_eq!(["-otext", "--reveal"].map(shows), [false, true]);
 }
 
-/// With a wrong CRC, a control record may run into the bytes of any other record.
+/// If the CRC is wrong, a control record's trailing bytes may belong to any other record.
 #[test]
 fn damaged_control_record_leftovers_are_masked() {
     const CRC: usize = 17;

@@ -1,4 +1,4 @@
-//! The right answers of tests/cases: what is to be said of each directory, and that nothing is said of near misses.
+//! The expected diagnosis of each directory in tests/cases. Near misses must raise no alarm.
 
 use crate::assessed::{
     alarms, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence, find,
@@ -19,7 +19,7 @@ fn assess(name: &str) -> Assessment {
     assess_path(&case(name))
 }
 
-/// Errors and warnings that an expert would name, the first of them first.
+/// The errors and warnings that an expert would report, most important first.
 const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ("brokers/cluster-stopped/one-node-stopped", &[]),
     ("brokers/cluster-stopped/three-nodes-stopped", &[]),
@@ -121,7 +121,7 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ),
     ("disks/identity-mismatch/node-1001", &[(Error, "identity-mismatch")]),
     ("disks/identity-mismatch/node-1001/disk-a", &[]),
-    // The metadata of a broker that has a replica, and no partition.
+    // Only the metadata of a broker that has a replica, without partition directories.
     ("copies/old-cluster-beside-its-successor/one-left-behind/n1", &[]),
     ("partitions/elr-cleared/after-both", &[(Error, "under-min-isr"), (Error, "elr-min-isr")]),
     ("partitions/offline", &[(Error, "broker-down"), (Error, "offline-partition"), (Warning, "recovering-partition")]),
@@ -133,28 +133,29 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
 #[test]
 fn cases_report_exactly_expected_alarms() {
     let mut wrong = String::new();
-    for (case, right) in EXPECTED {
+    for (case, expected) in EXPECTED {
         let answer = assess(case);
-        if alarms(&answer) != *right {
-            wrong += &format!("{case}: right is {right:?}{}\n", describe(&answer));
+        if alarms(&answer) != *expected {
+            wrong += &format!("{case}: expected {expected:?}{}\n", describe(&answer));
         }
     }
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// One log directory of two, one of a release that tells no directories, and controllers in and out of the voters.
+/// One of two log directories (also of a release without directory ids), a voter, and a removed voter.
 #[test]
 fn partial_copies_of_real_nodes_raise_no_alarm() {
     let codes = |path: &str| codes(&assess_path(&samples().join(path)));
-    for right in
+    for node in
         ["kafka-4.4.0-dynamic/broker-1/d1", "kafka-3.3.2-static/broker-1/d1", "kafka-4.4.0-dynamic/controller-3001"]
     {
-        assert_eq!(codes(right), [""; 0], "{right}");
+        assert_eq!(codes(node), [""; 0], "{node}");
     }
     assert_eq!(codes("kafka-4.4.0-dynamic/controller-3003"), ["removed-controller"]);
 }
 
-/// 0, 1 and 2 have no leader. 0 waits for broker 2; 3 led 1 last, and 5 is in the ELR of 2, whose ISR is 4.
+/// Partitions 0, 1 and 2 are offline. Partition 0 waits for broker 2. Partition 1 was last led by broker 3. Partition 2
+/// has broker 4 in its ISR and broker 5 in its ELR.
 #[test]
 fn offline_partition_gets_matching_fix() {
     let answer = assess("partitions/offline");
@@ -166,7 +167,7 @@ fn offline_partition_gets_matching_fix() {
     let named: Vec<_> = stuck.affected.as_ref().unwrap().first_objects.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
-    // What loses nothing comes first.
+    // The election that loses no data comes first.
     for (fix, (partition, leader)) in stuck.fixes.iter().zip([(2, 5), (1, 3)]) {
         let election = format!("--election-type unclean --topic orders --partition {partition}");
         assert!(fix.command.as_ref().unwrap().to_string().ends_with(&election), "{fix:?}");
@@ -174,7 +175,7 @@ fn offline_partition_gets_matching_fix() {
     }
 }
 
-/// a-0 and b-0 have one of three replicas in sync, and b-0 wants two.
+/// a-0 and b-0 have one of three replicas in sync, and the min ISR of b-0 is 2.
 #[test]
 fn symptoms_are_counted_under_cause() {
     let answer = assess("partitions/elr-cleared/after-both");
@@ -186,7 +187,7 @@ fn symptoms_are_counted_under_cause() {
     assert_eq!(effect.caused_by.as_ref().unwrap().0, cause.location);
 }
 
-/// Kafka loads the newer one, which has 5 of the 16 topics in one case and all of them in the other.
+/// Kafka loads the newer snapshot, which has 5 of the 16 topics in one case and all of them in the other.
 #[test]
 fn fuller_of_two_unfinished_snapshots_is_used() {
     for (case, loads_fewer) in [("older-is-better", true), ("newer-is-better", false)] {
@@ -196,17 +197,17 @@ fn fuller_of_two_unfinished_snapshots_is_used() {
         let kafka = answer.diagnosis.causes[0].problem.kafka_behavior.as_deref().unwrap();
         assert_eq!(crate::support::has_facts(kafka, &["5", "16", "topics"]), loads_fewer, "{kafka}");
         let moves = |offset: &str| {
-            let is_it = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
+            let has_offset = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
             edits(&answer)
                 .iter()
-                .any(|(_, edit)| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(is_it)))
+                .any(|(_, edit)| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(has_offset)))
         };
         assert!(!moves("00000000000000000500"), "{message}");
         assert!(!loads_fewer || answer.plan.safety == Safety::DoNotStart, "{message}");
     }
 }
 
-/// A configuration file is held against the quorum, and one that is right gets no problem.
+/// A config file is compared with the quorum. A correct file has no problem.
 #[test]
 fn configuration_files_fit_their_quorum() {
     let cases = [
@@ -223,13 +224,13 @@ fn configuration_files_fit_their_quorum() {
         ("quorum/static-quorum-scaled-out/node-0", "three.properties", None),
         ("elections/scram-between-controllers/never-elected", "controller-1.properties", Some("server-properties")),
     ];
-    for (name, file, right) in cases {
+    for (name, file, expected) in cases {
         let path = case(name);
         let config = ServerProperties::read_from_disk(&path.with_file_name(file)).unwrap();
         let answer = assess_only(evidence(&[path], &[config]), &DiagnoseOptions::default());
         let mut found = codes(&answer);
         found.retain(|code| *code != "failed-elections");
-        assert_eq!(found, Vec::from_iter(right), "{name} {file}{}", describe(&answer));
+        assert_eq!(found, Vec::from_iter(expected), "{name} {file}{}", describe(&answer));
     }
 }
 #[test]
@@ -243,7 +244,7 @@ fn situation_matches_end_of_log() {
     stopped("brokers/cluster-stopped/stopped-while-one-was-down");
     let running = assess("brokers/cluster-stopped/one-broker-down").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers_up: 1, .. }), "{running:?}");
-    // Broker 1 left, and the other two went on.
+    // Broker 1 left, and the other two kept running.
     let running = assess("partitions/only-replica-came-back/another-replica-elected").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers_up: 2, .. }), "{running:?}");
     // Broker 1 registers again and again, and the other two are up.
@@ -255,8 +256,8 @@ fn situation_matches_end_of_log() {
     assert_eq!(assess("segments/empty-segment-on-new-node/fresh").diagnosis.situation, Situation::AwaitingLeader);
 }
 
-/// Real clusters, each with what `history` tells of its last minutes: the offset at which the last broker left, and what
-/// was wrong before.
+/// Real clusters, each with the offset at which its last broker left (as `history` shows it) and the problems that it
+/// had before the shutdown.
 #[test]
 fn stopped_clusters_are_audited_before_shutdown() {
     type Case = (&'static str, i64, &'static [(Severity, &'static str)]);
@@ -269,9 +270,9 @@ fn stopped_clusters_are_audited_before_shutdown() {
         // Voter 3003 was removed while brokers shut down.
         ("kafka-4.4.0-dynamic/controller-3001", 213, &[]),
     ];
-    for (sample, last, right) in cases {
+    for (sample, last, expected) in cases {
         let log = Arc::new(Log::open(&samples().join(sample), &LogOptions::default()).unwrap());
-        // From the newest snapshot, and from as early as the log goes.
+        // The diagnosis must find the same shutdown as a plain audit.
         let audit = kraftlens::internal::diagnosis::rule_runner::audit(&log, &Default::default());
         let answer = assess_log(log);
         for situation in [&Situation::from_audit(&audit), &answer.diagnosis.situation] {
@@ -280,11 +281,11 @@ fn stopped_clusters_are_audited_before_shutdown() {
                 other => panic!("{sample}: {other:?}"),
             }
         }
-        assert_eq!(alarms(&answer), right, "{sample}");
+        assert_eq!(alarms(&answer), expected, "{sample}");
     }
 }
 
-/// That it was stopped comes first, unless something is up.
+/// The headline begins with the shutdown, unless a broker is still running.
 #[test]
 fn headline_puts_shutdown_before_earlier_problems() {
     let begins_with_situation = |case: &str| {
@@ -295,7 +296,7 @@ fn headline_puts_shutdown_before_earlier_problems() {
     assert!(!begins_with_situation("brokers/cluster-stopped/one-broker-down"));
 }
 
-/// The partitions of a broker that is down are its consequences, and no problems of their own.
+/// The affected partitions of a broker that is down are reported as its consequences, not as separate problems.
 #[test]
 fn cause_counts_its_consequences() {
     let first = |case: &str| assess(case).diagnosis.causes.remove(0).problem;
@@ -310,7 +311,7 @@ fn cause_counts_its_consequences() {
 #[test]
 fn misnamed_log_is_renamed_back() {
     const EXPECTED: &str = "00000000000000000000.log";
-    for (log, code, is_there) in [
+    for (log, code, is_renamed) in [
         (Some("00000000000000000000.log.deleted"), "missing-end", true),
         (Some("0.log"), "missing-end", true),
         (Some("00000000000000000000 (1).log"), "misnamed-file", true),
@@ -325,13 +326,13 @@ fn misnamed_log_is_renamed_back() {
         });
         assert_eq!(alarms(&answer)[0], (Error, code), "{log:?}{}", describe(&answer));
         let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(EXPECTED));
-        assert_eq!(renames, is_there, "{log:?}{}", describe(&answer));
+        assert_eq!(renames, is_renamed, "{log:?}{}", describe(&answer));
         // The other voter cannot elect a leader without this one.
-        assert_eq!(relies_on_others(&answer), !is_there, "{log:?}{}", describe(&answer));
+        assert_eq!(relies_on_others(&answer), !is_renamed, "{log:?}{}", describe(&answer));
     }
 }
 
-/// A snapshot under any name has the state of a cluster that ran.
+/// A snapshot under any file name is recognized as the state of a cluster that has run.
 #[test]
 fn renamed_snapshot_is_not_never_started() {
     let dir = tempfile::tempdir().unwrap();
@@ -342,7 +343,7 @@ fn renamed_snapshot_is_not_never_started() {
     assert!(matches!(diagnosis.situation, Situation::SingleFile { .. }), "{:?}", diagnosis.situation);
 }
 
-/// quorum-state or the log name one voter.
+/// In these cases, quorum-state or the log shows that there is only one voter.
 #[test]
 fn single_controller_advice_does_not_rely_on_others() {
     for name in [
@@ -359,7 +360,7 @@ fn single_controller_advice_does_not_rely_on_others() {
         });
         assert!(!answer.plan.steps.is_empty() && !relies_on_others(&answer), "{name}{}", describe(&answer));
     }
-    // Nothing names the voters.
+    // Here the voters are unknown.
     assert!(relies_on_others(&assess("segments/log-starts-above-zero/b")));
 }
 

@@ -1,4 +1,4 @@
-//! What must hold for the diagnosis of any directory, and for real clusters at every moment of their restarts.
+//! Invariants of the diagnosis, for any directory and for real clusters at every moment of a restart.
 
 use crate::assessed::{
     assess_all, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence, find, starts,
@@ -37,7 +37,7 @@ fn all_codes(path: &Path) -> Vec<&'static str> {
     assess_all(evidence(&[path.to_owned()], &[]), &DiagnoseOptions::default()).iter().flat_map(codes).collect()
 }
 
-/// Whether the plan starts a node, whatever the operator knows or accepts.
+/// Whether the plan has a start step without a condition.
 fn starts_unconditionally(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| matches!(step.action, Action::Start { .. }) && step.only_if.is_none())
 }
@@ -48,12 +48,12 @@ fn open(path: &Path) -> Arc<Log> {
 
 #[test]
 fn partial_checks_point_to_audit() {
-    for (command, broken, sound) in [
+    for (command, broken, healthy) in [
         ("verify", "upgrades/level-too-old-for-kafka-4/level-6", "snapshots/ahead-of-the-log/one-of-three"),
         ("compare", "elections/hang-after-cold-start", "brokers/healthy-restarts/kafka-4.4.0"),
     ] {
         assert!(kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"), "{command}");
-        let ran = kraftlens([command, arg(&case(sound))]);
+        let ran = kraftlens([command, arg(&case(healthy))]);
         assert!(ran.status == 0 && !ran.out.contains("kraftlens audit"), "{}", ran.out);
     }
 }
@@ -141,7 +141,8 @@ fn configured_roles_and_dirs_are_checked() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("server.properties");
     let node = samples().join("kafka-4.4.0-dynamic/broker-1");
-    let right = "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\ncontroller.quorum.bootstrap.servers=lb:9093\n";
+    let valid_config =
+        "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\ncontroller.quorum.bootstrap.servers=lb:9093\n";
     for (line, is_wrong) in [
         ("", false),
         ("log.dirs=/x,/y", false),
@@ -156,7 +157,7 @@ fn configured_roles_and_dirs_are_checked() {
         ("listeners=A://:1\ncontroller.listener.names=C", true),
         ("listeners=PLAINTEXT://:1\ncontroller.listener.names=C", false),
     ] {
-        fs::write(&file, format!("{right}{line}")).unwrap();
+        fs::write(&file, format!("{valid_config}{line}")).unwrap();
         assert_eq!(
             codes(&with_config(&node, &file)),
             Vec::from_iter(is_wrong.then_some("server-properties")),
@@ -176,7 +177,7 @@ fn backup_reports_its_end_and_contents() {
     assert_eq!((complete.complete_up_to, complete.missing.len()), (Some(Offset(149)), 0));
 }
 
-/// The migration is finished, and broker 2 was left in ZooKeeper mode. In the near miss it is still running.
+/// The migration is finished, but broker 2 was left in ZooKeeper mode. In the near miss the migration is still running.
 #[test]
 fn preflight_and_audit_agree_on_migration() {
     use kraftlens::internal::predict::upgrade::{ClusterFeatures, ClusterOverrides};
@@ -193,7 +194,7 @@ fn snapshot_missing_acl_is_reported() {
     let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
         let file = node.join(METADATA).join("00000000000000000158-0000000001.checkpoint");
         let mut bytes = fs::read(&file).unwrap();
-        // The frame of an AccessControlEntryRecord. It gets another id and another principal.
+        // Finds the frame of an AccessControlEntryRecord, then changes its id and its principal.
         let record = bytes.windows(3).position(|frame| frame == [1, 18, 0]).unwrap();
         let user = bytes[record..].windows(5).position(|text| text == b"User:").unwrap();
         bytes[record + 4] ^= 1;
@@ -227,7 +228,7 @@ fn missing_replica_is_reported_in_its_last_dir() {
     assert!(codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::MissingLogDir), "{}", describe(&unknown));
 }
 
-/// SCRAM users come with level 11.
+/// SCRAM users need metadata.version level 11.
 #[test]
 fn upgrade_lists_new_features() {
     let brings_scram = |name| {
@@ -250,9 +251,12 @@ fn shutdown_is_not_reported_at_earlier_offset() {
 #[test]
 fn controller_without_meta_properties_is_not_ready() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let is_missed = |answer: Assessment| answer.diagnosis.evidence_gaps.contains(&"meta.properties".to_owned());
-    assert!(is_missed(assess_changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap())));
-    assert!(!is_missed(assess_path(&node)));
+    let lacks_meta_properties =
+        |answer: Assessment| answer.diagnosis.evidence_gaps.contains(&"meta.properties".to_owned());
+    assert!(
+        lacks_meta_properties(assess_changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap()))
+    );
+    assert!(!lacks_meta_properties(assess_path(&node)));
 }
 
 /// orders-3 had an unclean election, and only broker 5 can be elected for orders-2.
@@ -268,14 +272,14 @@ fn advice_is_not_contradictory() {
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
 }
 
-/// A bad byte on the only node that has offsets 640 to 899. Started as it is, Kafka lost two topics.
+/// One corrupt byte on the only node that has offsets 640 to 899. Started without a repair, Kafka lost two topics.
 #[test]
 fn records_after_damage_prevent_start() {
     let damaged = |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
     let (only, lagging) = (damaged("controller-1"), damaged("controller-2"));
     assert!(only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only), "{}", describe(&only));
     assert!(lagging.plan.safety == Safety::Safe && starts_unconditionally(&lagging), "{}", describe(&lagging));
-    // By itself, this node must not rely on a leader that lacks its records.
+    // Audited alone, this node must not rely on a leader that lacks its records.
     let alone = assess_changed(&case(EMPTY_AND_LAGGING).join("controller-1"), |node| damage(node, 2000));
     let condition = alone.plan.steps.last().and_then(|step| step.only_if.clone());
     assert_eq!(condition, Some(Condition::LeaderHasOffset { offset: Offset(899) }), "{}", describe(&alone));
@@ -390,7 +394,7 @@ fn shared_cause_is_reported_once() {
     assert_eq!(emptied("partition.metadata"), ["bad-side-file"; 2]);
 }
 
-/// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 when broker 1 had left too.
+/// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 after broker 1 left too.
 #[test]
 fn broker_down_before_shutdown_is_found_in_snapshot() {
     let without = |files: &[&str]| {
@@ -405,7 +409,7 @@ fn broker_down_before_shutdown_is_found_in_snapshot() {
     assert!(unknown.diagnosis.no_problem_caveat().is_some() && codes(&unknown).is_empty());
 }
 
-/// Broker 21 has the disk of another broker. In the near miss a broker is down, which does not stop this node.
+/// Broker 21 has the disk of another broker. In the near miss a broker is down, which does not prevent a start.
 #[test]
 fn verify_fails_for_intact_files_that_do_not_start() {
     let status = |name| kraftlens(["verify", arg(&case(name))]).status;
@@ -454,7 +458,7 @@ fn missing_identity_does_not_change_cluster_diagnosis() {
     assert_eq!(codes(&assess_changed(&case("brokers/healthy-restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
 }
 
-/// Two of three that are started with truncated logs elect one of them.
+/// If two of three voters start with truncated logs, they elect one of themselves.
 #[test]
 fn damaged_voters_are_not_started_as_majority() {
     let damaged = |nodes: &[&str]| {
@@ -462,7 +466,7 @@ fn damaged_voters_are_not_started_as_majority() {
     };
     let two = damaged(&["n1", "n2"]);
     assert!(two.plan.safety == Safety::Safe && starts(&two)[0].contains(&3), "{}", describe(&two));
-    assert_eq!(starts(&two)[0].len(), 2, "any two of a bare majority need the vote of node 3");
+    assert_eq!(starts(&two)[0].len(), 2, "only two voters start, so a leader needs the vote of node 3");
     let all = damaged(&["n1", "n2", "n3"]);
     assert!(all.plan.safety == Safety::DoNotStart && !starts_unconditionally(&all), "{}", describe(&all));
 }
@@ -487,7 +491,7 @@ fn problem_between_copies_can_be_selected() {
     assert_reported(&["--ignore", "records-at-risk"], false);
     assert_reported(&["--write-baseline", arg(&baseline)], true);
     assert_reported(&["--baseline", arg(&baseline)], false);
-    // Now something else is wrong.
+    // A new problem is not covered by the baseline.
     damage(&nodes.join("controller-1"), 2000);
     assert_eq!(kraftlens(["audit", arg(&nodes), "--fail-on", "error", "--baseline", arg(&baseline)]).status, 1);
 }

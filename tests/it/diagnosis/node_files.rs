@@ -1,5 +1,5 @@
-//! One fault at a time in the files of a real node. The verdicts on settings, owners, leader epochs and links are those
-//! of Kafka 4.4.0.
+//! One fault at a time in the files of a real node. The expected results for settings, owners, leader epochs and links
+//! are those of Kafka 4.4.0.
 
 use crate::cli::{arg, codes, kraftlens, only_cluster, problems, steps};
 use crate::recover::Drill;
@@ -15,7 +15,7 @@ fn audit(path: &Path) -> Value {
     only_cluster(&["audit", arg(path)])
 }
 
-/// The codes for a path, which its masked bundle must get too.
+/// The problem codes for a path. Asserts that its masked bundle has the same codes.
 #[track_caller]
 fn codes_also_in_bundle(path: &Path) -> Vec<String> {
     let temp = tempfile::tempdir().unwrap();
@@ -78,10 +78,10 @@ fn cloned_broker_disk_is_reported_beside_its_original() {
 fn typo_in_log_dirs_is_not_seen_and_hides_no_other_setting() {
     let drill = Drill::healthy();
     let broker = drill.path("broker-4");
-    let doubts = |key: &str| audit(&broker)["notSeen"].to_string().contains(key);
-    assert!(!doubts("log.dirs") && !doubts("process.roles"));
+    let is_not_seen = |key: &str| audit(&broker)["notSeen"].to_string().contains(key);
+    assert!(!is_not_seen("log.dirs") && !is_not_seen("process.roles"));
     drill.edit(CONFIG, |text| text.replace("/data", "/dta").replace("process.roles", "proces.roles"));
-    assert!(doubts("log.dirs") && doubts("process.roles"));
+    assert!(is_not_seen("log.dirs") && is_not_seen("process.roles"));
     drill.edit(CONFIG, |text| text + "\nnum.io.threads=8x\n");
     assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
 }
@@ -113,7 +113,7 @@ fn broken_link_is_an_error_only_in_place_of_a_replica() {
     assert_eq!(drill.refusal(&Default::default()), Reason::Unreadable);
 }
 
-/// As after a move between disks that was interrupted while it copied, or while it deleted.
+/// Simulates a move between disks that was interrupted while copying or while deleting.
 #[test]
 fn duplicate_partition_keeps_the_copy_with_the_messages() {
     for empties_original in [true, false] {
@@ -161,7 +161,8 @@ fn blank_meta_properties_has_the_same_cause_in_a_bundle() {
     assert!([broker, bundle].iter().all(|path| audit(path)["problems"].to_string().contains("0 bytes")));
 }
 
-/// Packs a node whose files are those of user 1000, except the path `foreign`, which is root's. `DIR/` means all that is in it.
+/// Packs a node into a tar file. User 1000 owns all files except `foreign`, which root owns. `DIR/` means the contents
+/// of that directory.
 fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u64, u32)) {
     let mut tar = tar::Builder::new(fs::File::create(tar_file).unwrap());
     let files = walk(node);
@@ -213,7 +214,7 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     // Kafka stops if it runs as user 1000, but it may just as well run as root.
     pack_with_owners(&broker, &tar_file, "data/", (0, 0o755));
     assert!(audit(&tar_file)["notSeen"].to_string().contains("Kafka's user"));
-    // Root has made the directory for a copy.
+    // Root created the directory to hold a copy.
     drill.remove(CONFIG);
     pack_with_owners(&broker, &tar_file, "data", (0, 0o755));
     assert!(codes(&audit(&tar_file)).is_empty());

@@ -1,4 +1,4 @@
-//! `diff`: its exit status, its words on stderr, and its text.
+//! The `diff` command: exit status, messages on stderr, and text output.
 
 use crate::cli::{arg, kraftlens, run_json, write_raw_segment};
 use crate::support::{has_facts, project, samples};
@@ -16,7 +16,7 @@ fn exit_status_follows_diff_convention() {
         record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap();
     let intact = dir.path().join("whole");
     write_raw_segment(&intact, std::slice::from_ref(&level));
-    // The bytes behind its one good record are damaged, so that nothing differs in what can be read.
+    // The bytes after the first record are damaged, so the readable part equals the intact log.
     let damaged = dir.path().join("damaged");
     write_raw_segment(&damaged, &[level.clone(), level]);
     let file = damaged.join("00000000000000000000.log");
@@ -162,8 +162,8 @@ fn script_for_two_clusters_is_guarded() {
     assert!(ran.out.contains("before the first data record"));
 }
 
-/// Facts of the 4.4.0 sample, as kafka-dump-log prints its records: `doomed` is created again at 140, partitions are added
-/// to `payments`, `orders` stays.
+/// According to kafka-dump-log, in the 4.4.0 sample `doomed` is created again at 140, partitions are added to
+/// `payments`, and `orders` stays.
 #[test]
 fn summary_groups_changes_by_object() {
     let path = sample();
@@ -206,10 +206,10 @@ fn fail_on_sets_minimum_risk() {
 /// `doomed` is deleted at 104 and created again at 140. The log ends at 06:05:09.
 #[test]
 fn gate_does_not_pass_by_mistake() {
-    let (path, fixed) = (sample(), samples().join("kafka-3.9.2-static/controller-3001"));
+    let (path, static_quorum) = (sample(), samples().join("kafka-3.9.2-static/controller-3001"));
     let (snapshot, other) =
         (format!("{path}/{:020}-0000000001.checkpoint", 158), samples().join("demo/controller-3001"));
-    let paths = [("LOG", &*path), ("STATIC", arg(&fixed)), ("SNAPSHOT", &snapshot), ("OTHER", arg(&other))];
+    let paths = [("LOG", &*path), ("STATIC", arg(&static_quorum)), ("SNAPSHOT", &snapshot), ("OTHER", arg(&other))];
     for (line, status) in [
         ("LOG --from 103 --to 104 --only replicas --fail-on high", 1),
         ("LOG --from 103 --to 104 --only partitions --fail-on high", 1),
@@ -249,9 +249,9 @@ fn gate_does_not_pass_by_mistake() {
 fn truncated_snapshot_is_damage_not_deletion() {
     let temp = tempfile::tempdir().unwrap();
     let snapshot = |end: i64| format!("{}/{end:020}-0000000001.checkpoint", sample());
-    let (old, cut) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
-    std::fs::write(&cut, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
-    for (first, second, side) in [(&*old, arg(&cut), "after"), (arg(&cut), &*old, "before")] {
+    let (old, truncated) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
+    std::fs::write(&truncated, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
+    for (first, second, side) in [(&*old, arg(&truncated), "after"), (arg(&truncated), &*old, "before")] {
         let answer = run_json(&["diff", first, second]);
         assert_eq!((&answer["damage"][0]["state"], &answer["damage"][0]["code"]), (&side.into(), &"no-footer".into()));
         assert!(answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0, "{answer}");
@@ -260,10 +260,10 @@ fn truncated_snapshot_is_damage_not_deletion() {
             assert_eq!(kraftlens([&["diff", first, second], more].concat()).status, 2, "{more:?}");
         }
     }
-    let lines = kraftlens(["tree", arg(&cut), "-o", "lines"]);
+    let lines = kraftlens(["tree", arg(&truncated), "-o", "lines"]);
     assert_eq!((lines.status, lines.out.as_str()), (2, ""));
 
-    // An intact one may have any name, and still has the time in its header.
+    // An intact snapshot may have any file name; its time comes from its header.
     let renamed = temp.path().join("monday.checkpoint");
     std::fs::write(&renamed, std::fs::read(&old).unwrap()).unwrap();
     let answer = run_json(&["diff", &old, arg(&renamed)]);
@@ -288,7 +288,7 @@ fn lost_record_is_not_reported_as_change() {
     std::fs::write(&segment, bytes).unwrap();
     let answer = run_json(&["diff", arg(&intact), arg(&damaged)]);
     assert!(answer["total"] == 0 && answer["withheld"] == 1, "{answer}");
-    // What happened around the lost record is real.
+    // Changes before and after the lost record are still reported.
     let answer = run_json(&["diff", arg(&damaged), "--from", &(cluster().len() - 1).to_string()]);
     assert!(
         answer["total"] == 2 && answer["withheld"] == 0 && answer["damage"][0]["code"] == "crc-mismatch",
@@ -345,7 +345,7 @@ fn two_clusters_are_compared_by_name() {
     assert_eq!(diff(&one, &longer, &[]), (1, true, 1));
     let (status, by_name, total) = diff(&one, &other, &["--exact"]);
     assert!(status == 1 && !by_name && total > 0);
-    // Of one cluster everything counts.
+    // Within one cluster, objects are not matched by name and every change counts.
     assert_eq!(diff(&other, &longer, &[]), (1, false, 1));
 }
 
@@ -358,7 +358,7 @@ fn last_healthy_state_is_found() {
     let mut records = vec![
         feature("metadata.version", 25),
         broker(1, 3, 25, "a", &[]),
-        // Its own directory: two brokers with one are an error.
+        // Broker 2 needs its own directory id: sharing one with broker 1 would be an error.
         broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U]),
         topic("orders", T),
         partition(T, 0, &[2]).set("Directories", vec![U]),
@@ -376,7 +376,7 @@ fn last_healthy_state_is_found() {
     assert_eq!((&first["event"], &first["object"]), (&"broker-down".into(), &"broker:2".into()));
 }
 
-/// Brokers 1002 and 1003 are fenced at 12 and 13, which is no error.
+/// Brokers 1002 and 1003 are fenced at offsets 12 and 13, which is not an error.
 #[test]
 fn last_healthy_precedes_warnings_too() {
     let build = |case: &str| {

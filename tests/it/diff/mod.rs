@@ -1,5 +1,5 @@
-//! What differs between two states, held against Kafka's trees of both: a difference for every node that
-//! differs, and no difference without one.
+//! Compares the diff of two states with Kafka's trees of both: every node that differs is reported, and nothing else
+//! is.
 
 pub(crate) mod command;
 mod properties;
@@ -44,10 +44,10 @@ fn random_history_diffs_match_trees() {
         let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
-        // Some ends, each with the one after it: far and near moments.
-        let moments: Vec<i64> =
+        // Take pairs of consecutive batch ends, so that both near and distant offsets are compared.
+        let offsets: Vec<i64> =
             history.ends.iter().enumerate().filter(|(n, _)| n % 12 < 2).map(|(_, end)| end - 1).collect();
-        let states: Vec<(State, TreeNodes)> = moments
+        let states: Vec<(State, TreeNodes)> = offsets
             .iter()
             .map(|offset| open(&path, Some(*offset)))
             .map(|state| {
@@ -59,7 +59,7 @@ fn random_history_diffs_match_trees() {
         pairs.extend([(0, states.len() - 1), (states.len() - 1, 0)]);
         for (one, other) in pairs {
             let (a, b) = (&states[one], &states[other]);
-            let what = format!("seed {seed}, {} to {}", moments[one], moments[other]);
+            let what = format!("seed {seed}, {} to {}", offsets[one], offsets[other]);
             match assert_diff_matches_trees((&a.0, &b.0), (&a.1, &b.1), &what) {
                 0 => same += 1,
                 differing => nodes += differing,
@@ -102,7 +102,8 @@ fn recreated_topic_is_reported_as_recreated() {
             ("weird_name-1.2", Action::Added),
         ]
     );
-    // Its partition 1 is gone and 0 stands elsewhere: told under the name, since the ids differ.
+    // Partition 1 is gone and partition 0 was recreated. They are reported under the topic name, because the ids
+    // differ.
     let doomed = all.iter().filter(|d| d.kind() == Kind::Partition && d.topic_name.as_deref() == Some("doomed"));
     let doomed: Vec<_> = doomed.map(|d| (d.path(), d.action)).collect();
     let path = |n: i32| format!("/image/topics/byName/doomed/{n}");
@@ -160,7 +161,7 @@ fn terms_select_kinds_objects_paths_and_fields() {
     assert_eq!(paths(&["/image/cluster/brokers/..."]).len(), 3);
     let orders = paths(&["/image/topics/byName/ord*"]);
     assert!(orders.len() == 6 && orders.iter().all(|p| p.contains("/orders/")));
-    // Terms add up: a field does not narrow an object.
+    // Terms are combined with OR: a field term does not narrow an object term.
     assert_eq!(paths(&["acls", "replicas"]).len(), paths(&["acls"]).len() + paths(&["replicas"]).len());
     assert_eq!(paths(&["topic:ord*"]), paths(&["topic:orders"]));
     assert_eq!(paths(&["partition:orders-*"]), orders);
@@ -168,7 +169,7 @@ fn terms_select_kinds_objects_paths_and_fields() {
     assert_eq!(paths(&["broker:{1,3}"]), paths(&["/image/cluster/brokers/{1,3}"]));
     assert!(paths(&["static-configs"]).is_empty());
     assert_eq!(paths(&["partition:doomed-1"]), ["/image/topics/byName/doomed/1"]);
-    for (term, near) in [
+    for (term, hint) in [
         ("partitons", " partitions?"),
         ("imag", " image?"),
         ("/imge/topics", "no object"),
@@ -178,11 +179,11 @@ fn terms_select_kinds_objects_paths_and_fields() {
         ("orders", "topic:NAME"),
     ] {
         let error = term.parse::<SelectionTerm>().unwrap_err();
-        assert!(error.contains(near), "{error}");
+        assert!(error.contains(hint), "{error}");
     }
 }
 
-/// Its partitions are the same, and so is its name.
+/// The topic's name and partitions do not change, only its mirror fields.
 #[test]
 fn mirror_change_alone_is_found() {
     let mut records = crate::support::builder::cluster();
@@ -196,7 +197,7 @@ fn mirror_change_alone_is_found() {
     assert_eq!(fields, [("mirrorName", "m".to_owned()), ("mirrorDesiredState", "MIRRORING".to_owned())]);
 }
 
-/// What one command prints, others accept.
+/// The selectors and paths that `diff` prints are accepted as input.
 #[test]
 fn printed_notation_selects_its_difference() {
     let everything = Selection { include_volatile: true, ..Selection::default() };

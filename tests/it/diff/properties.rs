@@ -1,4 +1,4 @@
-//! What scripts rely on, over random histories.
+//! Properties of `diff` that scripts rely on, checked on random histories.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::random_history::{History, LEVELS};
@@ -23,7 +23,7 @@ fn for_each_history(mut check: impl FnMut(&Path, Vec<i64>)) {
     }
 }
 
-/// A change's path, and a field of it. The field is empty for an object that came or went.
+/// A change's path and one of its fields. The field is empty for an object that was added or removed.
 type Fact = (String, String);
 
 fn facts_of(change: &Value) -> Vec<Fact> {
@@ -66,8 +66,8 @@ fn only_and_ignore_partition_changes_and_set_status() {
             let (total, all) = diff(&[]);
             for (term, covers) in terms.iter().cycle().skip(turn).take(4) {
                 for (flag, is_covered) in [("--only", true), ("--ignore", false)] {
-                    let wanted = all.iter().flat_map(|change| {
-                        // A partition that came or went is selected by its ISR, if that differs.
+                    let expected = all.iter().flat_map(|change| {
+                        // An added or removed partition is selected by `isr` if its ISR differs.
                         let has_isr = change["fields"].as_array().unwrap().iter().any(|field| field["name"] == "isr");
                         let is_named = is_covered && term.ends_with("isr") && has_isr;
                         let keeps = move |(_, field): &Fact| {
@@ -77,7 +77,7 @@ fn only_and_ignore_partition_changes_and_set_status() {
                     });
                     let (counted, found) = diff(&[flag, term]);
                     let found: BTreeSet<Fact> = found.iter().flat_map(facts_of).collect();
-                    assert_eq!((&found, counted), (&wanted.collect(), total), "{path:?} {from} {flag} {term}");
+                    assert_eq!((&found, counted), (&expected.collect(), total), "{path:?} {from} {flag} {term}");
                     statuses.insert((*term, flag, found.is_empty()));
                 }
             }
@@ -160,13 +160,14 @@ fn summary_has_every_high_risk() {
                     let (id, risk) = (&change.difference.id, change.risks[0].code);
                     let mut named =
                         rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.sample_changes);
-                    let is_it = |other: &kraftlens::internal::model::Id| {
+                    let is_same_object = |other: &kraftlens::internal::model::Id| {
                         other == id || (id.topic().is_some() && other.topic() == id.topic())
                     };
                     // The old partitions of a recreated topic share only its name.
                     let has_name = |name: &Option<String>| name.is_some() && *name == change.difference.topic_name;
                     let is_shown = named.any(|other| {
-                        is_it(&other.difference.id) || (id.topic().is_some() && has_name(&other.difference.topic_name))
+                        is_same_object(&other.difference.id)
+                            || (id.topic().is_some() && has_name(&other.difference.topic_name))
                     });
                     assert!(is_shown, "{path:?}: {change:?}");
                     seen.insert(risk);

@@ -1,4 +1,4 @@
-//! The recipes of `docs/scripts.md`, run by bash as they are printed there.
+//! Runs the recipes in `docs/scripts.md` with bash, as written there.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::{T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write};
@@ -34,7 +34,7 @@ fn nightly_check_reports_drift_without_flapping() {
     write_cluster(&node, Vec::new());
     assert_eq!(run("A nightly", 0, temp.path()), (0, String::new()));
 
-    // A day's routine, caught in the middle of a batch.
+    // Routine changes of a day, copied while the last batch is half written.
     let routine = vec![
         partition_change(0).set("Leader", 2).set("Isr", vec![2, 3]),
         topic("__consumer_offsets", U),

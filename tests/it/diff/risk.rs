@@ -1,4 +1,4 @@
-//! Every kind of risk, by a change of a small cluster that brings it.
+//! Every risk code, each triggered by a change to a small cluster.
 
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
@@ -16,7 +16,7 @@ fn compare(before: &State, after: &State, selection: &Selection) -> Vec<Assessed
     all
 }
 
-/// What changes, and the risks of all that differs by it, the worst of each difference first.
+/// The records of each change, and the risks of all resulting differences, worst first within a difference.
 fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
     let remove_topic = || record("RemoveTopicRecord", 0).set("TopicId", T);
     let set = |key: &str, value: &str| config(2, "t", key, Some(value));
@@ -43,7 +43,7 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             ],
             &[R::TopicRecreated; 3],
         ),
-        // The configs of the former are gone with it, and the latter has fewer replicas.
+        // The old topic's configs are deleted with it, and the new topic has fewer replicas.
         (
             vec![remove_topic(), topic("t", U), partition(U, 0, &[3, 1])],
             &[
@@ -69,7 +69,7 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             ],
             &[R::ReplicasReduced, R::IsrShrunk],
         ),
-        // One that is on its way out does not count; as many come in, none is lost.
+        // A replica that is being removed does not count, but there is no risk if as many are being added.
         (vec![partition_change(0).set("RemovingReplicas", vec![3])], &[R::ReplicasReduced]),
         (
             vec![
@@ -94,14 +94,14 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![partition_change(0).set("Directories", vec![D1, Uuid::LOST, D1])], &[R::ReplicaDirectoryLost]),
         (vec![set("min.insync.replicas", "1")], &[R::MinIsrLowered]),
         (vec![set("min.insync.replicas", "3")], &[]),
-        // Without its own setting the default of Kafka holds.
+        // Without the topic's own setting, Kafka's default applies.
         (vec![unset("min.insync.replicas")], &[R::MinIsrLowered]),
         (vec![broker_config("", "min.insync.replicas", "2"), unset("min.insync.replicas")], &[]),
         (reports("min.insync.replicas", Some("1")), &[R::MinIsrLowered]),
         (reports("min.insync.replicas", None), &[R::MinIsrLowered]),
         (reports("default.replication.factor", Some("2")), &[R::DefaultReplicationLowered]),
         (reports("super.users", Some("User:eve")), &[R::AuthorizationChanged]),
-        // That it is not reported may mean anything.
+        // A broker that reports no static configs may have any values, so there is no risk.
         (registered(3, 33, "a", &[]), &[]),
         (vec![broker_config("", "unclean.leader.election.enable", "TRUE")], &[R::UncleanElectionEnabled]),
         (vec![set("unclean.leader.election.enable", "true")], &[R::UncleanElectionEnabled]),
@@ -205,9 +205,9 @@ fn each_change_has_exactly_its_risks() {
 
 #[test]
 fn every_risk_code_is_tested() {
-    let tried: BTreeSet<R> = changes().iter().flat_map(|(_, codes)| *codes).copied().collect();
-    let untried: Vec<_> = R::ALL.iter().filter(|code| !tried.contains(code)).collect();
-    assert_eq!(untried, [] as [&R; 0]);
+    let tested: BTreeSet<R> = changes().iter().flat_map(|(_, codes)| *codes).copied().collect();
+    let untested: Vec<_> = R::ALL.iter().filter(|code| !tested.contains(code)).collect();
+    assert_eq!(untested, [] as [&R; 0]);
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! Copies of one log: the samples that real nodes left, the split quorum of the cases, and logs built to
-//! part in one way each.
+//! Copies of one metadata log: samples from real nodes, the split quorum in tests/cases, and generated logs that each
+//! diverge in one way.
 
 use crate::assessed::{
     alarms, assess_all, assess_changed, assess_paths, codes, describe, edits, evidence, find, ids, starts,
@@ -29,7 +29,7 @@ fn assess_case(name: &str, dirs: &[&str]) -> Assessment {
     assess_paths(&paths_below(&case(name), dirs))
 }
 
-/// The answer for nodes that were built here. They are so small that their files may go afterwards.
+/// Assesses generated nodes. They are so small that their files can be deleted afterwards.
 #[track_caller]
 fn assess(nodes: impl IntoIterator<Item = NodeBuilder>) -> Assessment {
     let nodes: Vec<NodeBuilder> = nodes.into_iter().collect();
@@ -50,7 +50,7 @@ fn best(cluster: &Cluster) -> i32 {
     ids(cluster, &[cluster.best_node_index])[0]
 }
 
-/// Below which offset the newest history is committed, and why.
+/// The offset below which the newest history is committed, and the proof.
 fn committed(cluster: &Cluster) -> (i64, Option<CommitProof>) {
     (cluster.lineages[0].committed_below.0, cluster.lineages[0].commit_proof)
 }
@@ -62,7 +62,7 @@ fn last_common(cluster: &Cluster) -> Vec<(i64, i32)> {
     last.map(|(offset, epoch)| (offset.0, epoch.0)).collect()
 }
 
-/// The first and last offset that a careless start could lose.
+/// The first and last offset that starting the nodes in the wrong order could lose.
 fn offsets_at_risk(answer: &Assessment) -> Option<(i64, i64)> {
     let (first, last) = find(answer, "records-at-risk")?.lost.as_ref()?.first_and_last_offset?;
     Some((first.0, last.0))
@@ -77,7 +77,7 @@ fn requested_voters(answer: &Assessment) -> Option<Vec<i32>> {
     })
 }
 
-/// A node's directory in the making: a log of batches, meta.properties, snapshots.
+/// Builds a node's directory: a log, meta.properties and snapshots.
 struct NodeBuilder {
     dir: tempfile::TempDir,
     log: Vec<u8>,
@@ -102,7 +102,7 @@ impl NodeBuilder {
         self.next = batch.next_offset();
     }
 
-    /// A LeaderChange, by hand: version, leader, voters, granting voters, no tags.
+    /// Appends a hand-encoded LeaderChange: version, leader, voters, granting voters, no tags.
     fn leader(mut self, epoch: i32, leader: i32, voters: &[i32], granting: &[i32]) -> Self {
         let mut value = vec![0, 0];
         value.extend(leader.to_be_bytes());
@@ -120,7 +120,7 @@ impl NodeBuilder {
         self
     }
 
-    /// So many batches of one NoOpRecord: frame version 1, apiKey 20, version 0, no tags.
+    /// Appends `count` batches of one NoOpRecord each: frame version 1, apiKey 20, version 0, no tags.
     fn noops(mut self, epoch: i32, count: usize) -> Self {
         for _ in 0..count {
             let batch = self.batch(epoch).record(None, Some(&[1, 20, 0, 0]));
@@ -129,7 +129,7 @@ impl NodeBuilder {
         self
     }
 
-    /// A FeatureLevelRecord of metadata.version, which makes a record unlike a NoOp.
+    /// Appends a FeatureLevelRecord for metadata.version, as a record that differs from a NoOp.
     fn level(mut self, epoch: i32, level: u8) -> Self {
         let mut value = vec![1, 12, 0, 17];
         value.extend(b"metadata.version");
@@ -180,13 +180,12 @@ fn short(id: i32, voters: &[i32]) -> NodeBuilder {
     NodeBuilder::new(id).leader(1, 1, voters, voters)
 }
 
-/// The same, and a change at offset 1.
+/// Like [`short`], plus a change at offset 1.
 fn long(id: i32, voters: &[i32]) -> NodeBuilder {
     short(id, voters).level(1, 21)
 }
 
-// Kafka's records of the four logs end at 232, 235, 233 and 186; the voters record of the newest says
-// that 3001 and 3002 are the voters.
+// According to Kafka, the four logs end at 232, 235, 233 and 186. The newest voters record lists 3001 and 3002.
 #[test]
 fn dynamic_sample_is_one_history_with_tails() {
     let cluster = assess_paths(&[samples().join("kafka-4.4.0-dynamic")]).cluster;
@@ -195,14 +194,14 @@ fn dynamic_sample_is_one_history_with_tails() {
     assert_eq!((committed(&cluster), best(&cluster)), ((234, Some(CommitProof::Majority)), 3001));
 }
 
-// Kafka's records end at 164 (before the upgrade), 278, 279 and 278; the last epochs are 1, 2, 3 and 2.
+// According to Kafka, the logs end at 164 (before the upgrade), 278, 279 and 278, in epochs 1, 2, 3 and 2.
 #[test]
 fn static_sample_is_one_history_with_duplicate_disk() {
     let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
     assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
     assert!(!cluster.one_copy_per_node().contains(&cluster.lineages[0].nodes[3]));
-    // 279 is the only record of epoch 3, and one of two voters has it; both have all before it.
+    // Offset 279 is the only record of epoch 3, and only one of two voters has it. Both have all earlier records.
     assert_eq!(committed(&cluster).0, 279);
 }
 
@@ -234,8 +233,8 @@ fn different_records_in_one_epoch_are_split_brain() {
     assert_eq!(forks(&assess([shared(1).level(1, 20), shared(2).level(1, 21)]).cluster), [ForkKind::SplitBrain]);
 }
 
-// Three controllers of 4.4.0 were started on such copies: the furthest cut its log to the length of the others, and
-// kept the records that they do not have.
+// Three controllers of 4.4.0 were started on such copies. The one with the longest log truncated it to the length of
+// the others, but kept records that they do not have.
 #[test]
 fn majority_history_wins_within_one_epoch() {
     let answer = assess([shared(1).level(1, 20).noops(1, 5), shared(2).level(1, 21), shared(3).level(1, 21)]);
@@ -248,7 +247,7 @@ fn snapshot_after_fork_proves_commit() {
     let old = || shared(1).level(1, 20).noops(1, 2);
     let new = || shared(2).leader(2, 2, &VOTERS, &[2, 3]).noops(2, 5);
     for (nodes, kind) in [
-        // The records before the fork are in it, and no more.
+        // This snapshot contains only the records before the fork.
         ([old().snapshot(4, 1), new()], ForkKind::UncommittedTail),
         ([old().snapshot(6, 1), new()], ForkKind::SplitBrain),
         ([old(), new().snapshot(7, 2)], ForkKind::UncommittedTail),
@@ -280,7 +279,7 @@ fn order_of_records_in_a_snapshot_does_not_matter() {
     }
 }
 
-// Kafka never compares them.
+// Kafka never compares the snapshots of different nodes.
 #[test]
 fn snapshots_with_same_id_must_match() {
     let node = |id, level: u8, epoch| {
@@ -300,7 +299,7 @@ fn snapshots_with_same_id_must_match() {
     };
     assert_eq!(differing(node(1, 20, 1), node(2, 21, 1)), [(1, vec!["/image/features/metadataVersion".to_owned()])]);
     assert_eq!(differing(node(1, 20, 1), node(2, 20, 1)), []);
-    // Another epoch is another id.
+    // Snapshots with different epochs have different ids, and are not compared.
     assert_eq!(differing(node(1, 20, 1), node(2, 21, 0)), []);
 }
 
@@ -317,7 +316,7 @@ fn damage_is_no_fork() {
 fn copy_ending_before_fork_joins_newest_history() {
     let cluster = assess([shared(3), shared(1).level(1, 20), shared(2).leader(2, 2, &VOTERS, &[2, 3])]).cluster;
     assert_eq!(histories(&cluster), [vec![2, 3], vec![1]]);
-    // Node 1 holds offsets 0 to 3 of the furthest history too: all three voters do.
+    // Node 1 also has offsets 0 to 3 of the newest history, so all three voters have them.
     assert_eq!(committed(&cluster).0, 4);
 }
 
@@ -342,11 +341,11 @@ fn single_voter_needs_no_other() {
 fn empty_voter_must_not_start_first() {
     let answer = assess([NodeBuilder::new(1), short(2, &VOTERS), long(3, &VOTERS)]);
     assert_eq!((offsets_at_risk(&answer), starts(&answer)), (Some((1, 1)), vec![vec![2, 3], vec![1]]));
-    // The other one goes as far.
+    // No risk if node 2 has the same records as node 3.
     assert_eq!(offsets_at_risk(&assess([NodeBuilder::new(1), long(2, &VOTERS), long(3, &VOTERS)])), None);
 }
 
-/// Nodes 2 and 3 committed offsets 3 and 4 in epoch 2, while node 1 wrote on alone in epoch 1.
+/// Nodes 2 and 3 committed offsets 3 and 4 in epoch 2, while node 1 kept writing alone in epoch 1.
 #[test]
 fn long_tail_of_older_epoch_lacks_newer_records() {
     let old = |id| short(id, &VOTERS).noops(1, 2);
@@ -364,8 +363,8 @@ fn records_only_on_observer_are_at_risk() {
     assert_eq!([7, 2].map(from), [Some(1), None]);
 }
 
-/// Those of three voters were tried with Kafka 4.4.0: nodes 1 and 3 elect nobody in the first, and nodes 1 and 2 lose a
-/// record in the second.
+/// The three-voter cases were tried with Kafka 4.4.0: nodes 1 and 3 elect no leader in the first, and nodes 1 and 2
+/// lose a record in the second.
 #[test]
 fn first_started_voters_are_majority_with_records() {
     let five = |third: NodeBuilder| {
@@ -384,7 +383,7 @@ fn first_started_voters_are_majority_with_records() {
     ] {
         let answer = assess(nodes);
         assert_eq!(offsets_at_risk(&answer).map(|_| starts(&answer).remove(0)), first, "{}", describe(&answer));
-        // An empty voter is among the first only with a copy of the log.
+        // An empty voter starts in the first group only after it gets a copy of the log.
         let is_empty = |id: &i32| !answer.cluster.nodes[usize::try_from(*id).unwrap() - 1].has_records();
         let gets_copy =
             |id: &i32| edits(&answer).iter().any(|edit| matches!(edit, (own, FileEdit::CopyLog { .. }) if own == id));
@@ -392,7 +391,7 @@ fn first_started_voters_are_majority_with_records() {
     }
 }
 
-// A snapshot that was given the name of another end promises records that its copy does not have.
+// A snapshot that was renamed to a later end offset claims records that the node does not have.
 #[test]
 fn renamed_snapshot_does_not_make_copy_best() {
     let node = |id| NodeBuilder::new(id).leader(1, 1, &[1, 2], &[1]).noops(1, 5);
@@ -407,8 +406,8 @@ fn longer_damaged_history_is_not_best() {
     assert_eq!(best(&assess([led_by(1).noops(1, 5).damaged(380), led_by(2)]).cluster), 2);
 }
 
-/// A node that was started alone with other voters in its configuration: it elected itself, and has the later
-/// epoch. The voters that all had before tell that no majority chose it.
+/// A node that was started alone with a different voter list elected itself, and has the later epoch. The earlier voter
+/// set, which all nodes share, shows that no majority elected it.
 #[test]
 fn minority_leader_history_is_not_best() {
     let continued = |id| shared(id).level(1, 7).noops(1, 9);
@@ -418,12 +417,12 @@ fn minority_leader_history_is_not_best() {
         let cluster = assess(others.iter().copied().map(continued).chain([alone])).cluster;
         assert_eq!((forks(&cluster), rejected(&cluster), best(&cluster)), (vec![ForkKind::SplitBrain], vec![3], 1));
     }
-    // One that two of three chose overrules a tail of one.
+    // A leader elected by two of three voters wins over a tail that only one voter has.
     let cluster = assess([continued(1), shared(3).leader(2, 3, &VOTERS, &[2, 3]).noops(2, 1)]).cluster;
     assert_eq!((rejected(&cluster), best(&cluster)), (vec![], 3));
 }
 
-/// One cluster.id is no proof of one cluster.
+/// The same cluster.id does not prove that nodes belong to the same cluster.
 #[test]
 fn records_distinguish_clusters() {
     for (name, dirs, relation) in [
@@ -440,12 +439,12 @@ fn records_distinguish_clusters() {
         let paths: Vec<_> = newer.nodes.iter().map(|node| node.path().to_owned()).collect();
         assert_eq!((paths, forks(newer)), (paths_below(&case(name), &dirs[1..]), vec![]), "{name}");
     }
-    let torn = assess_case("copies/unrelated-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
+    let split = assess_case("copies/unrelated-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
     // Nothing on the disks says which side is right.
-    assert_eq!((forks(&torn), torn.forks[0].node_to_discard), (vec![ForkKind::SplitBrain], None));
+    assert_eq!((forks(&split), split.forks[0].node_to_discard), (vec![ForkKind::SplitBrain], None));
 }
 
-/// Node 1 goes on in both, with the same disk. No quorum was split there.
+/// Node 1 continues in both histories with the same disk, so these are clones and not a split quorum.
 #[test]
 fn node_in_two_histories_is_a_clone() {
     for (name, dirs) in [
@@ -462,7 +461,7 @@ fn node_in_two_histories_is_a_clone() {
     }
 }
 
-/// All copies below each case, as they are found and in reverse: the same clusters, problems and plans.
+/// The copies of each case give the same clusters, problems and plans when passed in reverse order.
 #[test]
 fn answer_is_independent_of_path_order() {
     let mut compared = 0;
@@ -481,15 +480,15 @@ fn answer_is_independent_of_path_order() {
             let answers = assess_all(found, &DiagnoseOptions::default()).into_iter();
             answers.map(|answer| (answer.cluster.best_node().path().to_owned(), alarms(&answer), answer.plan)).collect()
         };
-        let wanted = answers(&dirs);
+        let expected = answers(&dirs);
         dirs.reverse();
-        assert_eq!(answers(&dirs), wanted, "{}", case.display());
+        assert_eq!(answers(&dirs), expected, "{}", case.display());
         compared += 1;
     }
     assert!(compared > 30, "only {compared} cases");
 }
 
-/// How an id is written does not make another cluster.
+/// Nodes with the same history are one cluster, even if their cluster.id is written differently.
 #[test]
 fn one_cluster_may_have_two_ids() {
     let cluster = assess_case("disks/odd-cluster-ids", &["plain", "wrapped", "other"]).cluster;
@@ -497,7 +496,7 @@ fn one_cluster_may_have_two_ids() {
     assert!(cluster.best_node().path().ends_with("wrapped"));
 }
 
-/// What is safe, and who has to start first.
+/// Records that all voters have are committed. Records that only some voters have can be at risk.
 #[test]
 fn records_that_all_voters_hold_are_safe() {
     let in_turn = assess_case(STOPPED_IN_TURN, &NODES);
@@ -506,11 +505,11 @@ fn records_that_all_voters_hold_are_safe() {
     assert!(committed(&more.cluster).0 == 400 && offsets_at_risk(&more).is_some(), "{}", describe(&more));
     let lagging = assess_case(EMPTY_AND_LAGGING, &CONTROLLERS);
     assert_eq!((best(&lagging.cluster), offsets_at_risk(&lagging)), (1, Some((640, 899))));
-    // In a static quorum a new disk has the vote of its node.
+    // In a static quorum, a node with a new disk is still a voter.
     assert_eq!(committed(&lagging.cluster).1, Some(CommitProof::Majority));
 }
 
-/// Kafka cuts a log at its first damage, and a node votes with what is left.
+/// Kafka truncates a log at its first damage, and the node votes with what is left.
 #[test]
 fn damaged_log_counts_up_to_damage() {
     let damaged = |nodes: &[&str]| {
@@ -545,12 +544,12 @@ fn absent_voters_are_inspected_before_wiped_voter_starts() {
     assert_eq!(codes(&assess([long(1), short(2)])), [""; 0]);
 }
 
-/// A voter is an id and a directory.
+/// In a dynamic quorum, a voter is identified by its node id and its directory id.
 #[test]
 fn votes_are_counted_by_disks() {
-    let burnt = assess_case("quorum/one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
+    let one_left = assess_case("quorum/one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
     let replaced = assess_case("quorum/two-of-three-run-and-none-leads", &["node-0", "node-2"]);
-    for (answer, voter) in [(&burnt, 1), (&replaced, 2)] {
+    for (answer, voter) in [(&one_left, 1), (&replaced, 2)] {
         let election = QuorumElection::new(&answer.cluster);
         assert_eq!((ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()), (vec![voter], 2));
         assert_eq!(find(answer, "too-few-voters").map(|problem| problem.severity), Some(Severity::Error));
@@ -558,7 +557,7 @@ fn votes_are_counted_by_disks() {
     assert_eq!(committed(&replaced.cluster).1, None);
 }
 
-/// Node 0 knows three voters and node 3 five. In the near miss all voters know the same.
+/// Node 0 lists three voters and node 3 lists five. In the near miss all nodes list the same voters.
 #[test]
 fn static_voter_lists_may_differ() {
     let scaled = assess_case("quorum/static-quorum-scaled-out", &["node-0", "node-3"]);
@@ -567,7 +566,7 @@ fn static_voter_lists_may_differ() {
     assert_eq!(codes(&assess_case(STOPPED_IN_TURN, &NODES)), [""; 0]);
 }
 
-/// Whose disks these are is not known without meta.properties, and so not whether they elect a leader.
+/// Without meta.properties the owners of these disks are unknown, and so is whether they can elect a leader.
 #[test]
 fn copy_without_identity_may_be_any_voter() {
     let copies = ["n1", "n2"].map(|node| {
@@ -580,7 +579,7 @@ fn copy_without_identity_may_be_any_voter() {
     assert!(codes(&answer).is_empty() && find(&answer, "too-few-voters").is_none(), "{}", describe(&answer));
 }
 
-/// Its next fetch begins inside a batch of the leader.
+/// The next fetch of node 3 would begin inside one of the leader's batches.
 #[test]
 fn copy_ending_inside_batch_cannot_follow() {
     let answer = assess_case("copies/same-records-other-batches", &NODES);
@@ -588,7 +587,7 @@ fn copy_ending_inside_batch_cannot_follow() {
     assert!(matches!(edits(&answer)[..], [(3, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
 }
 
-/// Two directories of one node are no quorum, and nothing is lost by starting it.
+/// Two metadata directories of one node are not two voters, and starting the node loses nothing.
 #[test]
 fn newest_of_two_metadata_dirs_is_best() {
     let answer = assess_case("disks/two-metadata-dirs/node-1", &["disk-a", "disk-b"]);
@@ -601,7 +600,7 @@ fn newest_of_two_metadata_dirs_is_best() {
     );
 }
 
-/// Without the damaged one of two voters there is no leader to copy from. It keeps what it has, or gets the other's log.
+/// With two voters, no leader can be elected without the damaged one. It keeps its log, or gets a copy of the other's.
 #[test]
 fn needed_damaged_voter_is_not_emptied() {
     let node = |id| long(id, &[1, 2]).level(1, 22).noops(1, 2);
@@ -610,7 +609,7 @@ fn needed_damaged_voter_is_not_emptied() {
     assert!(edits(&answer).iter().all(|edit| matches!(edit, (2, FileEdit::CopyLog { .. }))), "{}", describe(&answer));
 }
 
-/// Three logs that are damaged at three places: Kafka keeps the longest beginning, and the copies have more.
+/// Three logs, each damaged at a different place. Kafka keeps the longest intact prefix, but the copies contain more.
 #[test]
 fn all_damaged_copies_are_backed_up_before_start() {
     let node = |id| long(id, &VOTERS).level(1, 22).level(1, 23).level(1, 24);

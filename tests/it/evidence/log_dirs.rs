@@ -1,5 +1,5 @@
-//! Log directories: the cases, the samples, and a small node whose disks are spoilt in one way each. What Kafka does
-//! at start was seen by starting Kafka 4.4.0 on disks that were spoilt so.
+//! Log directories of the cases, the samples, and a small broker with one fault at a time. The expected startup
+//! behavior was observed by starting Kafka 4.4.0 on disks with the same faults.
 
 use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, describe, evidence, find};
 use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
@@ -14,12 +14,12 @@ use kraftlens::internal::predict::partition_dirs::{DirClassification, ElectionRi
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 
-/// The name and the judgement of each partition directory.
+/// The name and classification of each partition directory.
 fn classifications(answer: &Assessment) -> Vec<(&str, DirClassification)> {
     let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.inventories);
     let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
     let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));
-    found.map(|(found, judgement)| (&*found.name, *judgement)).collect()
+    found.map(|(found, classification)| (&*found.name, *classification)).collect()
 }
 
 /// The name and class of each partition directory, and what Kafka does with it.
@@ -27,7 +27,7 @@ fn dirs(answer: &Assessment) -> Vec<[&str; 3]> {
     classifications(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.action.name()]).collect()
 }
 
-/// The problems of the log directories, with those that they explain.
+/// The problems of node and quorum scope, with their symptoms.
 fn problems(answer: &Assessment) -> impl Iterator<Item = &Problem> {
     let causes = answer.diagnosis.causes.iter().filter(|cause| matches!(cause.scope, Scope::Node | Scope::Quorum));
     causes.flat_map(|cause| cause.problems())
@@ -51,7 +51,7 @@ fn dir_without_topic_id_is_only_problem() {
     let answer = assess_path(&case("disks/partition-without-topic-id/data"));
     assert_eq!(codes(&answer), ["warning no-topic-id"]);
     assert_eq!(dirs(&answer), [["orders-0", "expected", "opens"], ["orders-1", "no-topic-id", "renames-to-stray"]]);
-    // The id by its name is a guess, and told as one.
+    // The topic id is guessed from the directory name, and reported as a guess.
     assert_eq!(classifications(&answer)[1].1.expected_topic_or_dir_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
     let summary = &find(&answer, "no-topic-id").unwrap().summary;
     assert!(summary.contains("probably"), "{summary}");
@@ -94,17 +94,17 @@ fn wrong_identities_are_reported_per_node() {
     assert_eq!(nodes_with("identity-mismatch"), [1001, 1003], "{}", describe(&answer));
     assert_eq!(nodes_with("unregistered-node"), [1389], "{}", describe(&answer));
     assert_eq!(nodes_with("no-directory-id"), [1002, 1389], "{}", describe(&answer));
-    // The two that agree. The registration knows a third, but this copy has no partitions at all.
+    // Only the two disks that agree. The registration lists a third, but this copy has no partitions at all.
     let two = assess_changed(&case("disks/identity-mismatch/node-1001"), |node| {
         fs::remove_dir_all(node.join("disk-c")).unwrap();
     });
     assert!(codes(&two).is_empty() && can_start(&two), "{}", describe(&two));
 }
 
-/// Reserved ids stand for no directory that could be the wrong one.
+/// A reserved id does not refer to a real directory, so the replica is missing whichever disks are given.
 #[test]
 fn missing_replicas_keep_reserved_directory_id() {
-    // The directory of node 1 is registered, and is none of these.
+    // The replica of node 1 is in a registered directory that is not part of this copy.
     for (node, directory) in [(1, None), (2, Some(Uuid::UNASSIGNED)), (3, Some(Uuid::LOST))] {
         let answer = assess_changed(&case("partitions/reserved-directory-ids/b-level-19"), |dir| {
             let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
@@ -114,21 +114,21 @@ fn missing_replicas_keep_reserved_directory_id() {
     }
 }
 
-/// Also those of 3.3, which gave log dirs no ids.
+/// Includes a broker of 3.3, whose log directories have no ids.
 #[test]
 fn healthy_broker_has_no_problem() {
-    for (sample, right, delete) in
+    for (sample, expected, delete) in
         [("kafka-4.4.0-dynamic/broker-1", 15, 0), ("kafka-3.9.2-static/broker-1", 17, 1), ("kafka-3.3.2-static", 16, 1)]
     {
         let answer = assess_path(&samples().join(sample));
         assert!(problems(&answer).all(|problem| problem.severity == Severity::Info), "{}", describe(&answer));
         let all = dirs(&answer);
-        let count = |class: &str| all.iter().filter(|[_, of, _]| *of == class).count();
-        assert_eq!((count("expected"), count("delete"), all.len()), (right, delete, right + delete), "{sample}");
+        let count = |class: &str| all.iter().filter(|[_, actual, _]| *actual == class).count();
+        assert_eq!((count("expected"), count("delete"), all.len()), (expected, delete, expected + delete), "{sample}");
     }
 }
 
-/// A broker with two disks: `t` has partition 0 and 1 on the first, and a partition on broker 2.
+/// A broker with two disks. Partitions 0 and 1 of `t` are on the first disk, and partition 2 is on broker 2.
 struct TestBroker(tempfile::TempDir);
 
 impl TestBroker {
@@ -174,12 +174,12 @@ impl TestBroker {
         assess_path(self.0.path())
     }
 
-    /// Codes, class of the directory of a name, what Kafka does with it, and whether it starts.
+    /// The problem codes, the class and Kafka's action for the directory `name`, and whether the broker starts.
     #[track_caller]
     fn outcome(&self, name: &str) -> (Vec<String>, String, bool) {
         let answer = self.assess();
         let of_name = dirs(&answer).into_iter().find(|[own, ..]| *own == name);
-        let dir = of_name.map_or_else(String::new, |[_, class, does]| format!("{class} {does}"));
+        let dir = of_name.map_or_else(String::new, |[_, class, action]| format!("{class} {action}"));
         (codes(&answer), dir, can_start(&answer))
     }
 }
@@ -205,19 +205,19 @@ fn dirs_are_checked_against_assignments() {
     assert_eq!(disks.outcome("t-0"), expected_outcome(&twice, "duplicate refuses", false));
     fs::remove_dir_all(disks.path("d2/t-0")).unwrap();
 
-    // Of a partition that another broker has, and of one that nobody has.
+    // A partition of another broker, then one that does not exist.
     disks.partition("d1/t-2", T);
     let code = ["warning not-a-replica"];
     assert_eq!(disks.outcome("t-2"), expected_outcome(&code, "not-a-replica renames-to-stray", true));
     fs::rename(disks.path("d1/t-2"), disks.path("d1/t-9")).unwrap();
     let code = ["warning orphan-directory"];
     assert_eq!(disks.outcome("t-9"), expected_outcome(&code, "unknown-partition renames-to-stray", true));
-    // Put aside by a broker it is left as it is.
+    // Kafka ignores a directory that is already renamed to `-stray`.
     fs::rename(disks.path("d1/t-9"), disks.path("d1/t-9.ab-stray")).unwrap();
     assert_eq!(disks.outcome("t-9.ab-stray"), expected_outcome(&["info stray-directory"], "stray leaves", true));
     fs::remove_dir_all(disks.path("d1/t-9.ab-stray")).unwrap();
 
-    // A copy for a move to the other disk, before the controller knows of it.
+    // A future replica for a move to the other disk, which the controller does not know about yet.
     disks.partition("d2/t-1.ab-future", T);
     assert_eq!(disks.outcome("t-1.ab-future"), expected_outcome(&[], "future continues-copying", true));
 }
@@ -240,17 +240,17 @@ fn missing_last_in_sync_replica_is_error() {
     assert_eq!(disks.outcome(""), expected_outcome(&["error missing-replica"], "", true));
 }
 
-/// Where nobody leads, it depends on the last shutdown whether the controller elects the empty replica. Kafka's
-/// own controller said so of each of these (`tests/oracle/run elections`).
+/// For an offline partition, the broker's last shutdown decides whether the controller elects the empty replica. Each
+/// result was confirmed with Kafka's own controller (`tests/oracle/run elections`).
 #[test]
 fn empty_replica_may_win_election() {
     const ENABLE: &str = "unclean.leader.election.enable";
-    let nobody = |isr: Vec<i32>, elr: Vec<i32>| {
+    let offline = |isr: Vec<i32>, elr: Vec<i32>| {
         partition_change(1).set("Leader", -1).set("Isr", isr).set("EligibleLeaderReplicas", elr)
     };
     let elr = feature("eligible.leader.replicas.version", 1);
-    let both = [elr.clone(), nobody(vec![], vec![1, 2])];
-    let expected_outcome = |records: &[RecordBuilder], epoch: Option<i64>| {
+    let both = [elr.clone(), offline(vec![], vec![1, 2])];
+    let actual_outcome = |records: &[RecordBuilder], epoch: Option<i64>| {
         let disks = TestBroker::new(records);
         fs::remove_dir_all(disks.path("d1/t-1")).unwrap();
         for dir in ["d1", "d2"] {
@@ -264,26 +264,26 @@ fn empty_replica_may_win_election() {
     };
     let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
     let raced = |cause| (error.clone(), ReplicaRecovery::DependsOnStartOrder(vec![2], cause));
-    let later = (warning.clone(), ReplicaRecovery::WaitsForBrokers(vec![2]));
-    let last = (error.clone(), ReplicaRecovery::Lost);
-    assert_eq!(expected_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
-    // Killed, or shut down in an earlier life: it leaves the ELR when it registers.
-    assert_eq!(expected_outcome(&both, None), later);
-    assert_eq!(expected_outcome(&both, Some(9)), later);
-    let alone = [elr, nobody(vec![], vec![1])];
-    assert_eq!(expected_outcome(&alone, Some(10)), last);
-    assert_eq!(expected_outcome(&alone, None), last);
-    // Without the ELR the last one in sync is it.
-    assert_eq!(expected_outcome(&[nobody(vec![1], vec![])], Some(10)), last);
-    assert_eq!(expected_outcome(&[nobody(vec![2], vec![])], Some(10)), later);
+    let waits = (warning.clone(), ReplicaRecovery::WaitsForBrokers(vec![2]));
+    let lost = (error.clone(), ReplicaRecovery::Lost);
+    assert_eq!(actual_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
+    // Killed, or shut down cleanly in an earlier broker epoch: the broker leaves the ELR when it registers.
+    assert_eq!(actual_outcome(&both, None), waits);
+    assert_eq!(actual_outcome(&both, Some(9)), waits);
+    let alone = [elr, offline(vec![], vec![1])];
+    assert_eq!(actual_outcome(&alone, Some(10)), lost);
+    assert_eq!(actual_outcome(&alone, None), lost);
+    // Without ELR, the last ISR member is elected.
+    assert_eq!(actual_outcome(&[offline(vec![1], vec![])], Some(10)), lost);
+    assert_eq!(actual_outcome(&[offline(vec![2], vec![])], Some(10)), waits);
     let unclean = config(2, "t", ENABLE, Some("true"));
-    assert_eq!(expected_outcome(&[nobody(vec![2], vec![]), unclean], None), raced(ElectionRisk::UncleanElection));
-    // Somebody leads.
+    assert_eq!(actual_outcome(&[offline(vec![2], vec![]), unclean], None), raced(ElectionRisk::UncleanElection));
+    // Another broker is the leader.
     let led = partition_change(1).set("Leader", 2).set("Isr", vec![2]);
-    assert_eq!(expected_outcome(&[led], Some(10)), (warning, ReplicaRecovery::Copied));
+    assert_eq!(actual_outcome(&[led], Some(10)), (warning, ReplicaRecovery::Copied));
 }
 
-/// With the log dirs of two nodes in hand nobody can tell whether they are those of one, but by the metadata.
+/// Only the metadata shows whether two log directories with different node ids belong to one broker.
 #[test]
 fn other_brokers_directory_is_reported() {
     let disks = TestBroker::new(&[broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U])]);
@@ -302,11 +302,11 @@ fn broker_startup_blockers_are_reported() {
     assert_eq!(disks.outcome(""), expected_outcome(&["error unexpected-directory"], "", false));
     fs::remove_dir(disks.path("d2/lost+found")).unwrap();
 
-    // NumberFormatException in a thread of LogManager, which ends the broker.
+    // NumberFormatException in a LogManager thread, which stops the broker.
     fs::write(disks.path("d1/t-1/backup.log"), "").unwrap();
     assert_eq!(disks.outcome(""), expected_outcome(&["error misnamed-file"], "", false));
     fs::remove_file(disks.path("d1/t-1/backup.log")).unwrap();
-    // NullPointerException there.
+    // NullPointerException, also in a LogManager thread.
     let id = fs::read(disks.path("d1/t-1/partition.metadata")).unwrap();
     fs::write(disks.path("d1/t-1/partition.metadata"), "").unwrap();
     let (found, _, starts) = disks.outcome("");
@@ -334,7 +334,7 @@ fn broker_startup_blockers_are_reported() {
     assert!(codes(&answer) == unmounted && !can_start(&answer), "{}", describe(&answer));
 }
 
-/// A file that is damaged takes the whole disk with it; a link is told and not followed.
+/// A damaged partition.metadata fails its whole log directory. A symlink is reported and not followed.
 #[test]
 fn unreadable_topic_ids_are_reported() {
     let disks = TestBroker::new(&[]);
@@ -355,7 +355,7 @@ fn unreadable_topic_ids_are_reported() {
 #[test]
 fn voter_with_other_directory_id_cannot_vote() {
     const OWN: &str = "directory.id=JEXGHDFPRpeXXXnFhSEUpA";
-    // Without one, Kafka would make one up, and that is no voter's.
+    // Without a directory.id, Kafka would generate one, which matches no voter.
     for (line, is_voter) in [(OWN.to_owned(), true), (format!("directory.id={U}"), false), (String::new(), false)] {
         let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
             let file = node.join("meta.properties");
@@ -366,7 +366,7 @@ fn voter_with_other_directory_id_cannot_vote() {
     }
 }
 
-/// Data of several topics under metadata that never had one of them: one alarm, and not one for each directory.
+/// Data of several topics that the metadata never had raises one alarm, not one per directory.
 #[test]
 fn foreign_metadata_is_reported_once() {
     let disks = TestBroker::new(&[]);
@@ -380,14 +380,14 @@ fn foreign_metadata_is_reported_once() {
     let (codes, ..) = disks.outcome("a-0");
     assert!(codes.contains(&alarm), "{codes:?}");
     assert!(!codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
-    // With one directory that belongs here the others are leftovers.
+    // If one directory matches the metadata, the others are orphans.
     disks.partition("d1/t-0", T);
     let (codes, ..) = disks.outcome("a-0");
     assert!(!codes.contains(&alarm), "{codes:?}");
     assert!(codes.contains(&"warning orphan-directory".to_owned()), "{codes:?}");
 }
 
-/// The node of a configuration file is that of all disks.
+/// The node.id of a config file must match that of all disks.
 #[test]
 fn config_supplies_node_id() {
     let (disks, elsewhere) = (TestBroker::new(&[]), tempfile::tempdir().unwrap());
@@ -400,7 +400,7 @@ fn config_supplies_node_id() {
     assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
 }
 
-/// Brokers that are gone hold nothing here.
+/// No replicas are expected on an unregistered broker.
 #[test]
 fn unregistered_broker_lacks_no_replica() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
@@ -410,19 +410,19 @@ fn unregistered_broker_lacks_no_replica() {
 
 #[test]
 fn last_copy_is_found_in_renamed_dir() {
-    // Others have payments-0 as well.
+    // Other brokers also have payments-0.
     for (disk, name, is_last) in [("d1", "doomed-0", true), ("d2", "payments-0", false)] {
         for suffix in ["delete", "stray"] {
-            let aside = format!("{name}.0123456789abcdef0123456789abcdef-{suffix}");
+            let renamed_dir = format!("{name}.0123456789abcdef0123456789abcdef-{suffix}");
             let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/broker-1"), |node| {
-                fs::rename(node.join(disk).join(name), node.join(disk).join(&aside)).unwrap();
+                fs::rename(node.join(disk).join(name), node.join(disk).join(&renamed_dir)).unwrap();
             });
             let missing = problems(&answer).filter(|problem| problem.code.as_str() == "missing-replica");
-            let there =
-                missing.filter(|problem| problem.location.file.as_ref().is_some_and(|file| file.ends_with(&aside)));
-            let there: Vec<_> = there.map(|problem| problem.severity).collect();
+            let in_renamed_dir = missing
+                .filter(|problem| problem.location.file.as_ref().is_some_and(|file| file.ends_with(&renamed_dir)));
+            let in_renamed_dir: Vec<_> = in_renamed_dir.map(|problem| problem.severity).collect();
             assert_eq!(
-                there,
+                in_renamed_dir,
                 Vec::from_iter(is_last.then_some(Severity::Error)),
                 "{name} {suffix}{}",
                 describe(&answer)
@@ -447,7 +447,7 @@ fn replaced_disk_loses_only_last_copies() {
     }
 }
 
-/// Kafka 4.4.0 does not start as a broker with such a directory, and as a controller begins an empty log.
+/// With such a directory, Kafka 4.4.0 does not start as a broker, and begins an empty log as a controller.
 #[test]
 fn renamed_metadata_dir_is_reported() {
     let node = case("quorum/single-voter-commits-everything/one-voter");
@@ -555,7 +555,7 @@ fn wrong_voter_port_is_reported() {
 
 #[test]
 fn controller_that_listens_beside_its_voter_entry_is_reported() {
-    // Behind the wildcard, a container may have its port forwarded.
+    // A wildcard listener may be in a container whose port is forwarded.
     for (listener, is_reported) in [("ctl-9.example:9094", true), ("ctl-9.example:9093", false), (":9094", false)] {
         let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
             let common = "controller.quorum.voters=9@ctl-9.example:9093\ncontroller.listener.names=CONTROLLER\n";

@@ -1,4 +1,4 @@
-//! Output appears complete or not at all, and replaces nothing unasked.
+//! An output file is either complete or absent, and replaces an existing file only on request.
 
 use kraftlens::internal::export::{OutputFile, OutputOptions};
 use std::fs;

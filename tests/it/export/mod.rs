@@ -1,4 +1,4 @@
-//! Files for other people and other tools.
+//! The export commands: bundles, reports and tables.
 
 #[cfg(feature = "cli")]
 mod bundle;
@@ -14,9 +14,9 @@ use kraftlens::internal::log::{Log, LogOptions};
 use std::fs;
 use tempfile::{TempDir, tempdir};
 
-/// Secrets in an unknown record, an unknown version, an unknown tag, a batch with a bad CRC, bytes that are no batch,
-/// and server.properties: as a password, in a URL, in lines that are no settings, and for a config provider. The
-/// last three are in damaged small files.
+/// Secrets in an unknown record type, an unknown version, an unknown tag, a batch with a bad CRC, bytes that are not a
+/// batch, and server.properties (as a password, in a URL, in lines that are not settings, and for a config provider).
+/// The last three are in damaged leader-epoch-checkpoint, partition.metadata and quorum-state files.
 const MORE_CANARIES: [&str; 13] = [
     "canary-type",
     "canary-version",
@@ -61,7 +61,7 @@ fn write_secret_cluster() -> TempDir {
         let start = bytes.len();
         let batch = BatchWriter::new(end.plus(index), Epoch(1), Timestamp(1_700_000_000_000));
         batch.record(None, Some(value)).write(&mut bytes);
-        // The CRC of the last one.
+        // Corrupt the CRC of the last batch.
         bytes[start + 17] ^= u8::from(index == 3);
     }
     bytes.extend(garbage.repeat(8).bytes());
@@ -89,7 +89,7 @@ fn assert_no_secret(text: &str) {
     }
 }
 
-/// A log directory with [`HOSTILE_NAMES`] wherever a name can be.
+/// A log directory with [`HOSTILE_NAMES`] in every place that takes a name.
 fn write_hostile_cluster() -> TempDir {
     let dir = tempdir().unwrap();
     let mut all = vec![builder::feature("metadata.version", 29)];

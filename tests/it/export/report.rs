@@ -1,4 +1,4 @@
-//! `report`: what the page has, and what it must never have.
+//! The `report` command: what the page contains, and what it must never contain.
 
 use super::{assert_no_secret, write_hostile_cluster, write_secret_cluster};
 use crate::cli::{arg, items, kraftlens, run_json};
@@ -55,7 +55,7 @@ fn page_agrees_with_audit_and_history() {
     let is_access = |kind: &str| ["acl", "scram", "token", "quota"].contains(&kind);
     let changes = items(&history["events"]).iter().filter(|event| event["kind"].as_str().is_some_and(is_access));
     assert_eq!(access_offsets(&page), changes.map(|event| event["offset"].as_i64().unwrap()).collect::<Vec<_>>());
-    // The leader's absence, audit-0 during the restart of broker 2, and the outage at the end.
+    // The time without a leader, audit-0 during the restart of broker 2, and the outage at the end.
     let labels = captures(r#"<text class="label[^>]*>([^<]*)"#, &page);
     for length in ["23s", "6m 12s", "≥ 48m"] {
         assert!(labels.iter().any(|label| label == length) && section(&page, 2).contains(length), "{labels:?}");

@@ -53,7 +53,7 @@ fn to_json(field: &Field) -> Value {
     }
 }
 
-/// The rows of a table's only file, as JSON would have them.
+/// The rows of a table's only file, converted to JSON.
 fn rows(out: &TempDir, table: &str) -> Vec<Value> {
     let [path] = &walk(&out.path().join(table.replace('-', "_")))[..] else { panic!("{table} is not one file") };
     if path.ends_with("data.jsonl") {
@@ -89,7 +89,7 @@ fn fill(template: &str, row: &Value) -> String {
     cells.iter().fold(template.to_owned(), |filled, (name, value)| filled.replace(&format!("<{name}>"), &text(value)))
 }
 
-/// The files of Kafka's tree, from the exported rows alone.
+/// Rebuilds the files of Kafka's tree from the exported rows alone.
 fn tree_from_rows(out: &TempDir) -> BTreeMap<String, String> {
     let mut tree = BTreeMap::new();
     let mut add = |row: &Value, path: &str, content: &str| {
@@ -280,7 +280,7 @@ fn clusters_table_flags_damaged_and_incomplete_states() {
 #[test]
 fn clusters_are_never_mixed_up() {
     let out = tempdir().unwrap();
-    // Without meta.properties; and two clusters with one id.
+    // Refused: a log without meta.properties, and two clusters with the same id.
     assert_eq!(run(&samples().join("transactions"), out.path(), &[]).status, 2);
     let same_id = samples().join("kafka-3.9.2-static");
     assert_eq!(run(&samples().join("kafka-3.3.2-static"), out.path(), &[arg(&same_id)]).status, 2);
@@ -295,7 +295,7 @@ fn nothing_is_replaced_without_force() {
     let (all, content) = (walk(out.path()), fs::read(&file).unwrap());
     fs::write(&file, "mine").unwrap();
     assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c"]).status, 2);
-    // Also if the export is incomplete.
+    // An incomplete export is not replaced either.
     fs::remove_dir_all(out.path().join("clusters")).unwrap();
     let refused = run(&demo(), out.path(), &["--cluster-id", "c"]);
     assert!(refused.status == 2 && refused.err.contains("not finished"), "{}", refused.err);

@@ -16,8 +16,8 @@ use std::path::Path;
 use std::sync::Arc;
 use tempfile::TempDir;
 
-/// A log that is written batch by batch. It begins with brokers 1 to 3 up, `t-0` on all of them and `t-1` on broker 3
-/// alone, in offsets 0 to 6.
+/// Builds a log batch by batch. Offsets 0 to 6 set up unfenced brokers 1 to 3, `t-0` on all of them, and `t-1` on
+/// broker 3 alone.
 struct LogScript {
     log: LogBuilder,
 }
@@ -30,7 +30,7 @@ impl LogScript {
         Self { log: LogBuilder::default() }.batch_at(0, &start)
     }
 
-    /// Appends a batch so many seconds into the log.
+    /// Appends a batch with a timestamp `seconds` after the start of the log.
     fn batch_at(mut self, seconds: i64, records: &[RecordBuilder]) -> Self {
         self.log.append(Timestamp(1_767_225_600_000 + seconds * 1000), records);
         self
@@ -83,7 +83,7 @@ fn read(path: &Path) -> ClusterHistory {
     ClusterHistory::replay(&open(path), &HistoryOptions::default(), &()).unwrap()
 }
 
-/// `event object` of each line after the start of a [`LogScript`].
+/// Formats each event after the setup records of a [`LogScript`] as `event object`.
 fn lines(script: LogScript) -> Vec<String> {
     let history = read(script.write().path());
     let events = history.events.iter().filter(|event| event.start.offset.0 > 6);
@@ -125,7 +125,7 @@ fn real_shutdown_has_events_and_effects() {
 
 #[test]
 fn effects_within_one_second_go_to_right_broker() {
-    // Kafka writes the effects first, and large ones in batches of their own.
+    // Kafka writes the partition changes before the fencing record, and large sets of them in separate batches.
     let script = LogScript::new()
         .batch_at(10, &[leader(0, 2), flag(1, "Fenced", 1)])
         .batch_at(10, &[leader(1, -1)])
@@ -188,7 +188,7 @@ fn node_events_keep_order_within_one_second() {
     assert_eq!(last, ["controller-decommissioned", "controller-returned", "controller-decommissioned"]);
 }
 
-/// A broker that leads nothing stops with a single record, like one that crashes.
+/// A broker that leads no partition stops with a single record, like one that crashes.
 #[test]
 fn clean_shutdown_file_distinguishes_stop_from_crash() {
     let case = crate::support::project().join("tests/cases/brokers/unfinished-shutdown/clean-without-topics");
@@ -205,8 +205,8 @@ fn controller_lifecycle_has_every_event() {
         .elect(200, 7, &[7])
         .batch_at(300, &[controller(8, 0, true), controller(8, 0, true), controller(8, 0, false), unregister(8)])
         .batch_at(400, &[unregister(8), controller(8, 0, true)]);
-    let mut life = lines(script);
-    life.retain(|line| line.ends_with(":8"));
+    let mut events = lines(script);
+    events.retain(|line| line.ends_with(":8"));
     let expected = [
         "controller-registered",
         "voter-added",
@@ -217,7 +217,7 @@ fn controller_lifecycle_has_every_event() {
         "controller-unregistered-unknown",
         "controller-decommissioned",
     ];
-    assert_eq!(Vec::from_iter(life.iter().map(|line| line.split(' ').next().unwrap())), expected);
+    assert_eq!(Vec::from_iter(events.iter().map(|line| line.split(' ').next().unwrap())), expected);
 }
 
 #[test]
@@ -239,7 +239,7 @@ fn restart_shows_changed_static_configs() {
             [9, "static-config:1/ssl.key.password", "[redacted]", "[redacted]"],
         ])
     );
-    // In the demo the brokers begin to report at 11:05, which is neither a restart nor a change.
+    // In the demo the brokers start reporting static configs at 11:05, which is neither a restart nor a change.
     let demo = samples().join("demo/controller-3001");
     assert_eq!(rows(&demo, &["--to", "12:00", "--only", "brokers"], &["event"]), json!([]));
 }
@@ -253,14 +253,14 @@ fn selection_keeps_causes_of_selected_objects() {
         .batch_at(30, &[record("RemoveTopicRecord", 0).set("TopicId", U)])
         .write();
     let select = |args: &[&str]| rows(script.path(), &[&["--from", "7"], args].concat(), &["event", "offline"]);
-    let of_u = json!([
+    let topic_u_events = json!([
         ["topic-created", 0],
         ["config-added", 0],
         ["broker-down", 1],
         ["topic-deleted", 0],
         ["config-removed", 0]
     ]);
-    assert_eq!(select(&["--only", "topic:u"]), of_u);
+    assert_eq!(select(&["--only", "topic:u"]), topic_u_events);
     assert_eq!(select(&["--only", "broker:3"]), json!([["broker-down", 1]]));
     assert_eq!(select(&["--ignore", "topic:u"]), json!([["broker-down", 1], ["broker-down", 0]]));
     assert_eq!(kraftlens(["history", arg(script.path()), "--only", "topic:v"]).status, 2);
@@ -343,9 +343,10 @@ fn ongoing_intervals_match_final_state() {
             "{seed}"
         );
         for (id, broker) in image.cluster().brokers() {
-            let own = open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: its, .. } if its == *id));
+            let broker_intervals =
+                open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: broker_id, .. } if broker_id == *id));
             let is_up = !broker.fenced && !broker.in_controlled_shutdown;
-            assert_eq!(Vec::from_iter(own.map(|one| one.kind_name() == "broker-up")), [is_up], "{seed}");
+            assert_eq!(Vec::from_iter(broker_intervals.map(|one| one.kind_name() == "broker-up")), [is_up], "{seed}");
             checked += 1;
         }
         assert!(history.intervals.iter().all(|one| one.start.offset <= one.end.offset), "{seed}");
@@ -367,17 +368,17 @@ pub(crate) fn copy_of_retained_log(keep: impl Fn(&str) -> bool) -> TempDir {
 
 #[test]
 fn deleted_files_are_used_where_they_connect() {
-    let begins = |copy: &TempDir| read(copy.path()).replayed_range.unwrap().0.offset.0;
+    let start_offset = |copy: &TempDir| read(copy.path()).replayed_range.unwrap().0.offset.0;
     let all = copy_of_retained_log(|_| true);
-    assert_eq!(begins(&all), 0);
-    assert_eq!(begins(&copy_of_retained_log(|name| !name.contains("2478.log"))), 3531);
-    assert_eq!(begins(&copy_of_retained_log(|name| !name.ends_with(".log.deleted"))), 4835);
+    assert_eq!(start_offset(&all), 0);
+    assert_eq!(start_offset(&copy_of_retained_log(|name| !name.contains("2478.log"))), 3531);
+    assert_eq!(start_offset(&copy_of_retained_log(|name| !name.ends_with(".log.deleted"))), 4835);
     let none = copy_of_retained_log(|name| !name.ends_with(".deleted"));
-    assert_eq!(begins(&none), 6489);
+    assert_eq!(start_offset(&none), 6489);
     assert!(kraftlens(["history", arg(all.path())]).err.contains("*.deleted"));
     assert!(!kraftlens(["history", arg(none.path())]).err.contains("*.deleted"));
 
-    // The state at an offset is that of the snapshot which Kafka took there.
+    // The state at an offset equals the snapshot that Kafka took there.
     let snapshot = all.path().join("00000000000000002278-0000000001.checkpoint.deleted");
     let ran = kraftlens(["diff", arg(&snapshot), arg(all.path()), "--to", "2277"]);
     assert_eq!(ran.status, 0, "{}{}", ran.out, ran.err);
@@ -385,7 +386,7 @@ fn deleted_files_are_used_where_they_connect() {
     assert!(Log::open(all.path(), &at(7000)).unwrap().deleted_files_note().is_none());
     assert!(Log::open(none.path(), &at(2277)).is_err());
 
-    // Broker 3 was down before the live files begin, which does not hide the shutdown of the others.
+    // Broker 3 went down before the live files begin. That must not hide the later shutdown of the other brokers.
     let healthy = |copy: &TempDir| kraftlens::internal::history::find_last_healthy(&open(copy.path()), &()).unwrap().0;
     assert!(healthy(&all) < 6489 && healthy(&none) > 6489);
 
@@ -393,11 +394,11 @@ fn deleted_files_are_used_where_they_connect() {
     let mut bytes = std::fs::read(&damaged).unwrap();
     bytes[50_000] ^= 1;
     std::fs::write(damaged, bytes).unwrap();
-    assert_eq!(begins(&all), 2928);
+    assert_eq!(start_offset(&all), 2928);
     assert!(open(all.path()).defects().stored().is_empty());
 }
 
-/// Each process of broker 2 registers three times. The first one is the broker's registration, not a start.
+/// Each process of broker 2 registers three times. The first process counts as the registration, not as a start.
 #[test]
 fn repeated_registrations_of_one_process_are_one_start() {
     for (name, starts) in [("two-starts", 1), ("six-starts", 5)] {

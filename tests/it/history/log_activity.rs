@@ -1,4 +1,4 @@
-//! Growth: the cases on idle and flapping clusters, and logs whose pace is known because it was made.
+//! Log growth: the idle and flapping cases, and synthetic logs with a known write rate.
 
 use crate::support::builder::LogBuilder;
 use crate::support::{project, samples};
@@ -23,7 +23,7 @@ fn idle_cluster_growth_per_day() {
     let idle = growth.no_op_tally();
     assert_eq!((idle.records, idle.bytes), (600, 600 * 72));
     assert_eq!(growth.bytes(), 43_487);
-    // What a day of it takes: 172,800 NoOp records of 72 bytes.
+    // One day is 172,800 NoOp records of 72 bytes.
     let day = growth.bytes_per_day().unwrap() as f64;
     assert!((day / 12_441_600.0 - 1.0).abs() < 0.05, "{day}");
     assert_eq!(growth.flapping_nodes().count() + growth.controller_gaps.len(), 0);
@@ -44,17 +44,17 @@ fn flapping_broker_lists_its_processes() {
         .iter()
         .map(|p| (p.incarnation.to_string(), p.host.clone().unwrap(), p.registration_count))
         .collect();
-    let is = |id: &str, host: &str, times| (id.to_owned(), host.to_owned(), times);
-    let wanted = [
-        is("MibSLyPhS_CR6QT1OnBhCw", "broker-1a.example", 101),
-        is("x59tPH_XQ8OXgnOAGK6wkQ", "broker-1b.example", 100),
+    let process = |id: &str, host: &str, times| (id.to_owned(), host.to_owned(), times);
+    let expected = [
+        process("MibSLyPhS_CR6QT1OnBhCw", "broker-1a.example", 101),
+        process("x59tPH_XQ8OXgnOAGK6wkQ", "broker-1b.example", 100),
     ];
-    assert_eq!(processes, wanted);
+    assert_eq!(processes, expected);
 }
 
 const START: i64 = 1_767_225_600_000;
 
-/// A log with one record a batch, each at so many seconds after the start.
+/// The activity of a log with one record per batch, each at the given number of seconds after `START`.
 fn activity_of_records(records: &[(i64, RecordBuilder)]) -> LogActivity {
     let dir = tempfile::tempdir().unwrap();
     LogBuilder::from_timed(records.iter().map(|(seconds, record)| (Timestamp(START + seconds * 1000), record)))
@@ -89,7 +89,7 @@ fn silence_does_not_lower_growth_rate() {
     assert_eq!((silence.from, silence.to), (time(599), time(50_000)));
     let day = growth.bytes_per_day().unwrap() as f64;
     assert!((day / (86_400.0 * 72.0) - 1.0).abs() < 0.01, "{day}");
-    // One that is told to write every five minutes is not silent between them.
+    // A controller that is configured to write every five minutes has no gaps between those writes.
     let slow: Vec<_> = (0..50).map(|n| (n * 300, idle())).collect();
     assert_eq!(activity_of_records(&slow).controller_gaps, []);
 }
@@ -107,11 +107,11 @@ fn occasional_restarts_are_not_flapping() {
     assert_eq!(flapping(&each_day), None);
     let each_minute: Vec<_> = (0..20).map(|n| (i64::from(n) * 60, n)).collect();
     assert_eq!(flapping(&each_minute), Some((19, 0)));
-    // Two machines of one id, each restarted once in a while.
+    // Two machines with the same broker id, each restarted occasionally.
     assert_eq!(flapping(&[(0, 1), (40_000, 2), (80_000, 1)]), Some((2, 1)));
 }
 
-/// Whatever a log holds: the parts are those of the whole, and the bytes those of its files.
+/// For any log, the buckets add up to the totals, and the total bytes equal the size of the segment files.
 #[test]
 fn buckets_and_types_add_up_to_log_size() {
     for sample in ["kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/broker-1", "every-record", "codecs/gzip"]

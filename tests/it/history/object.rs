@@ -1,4 +1,4 @@
-//! `history`: facts read from the samples by `records`, and from Kafka's own dump of them.
+//! The history of one object. Expected values come from `records` and from Kafka's own dump of the samples.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{builder, has_facts, samples};
@@ -17,8 +17,8 @@ fn events_of(path: &Path, args: &[&str]) -> Vec<Value> {
 
 /// `offset event object field=before>after ...` of each event that is about the object.
 fn event_lines(events: &[Value]) -> Vec<String> {
-    let of_object = events.iter().filter(|e| e.get("object").is_some());
-    of_object
+    let object_events = events.iter().filter(|e| e.get("object").is_some());
+    object_events
         .map(|e| {
             let mut line = format!("{} {}", e["offset"], e["event"].as_str().unwrap());
             line.push_str(&format!(" {}", e["object"].as_str().unwrap()));
@@ -70,7 +70,7 @@ fn topic_is_followed_across_deletion() {
         ]
     );
     assert!(all.contains(&"48 created config:TOPIC:doomed/retention.bytes value=>\"1048576\"".into()));
-    // What went with the topic is told when it is asked for.
+    // Configs and partitions that were deleted with the topic are reported only when they are selected.
     let is_removed = |object: &str, with: &str| {
         let all = event_lines(&events_of(&dynamic(), &[object]));
         all.iter().any(|line| line.starts_with(&format!("104 removed {with}")))
@@ -78,7 +78,7 @@ fn topic_is_followed_across_deletion() {
     assert!(!is_removed("topic:doomed", "config:") && !is_removed("topic:doomed", "partition:"));
     assert!(is_removed("config:TOPIC:doomed", "config:TOPIC:doomed/retention.bytes value=\"1048576\">"));
     assert!(is_removed("/image/topics/byName/doomed/1", "partition:doomed-1"));
-    // By id it is the one topic alone.
+    // Selecting by id excludes the recreated topic.
     let by_id = event_lines(&events_of(&dynamic(), &["h0c3gPOFT_u_beeZgf7pJw"]));
     assert!(by_id.last().unwrap().starts_with("104 removed topic:"), "{by_id:?}");
 }
@@ -117,7 +117,7 @@ fn snapshot_objects_have_no_time() {
     assert_eq!(events[0]["originLeader"], Value::Null);
 }
 
-/// The log begins at 4635 and the oldest snapshot ends at 6489: what lies between is told as well.
+/// The log starts at 4635 and the oldest snapshot ends at 6489. The records in between are reported too.
 #[test]
 fn records_before_snapshot_are_reported() {
     let copy = crate::history::cluster::copy_of_retained_log(|name| !name.ends_with(".deleted"));
@@ -209,7 +209,7 @@ fn changed_secrets_are_masked_but_reported() {
     assert!(ran.out.contains("[redacted] (changed)"), "{}", ran.out);
 }
 
-/// A state that lacks records says so before anything else.
+/// If the state is missing records, the first line of the output is a warning.
 #[test]
 fn incomplete_history_warns_first() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! What records do to the state of a cluster, at the end of a log and at earlier moments.
+//! How records change the cluster state, at the end of a log and at earlier offsets or times.
 
 #[cfg(feature = "cli")]
 pub(crate) mod next_release;

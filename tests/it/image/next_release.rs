@@ -1,4 +1,4 @@
-//! The release in the making: what its records do, by kafka-4.5's own description of them.
+//! Records of the unreleased Kafka 4.5, applied as kafka-4.5 itself describes them.
 
 use crate::cli::write_raw_segment;
 use crate::support::builder::{T, acl, config, feature, partition, partition_change, topic};
@@ -25,7 +25,7 @@ fn hex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(|index| u8::from_str_radix(&text[index..index + 2], 16).unwrap()).collect()
 }
 
-/// Kafka's tree, the lines that hold a word.
+/// The lines of the Kafka-format tree that contain `word`.
 fn lines(state: &State, word: &str) -> Vec<String> {
     let mut found = Vec::new();
     Tree::new(state, Secrets::Masked)
@@ -42,7 +42,7 @@ fn leader(state: &State, topic: Uuid) -> (i32, i32, i32) {
     (partition.leader().0, partition.leader_epoch().0, partition.partition_epoch().0)
 }
 
-// Record values that were put together by hand, field by field.
+// Record values encoded by hand, field by field.
 const EPOCH_150: &str = "010503000000000000000000000000000000000000000101090400000096";
 const INTO_MIRROR: &str = "011e000261026d0300";
 const OUT_OF_MIRROR: &str = "011e00026100ff00";
@@ -61,12 +61,12 @@ fn records_of_4_5_are_applied() {
     assert!(lines(&mirrored, "mirrorName").iter().all(|line| line.contains(r#""text":"m\n""#)));
     assert!(lines(&mirrored, "mirrorDesiredState").iter().all(|line| line.contains(r#""text":"MIRRORING\n""#)));
 
-    // The controller repeats the record, and null takes the topic out.
+    // The controller may repeat the record. A null mirror name removes the topic from the mirror.
     values.push(hex(INTO_MIRROR));
     values.push(hex(OUT_OF_MIRROR));
-    let alone = state(&values);
-    assert_eq!(lines(&alone, "irror"), [""; 0]);
-    let found: Vec<_> = alone.defects().stored().iter().map(|problem| (problem.code, problem.severity)).collect();
+    let unmirrored = state(&values);
+    assert_eq!(lines(&unmirrored, "irror"), [""; 0]);
+    let found: Vec<_> = unmirrored.defects().stored().iter().map(|problem| (problem.code, problem.severity)).collect();
     assert_eq!(found, [(Code::DraftVersion, Severity::Info)]);
 }
 
@@ -92,7 +92,7 @@ fn mirror_requires_topic_and_is_removed_with_it() {
         topic("t", Uuid([9; 16])),
     ];
     assert_eq!(lines(&state(&bytes(&again)), "irror"), [""; 0]);
-    // A level below has no record for it: Kafka writes no such image.
+    // The previous metadata.version has no mirror record, so Kafka could not write this image.
     let low = [feature("metadata.version", 34), topic("t", T), mirror(Some("m"), 3)];
     assert!(codes(&low).contains(&Code::UnrepresentableState));
 }
@@ -114,7 +114,7 @@ fn leader_epochs_increment_until_records_carry_them() {
         (new().set("LeaderEpoch", 100), (1, 100, 4)),
         (new().set("Leader", -1).set("LeaderEpoch", 101), (-1, 101, 5)),
         (new().set("Isr", vec![1i32]), (-1, 101, 6)),
-        // An older log may stand behind a newer one.
+        // An older record version may follow a newer one. It increments the epoch again.
         (partition_change(0).set("Leader", 2), (2, 102, 7)),
     ] {
         records.push(record);
@@ -125,14 +125,14 @@ fn leader_epochs_increment_until_records_carry_them() {
 
 #[test]
 fn mirrors_have_configs_and_acls_and_keep_their_secrets() {
-    let guarded = acl(T, ("m", 3), ("User:a", "*"), 3, 3).set("ResourceType", 8i8);
+    let mirror_acl = acl(T, ("m", 3), ("User:a", "*"), 3, 3).set("ResourceType", 8i8);
     let records = [
         feature("metadata.version", 35),
         feature("mirror.version", 1),
         config(64, "m", "bootstrap.servers", Some("source:9092")),
         config(64, "m", "sasl.jaas.config", Some("hunter2")),
         config(64, "m", "no.such.key", Some("hunter2")),
-        guarded,
+        mirror_acl,
     ];
     let state = state(&bytes(&records));
     let configs = lines(&state, "/configs/CLUSTER_MIRROR:m/");

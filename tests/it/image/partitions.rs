@@ -1,4 +1,4 @@
-//! What an image keeps so that it can answer fast for millions of partitions is what their records say.
+//! The summaries that an image caches to answer quickly for millions of partitions must match the records.
 
 use crate::support::builder::{T, partition, partition_change, state, topic};
 use crate::support::random_history::History;
@@ -15,7 +15,7 @@ const LISTS: [BrokerList; 6] = [
     BrokerList::LastKnownElr,
 ];
 
-/// Asks for more ids than there are, also for those that share their bits.
+/// Checks the summaries. Also queries broker ids that do not exist, including ids that share a bit in the filter.
 fn check(image: &Image) {
     let mut counts = PartitionCounts::default();
     let mut names = Vec::new();
@@ -34,8 +34,8 @@ fn check(image: &Image) {
             }
             counts.total += 1;
             counts.offline += usize::from(partition.leader().0 == -1);
-            let settled = view.replicas.len().saturating_sub(view.adding.len());
-            counts.under_replicated += usize::from(view.isr.len() < settled);
+            let target_count = view.replicas.len().saturating_sub(view.adding.len());
+            counts.under_replicated += usize::from(view.isr.len() < target_count);
             counts.reassigning += usize::from(view.adding.len() + view.removing.len() > 0);
         }
     }
@@ -46,7 +46,7 @@ fn check(image: &Image) {
     assert_eq!(ordered.collect::<Vec<(Vec<u16>, Uuid)>>(), names);
 }
 
-/// Images of one timeline share what they keep.
+/// The images of one timeline share their cached summaries.
 #[test]
 fn partition_summaries_match_records_in_random_histories() {
     let dir = tempfile::tempdir().unwrap();
@@ -57,8 +57,8 @@ fn partition_summaries_match_records_in_random_histories() {
         check(end.state.image());
         for step in 0..12 {
             let offset = (step * 37) % (end.offset.0 + 1);
-            let stop = timeline.state_at(Offset(offset), StepSize::Record, &());
-            check(stop.unwrap().unwrap().state.image());
+            let point = timeline.state_at(Offset(offset), StepSize::Record, &());
+            check(point.unwrap().unwrap().state.image());
         }
     }
 }
@@ -67,7 +67,7 @@ fn partition_summaries_match_records_in_random_histories() {
 fn partition_summaries_match_records_for_invalid_lists() {
     let lists = [
         vec![1, 2, 3],
-        // Far apart, and so that a few bits are the same.
+        // Ids that are far apart and partly share filter bits.
         vec![1, 25, 49],
         vec![-1, 15, 24],
         vec![0, 0, 0],
@@ -85,7 +85,7 @@ fn partition_summaries_match_records_for_invalid_lists() {
             records.push(with_list(name).set("Directories", Vec::<Uuid>::new()));
             check(state(&records).image());
         }
-        // A partition that begins with others in sync than its replicas.
+        // A partition that is created with an ISR that differs from its replicas.
         records.push(partition(T, 2, &[5, 6]).set("Isr", isr.clone()));
         check(state(&records).image());
     }

@@ -1,5 +1,5 @@
-//! The random histories themselves: repeatable, and sound as kraftlens sees them. What Kafka makes of them
-//! is compared by the target `oracle`.
+//! The random histories are reproducible, and kraftlens finds no problems in them. The `oracle` test target compares
+//! them with Kafka.
 
 use crate::support;
 use crate::support::random_history::{History, LEVELS};
@@ -32,17 +32,18 @@ fn valid_histories_have_no_problems_to_act_on() {
             state.defects().stored().iter().filter(|problem| problem.severity > Severity::Info).collect();
         assert!(wrong.is_empty(), "seed {seed}: {wrong:#?}");
         let end = *history.ends.last().unwrap();
-        // Of a batch in which a transaction begins, what stands before it is published too.
+        // The offset may be higher: records that precede a transaction's start in the same batch are published too.
         assert!(state.image().provenance().offset.0 + 1 >= end, "seed {seed}");
     }
 }
 
-/// The changes of an object, told by a pass whose image has all partitions, or only those asked for.
-fn history_lines(log: &Arc<Log>, query: &Selector, alone: bool) -> (Vec<String>, usize) {
+/// The events of the selected objects, and the number of partitions in the final image. With `selected_only`, the
+/// replay skips the other partitions.
+fn history_lines(log: &Arc<Log>, query: &Selector, selected_only: bool) -> (Vec<String>, usize) {
     let mut lines = Vec::new();
     let sink = |event: &ObjectEvent<'_>| lines.push(format!("{event:?}"));
     let events = Events::new(log, query.clone(), HistoryBounds::default(), sink);
-    let events = if alone { events.skip_unselected_partitions() } else { events };
+    let events = if selected_only { events.skip_unselected_partitions() } else { events };
     let (state, _) = events.read(log, &()).unwrap();
     (lines, state.image().topics().partition_count())
 }
@@ -50,14 +51,14 @@ fn history_lines(log: &Arc<Log>, query: &Selector, alone: bool) -> (Vec<String>,
 #[test]
 fn filtered_history_matches_full_history() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut of_partitions, mut fewer) = (0, 0);
+    let (mut partition_events, mut skipped_partitions) = (0, 0);
     for seed in 0..27 {
         let path = dir.path().join(seed.to_string());
         History::new(seed).write(&path);
         let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
         let state = State::read(log.clone());
         let topics = state.image().topics().iter().take(4);
-        let asked = topics.flat_map(|topic| {
+        let selectors = topics.flat_map(|topic| {
             let (name, id) = (topic.name().to_string(), topic.id().to_string());
             [
                 Selector::Partition(name.clone().into(), 0),
@@ -65,19 +66,19 @@ fn filtered_history_matches_full_history() {
                 Selector::Named(Kind::Topic, name.into()),
             ]
         });
-        for query in asked.chain([Selector::Kind(Kind::Broker), Selector::All]) {
+        for query in selectors.chain([Selector::Kind(Kind::Broker), Selector::All]) {
             let (full, all) = history_lines(&log, &query, false);
-            let (alone, retained) = history_lines(&log, &query, true);
-            assert_eq!(alone, full, "seed {seed}: {query:?}");
-            let partitions = alone.iter().filter(|event| event.contains("Partition"));
-            of_partitions += partitions.count();
-            fewer += all - retained;
+            let (filtered, retained) = history_lines(&log, &query, true);
+            assert_eq!(filtered, full, "seed {seed}: {query:?}");
+            let partitions = filtered.iter().filter(|event| event.contains("Partition"));
+            partition_events += partitions.count();
+            skipped_partitions += all - retained;
         }
     }
-    assert!(of_partitions > 100 && fewer > 100, "{of_partitions} {fewer}");
+    assert!(partition_events > 100 && skipped_partitions > 100, "{partition_events} {skipped_partitions}");
 }
 
-/// Whoever listens has the records of partitions applied one by one, as `Image::apply` does it.
+/// With an observer, partition records are applied one by one, as in `Image::apply`. Bulk replay must match that.
 #[test]
 fn bulk_replay_matches_record_by_record_replay() {
     let dump = |state: &State| {
@@ -91,7 +92,7 @@ fn bulk_replay_matches_record_by_record_replay() {
         let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
         let state = State::read(Arc::clone(&log));
         assert_eq!(dump(&state), dump(&State::read_with_changes(log, &mut |_, _| {})), "{}", path.display());
-        // What a partition keeps about its lists is what its records say.
+        // A partition's cached summary of its lists matches its records.
         for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
             let (records, view) = (state.image().records(), state.image().partition_view(partition));
             assert_eq!(partition.has_preferred_leader(), view.replicas.first().unwrap_or(-1) == partition.leader().0);

@@ -1,4 +1,4 @@
-//! State at a moment: `LogOptions::at` against copies of the log that end there.
+//! The state at an offset or time: `LogOptions::at` compared with copies of the log that are truncated there.
 
 use crate::support::samples;
 use kraftlens::internal::base::error::ErrorKind;
@@ -29,9 +29,8 @@ fn lines(log: Log) -> BTreeSet<String> {
     lines
 }
 
-/// The directory has snapshots at 80 and 158, so later moments start from another base than earlier ones;
-/// the copies have none and are replayed from 0. Kafka's own trees at 79, 186 and 235 were
-/// compared by hand as well.
+/// The directory has snapshots at 80 and 158, so the base snapshot depends on the offset. The copies have no snapshot
+/// and are replayed from 0. Kafka's own trees at 79, 186 and 235 were also compared by hand.
 #[test]
 fn state_at_batch_end_matches_truncated_log() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
@@ -43,16 +42,16 @@ fn state_at_batch_end_matches_truncated_log() {
     for batch in full.batches() {
         let end = batch.position().0 as usize + batch.bytes().len();
         std::fs::write(copy.path().join(segment), &bytes[..end]).unwrap();
-        let ended = lines(open(copy.path(), None).unwrap());
+        let expected = lines(open(copy.path(), None).unwrap());
         let last = batch.header.last_offset();
         let actual = lines(open(&dir, Some(Moment::Offset(last))).unwrap());
-        assert_eq!(actual, ended, "at offset {last}");
+        assert_eq!(actual, expected, "at offset {last}");
         seen += 1;
     }
     assert_eq!(seen, 79, "batches of the sample");
 }
 
-/// What a snapshot stands for and what the log before it leads to are one state.
+/// Loading a snapshot gives the same state as replaying the log that it covers.
 #[test]
 fn earliest_snapshot_gives_same_state() {
     for sample in [
@@ -71,7 +70,7 @@ fn earliest_snapshot_gives_same_state() {
     }
 }
 
-/// The change stream of a whole log has every control record and every change in it.
+/// The change stream reports every leader change, voters and kraft.version control record in the log.
 #[test]
 fn changes_include_control_records() {
     let options = LogOptions { base: BaseSnapshot::Earliest, ..LogOptions::default() };
@@ -93,24 +92,24 @@ fn changes_include_control_records() {
     assert_eq!(levels, control(5));
 }
 
-/// What is said to be in reach is told whole, and its neighbours are not.
+/// Offsets that are listed as available give a complete state, and the offsets next to them do not.
 #[test]
 fn available_offsets_can_be_opened() {
-    let runs = |path: &Path| {
-        let reach = open(path, None).unwrap().available_offsets();
-        reach.iter().map(|r| (r.first.0, r.last.0)).collect::<Vec<_>>()
+    let ranges = |path: &Path| {
+        let available = open(path, None).unwrap().available_offsets();
+        available.iter().map(|r| (r.first.0, r.last.0)).collect::<Vec<_>>()
     };
     let full = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
-    assert_eq!(runs(&full), [(0, 235)]);
+    assert_eq!(ranges(&full), [(0, 235)]);
     // The log begins at 4635, and the oldest snapshot that is left ends at 6489.
     let live_files = crate::history::cluster::copy_of_retained_log(|name| !name.ends_with(".deleted"));
     let later = live_files.path().to_owned();
-    assert_eq!(runs(&later), [(6488, 9016)]);
-    let ask = |path: &Path, offset| open(path, Some(Moment::Offset(Offset(offset))));
-    // Before that only a part of the state can be told, and it is said so.
-    let worst = |offset| ask(&later, offset).unwrap().defects().max_severity();
+    assert_eq!(ranges(&later), [(6488, 9016)]);
+    let open_at = |path: &Path, offset| open(path, Some(Moment::Offset(Offset(offset))));
+    // An earlier offset gives only a partial state, which is reported as an error.
+    let worst = |offset| open_at(&later, offset).unwrap().defects().max_severity();
     assert_eq!((worst(6488), worst(6487)), (None, Some(Severity::Error)));
-    // Without its first segment, what the later one cannot continue is a point by itself.
+    // Without the first segment no log continues the oldest snapshot, so only its last offset is available.
     let copy = tempfile::tempdir().unwrap();
     for name in [
         "00000000000000006489-0000000001.checkpoint",
@@ -120,12 +119,12 @@ fn available_offsets_can_be_opened() {
     ] {
         std::fs::copy(later.join(name), copy.path().join(name)).unwrap();
     }
-    assert_eq!(runs(copy.path()), [(6488, 6488), (7784, 9016)]);
-    // One that is not finished is no point.
-    let cut = copy.path().join("00000000000000006489-0000000001.checkpoint");
-    let bytes = std::fs::read(&cut).unwrap();
-    std::fs::write(&cut, &bytes[..bytes.len() - 1]).unwrap();
-    assert_eq!(runs(copy.path()), [(7784, 9016)]);
+    assert_eq!(ranges(copy.path()), [(6488, 6488), (7784, 9016)]);
+    // A truncated snapshot makes no offset available.
+    let truncated = copy.path().join("00000000000000006489-0000000001.checkpoint");
+    let bytes = std::fs::read(&truncated).unwrap();
+    std::fs::write(&truncated, &bytes[..bytes.len() - 1]).unwrap();
+    assert_eq!(ranges(copy.path()), [(7784, 9016)]);
     let times: Vec<_> = open(&later, None).unwrap().available_offsets();
     assert!(times[0].first_time.is_some() && times[0].first_time < times[0].last_time);
 }
@@ -137,14 +136,14 @@ fn time_resolves_to_last_offset_not_after_it() {
         let log = open(&dir, Some(Moment::Time(Timestamp(time))));
         log.map(|log| log.cutoff_offset().unwrap())
     };
-    // From Kafka's reading of the segment: the batch of offset 12 was appended at 1796018686613, that of
-    // 13 to 15 at 1796018686650.
+    // As Kafka reads the segment, the batch at offset 12 was appended at 1796018686613, and the batch of 13 to 15 at
+    // 1796018686650.
     let golden = crate::support::goldens()
         .join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log.records.jsonl");
     let golden = std::fs::read_to_string(golden).unwrap();
     for (offset, last, time) in [(12, 12, 1_796_018_686_613i64), (13, 15, 1_796_018_686_650)] {
         let line = format!(r#"{{"batch":{offset},"lastOffset":{last},"epoch":1,"timestamp":{time},"#);
-        assert!(golden.contains(&line), "the golden says otherwise: {line}");
+        assert!(golden.contains(&line), "the golden does not contain {line}");
     }
     assert_eq!(until(1_796_018_686_613).unwrap(), Offset(12));
     assert_eq!(until(1_796_018_686_649).unwrap(), Offset(12));
@@ -166,8 +165,8 @@ fn lone_snapshot_is_available_only_from_its_end() {
     }
 }
 
-/// Offset 185 is in the batch before the removal of voter 3003 at 186; inside the bootstrap transaction
-/// (offsets 3 to 11) nothing of it applies.
+/// Offset 185 is in the batch before the removal of voter 3003 at 186. At an offset inside the bootstrap transaction
+/// (offsets 3 to 11), none of its records is applied.
 #[test]
 fn moments_inside_transactions_and_before_voter_changes() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
@@ -181,21 +180,21 @@ fn moments_inside_transactions_and_before_voter_changes() {
     assert_eq!(state_at(11).image().features().level("metadata.version"), 33);
 }
 
-/// A log that was opened for a moment is looked at as of another: what is said of its snapshots follows.
+/// When the cutoff of an open log changes, the reason for ignoring a snapshot changes with it.
 #[test]
 fn snapshot_is_ignored_only_for_earlier_moments() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let log = open(&dir, Some(Moment::Offset(Offset(102)))).unwrap();
-    let why = |log: &Log| {
+    let ignore_reason = |log: &Log| {
         let files = log.ignored_files().iter();
-        let mut of_158 = files.filter(|file| file.path.to_string_lossy().contains("158-"));
-        of_158.next().map(|file| file.reason.clone())
+        let mut snapshot_158 = files.filter(|file| file.path.to_string_lossy().contains("158-"));
+        snapshot_158.next().map(|file| file.reason.clone())
     };
     let later = Some("later than the requested time or offset".to_owned());
-    assert_eq!(why(&log), later);
-    assert_eq!(why(&log.with_cutoff(Some(Offset(156)))), later);
-    let led_to = Some("an older one and the log give the same state".to_owned());
-    assert_eq!(why(&log.with_cutoff(Some(Offset(157)))), led_to);
-    assert_eq!(why(&log.with_cutoff(None)), led_to);
-    assert_eq!(why(&log.with_cutoff(None).with_cutoff(Some(Offset(10)))), later);
+    assert_eq!(ignore_reason(&log), later);
+    assert_eq!(ignore_reason(&log.with_cutoff(Some(Offset(156)))), later);
+    let redundant = Some("an older one and the log give the same state".to_owned());
+    assert_eq!(ignore_reason(&log.with_cutoff(Some(Offset(157)))), redundant);
+    assert_eq!(ignore_reason(&log.with_cutoff(None)), redundant);
+    assert_eq!(ignore_reason(&log.with_cutoff(None).with_cutoff(Some(Offset(10)))), later);
 }

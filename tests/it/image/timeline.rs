@@ -1,4 +1,4 @@
-//! A timeline: whatever way one takes to a moment, its state is that of `LogOptions::at`.
+//! However a timeline reaches an offset, its state equals the one from `LogOptions::at`.
 
 use crate::support::samples;
 use kraftlens::internal::base::error::Result;
@@ -20,7 +20,7 @@ fn fresh(path: &Path, offset: Offset) -> Result<State> {
     Ok(State::read(Arc::new(Log::open(path, &options)?)))
 }
 
-/// What differs between two states, epochs and provenance too.
+/// The differences between two states, including epochs and provenance.
 fn differences(a: &State, b: &State) -> Vec<String> {
     let selection = Selection { include_volatile: true, ..Selection::default() };
     let mut found = Vec::new();
@@ -33,8 +33,8 @@ fn differences(a: &State, b: &State) -> Vec<String> {
 }
 
 fn visit(timeline: &mut Timeline, offset: i64) -> TimelinePoint {
-    let stop = timeline.state_at(Offset(offset), StepSize::Record, &());
-    stop.unwrap().unwrap()
+    let point = timeline.state_at(Offset(offset), StepSize::Record, &());
+    point.unwrap().unwrap()
 }
 
 #[test]
@@ -48,39 +48,39 @@ fn visits_in_any_order_match_fresh_read() {
         for _ in 0..25 {
             number = number.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             let offset = first + ((number >> 33) as i64) % (last - first + 1);
-            let stop = visit(&mut timeline, offset);
+            let point = visit(&mut timeline, offset);
             let fresh = fresh(&path, Offset(offset)).unwrap();
-            assert_eq!(differences(&fresh, &stop.state), [""; 0], "{sample} at {offset}");
+            assert_eq!(differences(&fresh, &point.state), [""; 0], "{sample} at {offset}");
         }
     }
 }
 
-/// Each stop is a record that says something, and what it did is told.
+/// Stepping forward and backward visits the same records, and together the steps report every change.
 #[test]
 fn record_steps_visit_every_change_in_both_directions() {
     let (mut timeline, end) = open(DYNAMIC);
     let mut current = end.offset;
-    let mut back = vec![current];
+    let mut backward = vec![current];
     while let Some(before) = timeline.step(current, StepSize::Record, false, &()) {
         assert!(before < current);
-        back.push(before);
+        backward.push(before);
         current = before;
     }
-    back.reverse();
-    let mut forth = vec![current];
+    backward.reverse();
+    let mut forward = vec![current];
     while let Some(after) = timeline.step(current, StepSize::Record, true, &()) {
-        forth.push(after);
+        forward.push(after);
         current = after;
     }
-    assert_eq!(back, forth);
+    assert_eq!(backward, forward);
     let (mut changes, mut total) = (0, 0);
     let options = LogOptions { base: kraftlens::internal::log::BaseSnapshot::Earliest, ..LogOptions::default() };
     let log = Arc::new(Log::open(&samples().join(DYNAMIC), &options).unwrap());
     State::read_with_changes(log, &mut |_, change| total += usize::from(!matches!(change, Change::None)));
-    for offset in forth {
-        let stop = visit(&mut timeline, offset.0);
+    for offset in forward {
+        let point = visit(&mut timeline, offset.0);
         let reported =
-            stop.last_step_changes.first_changes.iter().filter(|(_, change)| !matches!(change, Change::None));
+            point.last_step_changes.first_changes.iter().filter(|(_, change)| !matches!(change, Change::None));
         changes += reported.count();
     }
     assert_eq!(changes, total);
@@ -92,11 +92,11 @@ fn batch_step_reports_all_its_records() {
     let mut current = end.offset;
     let mut largest = 0;
     while let Some(before) = timeline.step(current, StepSize::Batch, false, &()) {
-        let stop = timeline.state_at(before, StepSize::Batch, &()).unwrap().unwrap();
-        largest = largest.max(stop.last_step_changes.total);
+        let point = timeline.state_at(before, StepSize::Batch, &()).unwrap().unwrap();
+        largest = largest.max(point.last_step_changes.total);
         current = before;
     }
-    // The topic with its partitions came in one batch.
+    // A topic and its partitions were written in one batch.
     assert!(largest > 5, "{largest}");
 }
 
@@ -122,7 +122,7 @@ fn moments_resolve_like_log_open() {
     assert!(early.to_string().contains("offset 0, 2026-"), "{early}");
 }
 
-/// A log that is followed tells all that changed since the last look, and goes back as any other.
+/// A timeline that follows a log reports all changes since the last poll, and can still step backward.
 #[test]
 fn followed_log_reports_new_changes() {
     let dir = tempfile::tempdir().unwrap();
@@ -133,15 +133,15 @@ fn followed_log_reports_new_changes() {
     std::fs::write(&path, &bytes[..3000]).unwrap();
     let (mut timeline, _) = Timeline::open(dir.path(), LogOptions::default(), &()).unwrap();
     assert!(timeline.poll(&()).unwrap().is_none());
-    let begun = timeline.reopen_following().unwrap();
-    assert!(begun.is_end && timeline.is_following());
+    let initial = timeline.reopen_following().unwrap();
+    assert!(initial.is_end && timeline.is_following());
     assert!(timeline.poll(&()).unwrap().is_none());
-    let (mut current, mut reported) = (begun.offset, 0);
+    let (mut current, mut reported) = (initial.offset, 0);
     for end in [9000, 9001, bytes.len()] {
         std::fs::write(&path, &bytes[..end]).unwrap();
-        if let Some((stop, other)) = timeline.poll(&()).unwrap() {
-            assert!(stop.offset > current && stop.is_end && other.is_none());
-            (current, reported) = (stop.offset, reported + stop.last_step_changes.total);
+        if let Some((point, other)) = timeline.poll(&()).unwrap() {
+            assert!(point.offset > current && point.is_end && other.is_none());
+            (current, reported) = (point.offset, reported + point.last_step_changes.total);
         }
     }
     assert_eq!(current, Offset(235));
@@ -150,7 +150,7 @@ fn followed_log_reports_new_changes() {
         current = next;
         all += visit(&mut timeline, current.0).last_step_changes.total;
     }
-    let after = |offset: Offset| offset > begun.offset;
+    let after = |offset: Offset| offset > initial.offset;
     assert!(reported > 0 && reported < all, "{reported} of {all}");
     assert!(!after(current));
     let fresh = fresh(dir.path(), Offset(100)).unwrap();

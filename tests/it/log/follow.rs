@@ -1,4 +1,4 @@
-//! Following: a log that a writer appends to, in whatever pieces, is the log that it comes to be.
+//! Following a log gives the same state as a fresh read, however the writer splits its appends.
 
 use crate::support::live::{open_live, poll_and_apply};
 use crate::support::samples;
@@ -27,7 +27,7 @@ fn lines(state: &State) -> Vec<String> {
     lines
 }
 
-/// What is known of a state besides its image.
+/// Summarizes everything in a state other than its image.
 fn summary(state: &State) -> String {
     let log = state.image().log();
     let file = |file: &kraftlens::internal::log::LogFile| {
@@ -54,7 +54,8 @@ fn append(path: &Path, bytes: &[u8]) {
     file.unwrap().write_all(bytes).unwrap();
 }
 
-/// A directory with the beginning of a real log, and the rest of it.
+/// Writes the `first` bytes of a real segment to a new directory. Returns the directory, the file and the remaining
+/// bytes.
 fn partial_log(first: usize) -> (tempfile::TempDir, PathBuf, Vec<u8>) {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();
@@ -75,7 +76,7 @@ fn appends_of_any_length_give_same_state() {
             let update = poll_and_apply(&mut followed).unwrap();
             grown += u32::from(update.is_some());
             assert!(!matches!(update, Some(LiveUpdate::Reopened(_))), "{update:?}");
-            // A batch that is not whole yet is no damage.
+            // An incomplete last batch is not damage.
             assert_eq!(followed.to_state().defects().stored(), []);
         }
         assert!(grown > 3, "{grown} steps of {length} bytes");
@@ -84,7 +85,7 @@ fn appends_of_any_length_give_same_state() {
     }
 }
 
-/// Batches of the log from a place on: as many as are wanted, each a byte range of the file.
+/// Splits the bytes of a segment into batches.
 fn batches(bytes: &[u8]) -> Vec<&[u8]> {
     let mut rest = bytes;
     let mut found = Vec::new();
@@ -111,14 +112,14 @@ fn new_segments_and_snapshots_are_reported() {
     for (n, batch) in all.iter().enumerate().skip(1) {
         if n % 7 == 0 {
             path = dir.path().join(segment_name(base(batch)));
-            // A new segment is there before it holds anything.
+            // A new segment file is created empty.
             append(&path, b"");
             if n % 2 == 0 {
                 poll_and_apply(&mut followed).unwrap();
             }
         }
         append(&path, batch);
-        // Now and then several batches, and a segment with all of its own, come at once.
+        // Skip some polls, so that several batches, sometimes in a new segment, arrive at once.
         if n % 11 < 8 {
             let update = poll_and_apply(&mut followed).unwrap();
             assert!(matches!(update, Some(LiveUpdate::Appended { .. })), "{n}: {update:?}");
@@ -132,7 +133,7 @@ fn new_segments_and_snapshots_are_reported() {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
     let Some(LiveUpdate::Appended { batches, snapshots }) = poll_and_apply(&mut followed).unwrap() else {
-        panic!("the snapshot is not told");
+        panic!("the snapshot is not reported");
     };
     assert!(batches.is_empty());
     let reported = &followed.log().ignored_files()[snapshots];
@@ -160,21 +161,21 @@ fn truncated_log_is_reopened() {
         start_after_gap: None,
     });
 
-    // To the same length, as when a record of another leader takes the place of one: the epoch differs.
+    // Same length, but the last batch has another epoch, as when a new leader's record replaces it.
     let mut bytes = rest[..total].to_vec();
     bytes[end + 12..end + 16].copy_from_slice(&99i32.to_be_bytes());
     std::fs::write(&path, &bytes).unwrap();
     assert_eq!(poll_and_apply(&mut followed).unwrap(), Some(divergence.clone()));
     assert_equals_fresh_read(&followed, dir.path());
 
-    // Shorter.
+    // The last batch is truncated away.
     std::fs::write(&path, &bytes[..end]).unwrap();
     assert_eq!(poll_and_apply(&mut followed).unwrap(), Some(divergence));
     assert_equals_fresh_read(&followed, dir.path());
     assert_eq!(followed.log().batch_count(), retained.len());
     assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
 
-    // Another log in its place, which a snapshot covers that was fetched.
+    // The log is replaced by a fetched snapshot and an empty segment.
     std::fs::remove_file(&path).unwrap();
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let name = "00000000000000000158-0000000001.checkpoint";
@@ -191,14 +192,14 @@ fn truncated_log_is_reopened() {
     assert_eq!(poll_and_apply(&mut followed).unwrap(), diverged(offset, fetched, None));
     assert_equals_fresh_read(&followed, dir.path());
 
-    // And one that begins later than all that was known.
+    // The new log starts after the previous log end, which leaves a gap.
     std::fs::remove_file(dir.path().join(segment_name(Offset(158)))).unwrap();
     append(&dir.path().join(segment_name(Offset(500))), b"");
     let update = poll_and_apply(&mut followed).unwrap();
     assert_eq!(update, diverged(fetched, fetched, Some(Offset(500))));
 }
 
-/// What `format` wrote is state until the first leader writes, and then nothing of it is.
+/// The snapshot that `format` wrote is the state until the first leader writes. After that it is not used.
 #[test]
 fn new_cluster_is_followed_from_first_record() {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
@@ -229,7 +230,7 @@ fn damage_is_reported_once_it_persists() {
     let mut bad = all[1].to_vec();
     *bad.last_mut().unwrap() ^= 1;
     append(&path, &bad);
-    // Its last bytes may be on their way.
+    // The first poll reports nothing, because the last bytes may still be being written.
     assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
     assert!(poll_and_apply(&mut followed).unwrap().is_some());
     let codes = |followed: &LiveState| -> Vec<Code> {
@@ -238,7 +239,7 @@ fn damage_is_reported_once_it_persists() {
     };
     assert_eq!(codes(&followed), [Code::CrcMismatch]);
 
-    // Half a batch is waited for until the log goes on elsewhere.
+    // A half-written batch is reported only once the log continues in a new segment.
     append(&path, &all[2][..all[2].len() / 2]);
     assert_eq!(poll_and_apply(&mut followed).unwrap(), None);
     let next = dir.path().join(segment_name(base(all[3])));

@@ -1,4 +1,4 @@
-//! Batches and records of every sample file, held against what Kafka's own classes read there.
+//! The batches and records of every sample file, compared with what Kafka's own classes read.
 
 use crate::support::{files, samples, trees};
 use kraftlens::internal::base::error::ErrorKind;

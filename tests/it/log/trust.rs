@@ -1,4 +1,4 @@
-//! `--untrusted` and `--as-kafka`: what of a damaged log is applied.
+//! `--untrusted` and `--as-kafka`: which parts of a damaged log are applied.
 
 use crate::cli::{RunOutput, arg, kraftlens};
 use crate::support::builder::{WRITE_TIME, batch_bytes};
@@ -35,7 +35,7 @@ pub(crate) fn run(command: &[&str], path: &Path) -> RunOutput {
     kraftlens(args)
 }
 
-// The right answer, and what Kafka 4.4.0 does with it.
+// The case's expected state with `--untrusted`, then what Kafka 4.4.0 does with this log.
 #[test]
 fn br_09_bad_batch_is_applied_only_if_untrusted() {
     let path = case("segments/crc-mismatch/__cluster_metadata-0");
@@ -52,7 +52,7 @@ fn br_09_bad_batch_is_applied_only_if_untrusted() {
     assert_eq!(codes(&state), ["crc-mismatch"]);
 }
 
-// Opened by Kafka 4.4.0 as a log: a to c end at 17.
+// When Kafka 4.4.0 opens the logs a to c, each ends at offset 17.
 #[test]
 fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
     for part in ["a", "b", "c"] {
@@ -83,14 +83,14 @@ fn br_12_complete_records_of_truncated_batch_are_salvaged() {
     }
 }
 
-// Opened by Kafka 4.4.0 as a log, see the case; b is refused there.
+// The expected values come from opening the case's logs with Kafka 4.4.0, which refuses b.
 #[test]
 fn br_08_as_kafka_selects_same_snapshot() {
     let read_case = |part: &str| {
         let path = format!("segments/log-starts-above-zero/{part}/__cluster_metadata-0");
         read(&case(&path), TrustMode::AsKafka)
     };
-    assert_eq!(topics(&read_case("b")), ["late"], "50-1 ends before the log");
+    assert_eq!(topics(&read_case("b")), ["late"], "snapshot 50-1 ends before the log starts");
     assert_eq!(topics(&read_case("c")), ["late", "orders"]);
     assert_eq!(topics(&read_case("d")), ["late", "newest", "orders"]);
 }
@@ -113,7 +113,7 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
     let temp = tempfile::tempdir().unwrap();
     let mut first = batch(0, 1, &topic("a", 1));
     let mut bad = batch(1, 1, &topic("b", 2));
-    bad[42] ^= 1; // in its time, which the CRC covers
+    bad[42] ^= 1; // in the timestamp, which the CRC covers
     first.extend(bad);
     fs::write(temp.path().join(segment_name(Offset(0))), first).unwrap();
     fs::write(temp.path().join(segment_name(Offset(2))), batch(2, 1, &topic("c", 3))).unwrap();
@@ -163,7 +163,7 @@ fn records_mark_applied_batches() {
     assert_eq!(marks(&["--as-kafka"])[1..], ['?', '-']);
 }
 
-// The key of a config may be what was damaged.
+// The damage may be in the config's key, so that a secret key no longer looks secret.
 #[test]
 fn configs_of_untrusted_batches_are_redacted() {
     let temp = tempfile::tempdir().unwrap();

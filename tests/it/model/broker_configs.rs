@@ -1,5 +1,5 @@
-//! What differs between brokers, one key's chain, and the lives of controllers. The expected values are those of the
-//! samples' READMEs and of the demo's script.
+//! Config differences between brokers, the sources of one config, and controller lifecycles. The expected values come
+//! from the samples' READMEs and the demo's script.
 
 use crate::cli::{arg, kraftlens, run_json};
 use crate::support::builder::{self, broker, config, controller, feature, voters};
@@ -73,7 +73,7 @@ fn server_properties_supply_unreported_static_configs() {
     assert_eq!(rows(&["config-differences", args[0]], "name"), json!([]));
     args.extend(files.iter().flat_map(|file| ["--server-properties", file]));
     let list = |kind| [&[kind], &args[..]].concat();
-    // A default that is spelled out is no difference, and secrets are not compared.
+    // Explicitly setting the default value is not a difference, and secrets are not compared.
     assert_eq!(
         rows(&list("config-differences"), "name,differs,brokers"),
         json!([["num.io.threads", true, [3]], ["log.retention.hours", false, [2]]])

@@ -1,4 +1,4 @@
-//! What a node takes a config for.
+//! The effective value of a config on a node.
 
 use crate::support::builder::{broker, cluster, config, state};
 use crate::support::project;
@@ -8,7 +8,7 @@ use kraftlens::internal::model::availability::MinIsrResolver;
 use kraftlens::internal::model::effective_configs::{ConfigSource as S, EffectiveConfigs};
 use std::sync::Arc;
 
-/// Where a config is set and what for, the strongest first.
+/// The source and value of each setting, highest precedence first.
 fn sources(settings: Vec<kraftlens::internal::model::effective_configs::Setting>) -> Vec<(S, Option<String>)> {
     settings.into_iter().map(|s| (s.source, s.value)).collect()
 }
@@ -17,7 +17,7 @@ fn set(source: S, value: &str) -> (S, Option<String>) {
     (source, Some(value.to_owned()))
 }
 
-/// The table of the case's right answer.
+/// The expected values are those of the case.
 #[test]
 fn broker_config_follows_precedence() {
     let case = project().join("tests/cases/configs/static-default-and-override");
@@ -57,7 +57,7 @@ fn server_properties_replace_unreported_configs() {
     let path = dir.path().join("server.properties");
     std::fs::write(&path, "min.insync.replicas=3\n").unwrap();
     let file = ServerProperties::read_from_disk(&path).unwrap();
-    // Broker 1 reports 2, broker 2 nothing, and broker 4 a file without the key.
+    // Broker 1 reports the value 2, broker 2 reports no static configs, and broker 4 reports some but not this key.
     let mut records = cluster();
     records.push(broker(4, 3, 33, "d", &[("super.users", None)]));
     let state = state(&records);
@@ -68,7 +68,7 @@ fn server_properties_replace_unreported_configs() {
     assert_eq!(settings_for(4), (1, S::Default));
 }
 
-/// A null counts as not set: the next key that may give the default is asked.
+/// A null value counts as not set, so the next synonym is tried.
 #[test]
 fn null_static_config_falls_back_to_synonym() {
     let mut records = cluster();
@@ -88,7 +88,7 @@ fn null_static_config_falls_back_to_synonym() {
     let settings_for = |broker| sources(configs.inherited_topic_settings(broker, "retention.ms"));
     assert_eq!(settings_for(4), [set(S::BrokerStatic, "7200000"), default.clone()]);
     assert_eq!(settings_for(5), [default]);
-    // What the broker itself has is null, and that is told.
+    // The broker's own setting is still reported, as null.
     let own = sources(configs.broker_settings(5, "log.retention.ms"));
     assert_eq!(own[0], (S::BrokerStatic, None));
 }

@@ -1,4 +1,4 @@
-//! Every record type and every kind of objects is everywhere: what a part of the program forgets of a new one fails here.
+//! Every record type and object kind is supported everywhere. This fails if part of the program misses a new one.
 
 use crate::support::builder::{feature, state};
 use kraftlens::internal::diff::{Selection, diff};
@@ -9,7 +9,7 @@ use kraftlens::internal::record::{Fields, OwnedValue, RecordBuilder, fields, rec
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
-/// All fields with the same values, so that records are about the same topic and the same broker.
+/// Fills all fields with fixed values, so that all records refer to the same topic and the same broker.
 fn filled(layout: &Struct, version: i16) -> Fields {
     fn value(kind: &Type, version: i16) -> OwnedValue {
         match kind {

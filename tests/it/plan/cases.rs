@@ -1,4 +1,4 @@
-//! The cases about whole clusters. Each `expect.md` gives the right answer, and what Kafka did.
+//! Plans for the whole-cluster cases, which tests/cases/README.md describes.
 
 use crate::assessed::assess_paths;
 use crate::cli::{arg, kraftlens, only_cluster};
@@ -214,13 +214,13 @@ fn wiped_controller_starts_before_brokers() {
     assert_eq!(crate::assessed::starts(&assessment), [vec![9], vec![0, 1]]);
 }
 
-/// In `c`, zeros follow offset 16, and then a valid batch with offsets 20 and 21. Kafka 4.4.0 cuts the log after 16.
+/// In `c`, zeros follow offset 16, then a valid batch with offsets 20 and 21. Kafka 4.4.0 truncates the log after 16.
 #[test]
 fn batch_after_the_damage_counts_as_lost() {
     let steps = assess_dir(&case("segments/zero-tail/c")).plan.steps;
     assert_eq!(steps.last().unwrap().only_if, Some(Condition::LeaderHasOffset { offset: Offset(21) }));
 
-    // The damaged batch has offset 148, and the log goes on to 268.
+    // The damaged batch has offset 148, and the log continues to 268.
     let drill = Drill::new("corrupt-batch-single");
     for flags in [&[][..], &["--as-kafka"]] {
         let answer = only_cluster(&[&["audit", arg(&drill.path("node-1"))], flags].concat());
@@ -257,14 +257,14 @@ fn stray_that_the_metadata_never_had_is_a_warning() {
     assert_eq!(Vec::from_iter(BTreeSet::from_iter(strays)), ["orders-3", "payments-0", "payments-1", "refunds-0"]);
 }
 
-/// No broker of Kafka 4.4.0 came up in this drill, although all files are sound.
+/// No broker of Kafka 4.4.0 started in this drill, although all files are intact.
 #[test]
 fn verify_fails_on_a_config_that_stops_every_start() {
     let status = |drill: Drill, node| kraftlens(["verify", arg(&drill.path(node))]).status;
     assert_eq!((status(Drill::new("config-lockout"), "node-2"), status(Drill::healthy(), "broker-4")), (1, 0));
 }
 
-/// Kafka would accept the upgrade, and the other brokers would take over. But no broker would come back.
+/// Kafka would accept the upgrade, and the other brokers would take over, but no broker could start again.
 #[test]
 fn predictions_warn_of_an_error_that_audit_finds() {
     let (locked_out, healthy) = (Drill::new("config-lockout"), case("brokers/cluster-stopped/three-nodes-stopped"));

@@ -1,5 +1,5 @@
-//! Plans for every pair of faults, carried out on the files. A model of Raft that reads the bytes by itself judges them,
-//! and so does a table of what real nodes did.
+//! Applies the plan for every pair of faults to the files. The results are checked against a model of Raft that parses
+//! the bytes independently, and against a table of what real nodes did.
 
 use crate::support::faulty_quorum::{
     Scenario, TOPICS, apply, assess_dir, checksum, contains, directory_id, follow, metadata_dir, real_outcomes,
@@ -33,7 +33,7 @@ fn recovered(node: &Path) -> Vec<u8> {
     batches(node).into_iter().take_while(|(_, is_valid)| *is_valid).flat_map(|(bytes, _)| bytes).collect()
 }
 
-/// The topics that can be read on some disk, but for those whose loss the plan announces.
+/// The topics that are readable on some disk, except those that the plan declares lost.
 fn promised_topics(scenario: Scenario, root: &Path, assessment: &Assessment) -> Vec<&'static str> {
     let all = (1..=scenario.voters).flat_map(|id| batches(&root.join(id.to_string())));
     let readable: Vec<u8> = all.filter(|(_, is_valid)| *is_valid).flat_map(|(bytes, _)| bytes).collect();
@@ -41,7 +41,7 @@ fn promised_topics(scenario: Scenario, root: &Path, assessment: &Assessment) -> 
     TOPICS.into_iter().filter(|name| contains(&readable, name.as_bytes()) && !is_announced(name)).collect()
 }
 
-/// Whether a node starts, with all of its log, and counts as the voter with its id.
+/// Whether a node counts as the voter with its id. An error if it would not start with all of its log.
 fn can_vote(scenario: Scenario, node: &Path, id: i32) -> Result<bool, String> {
     let files = if metadata_dir(node).exists() { crate::support::walk(&metadata_dir(node)) } else { Vec::new() };
     if files.iter().any(|file| file.extension().is_some_and(|extension| extension == "checkpoint")) {
@@ -52,7 +52,7 @@ fn can_vote(scenario: Scenario, node: &Path, id: i32) -> Result<bool, String> {
     }
     let identity = fs::read_to_string(node.join("meta.properties")).unwrap();
     if !identity.contains("cluster.id=cXVv") {
-        return Err(format!("node {id} is of another cluster"));
+        return Err(format!("node {id} belongs to another cluster"));
     }
     Ok(!scenario.is_dynamic || identity.contains(&directory_id(id).to_string()))
 }
@@ -68,22 +68,22 @@ fn check(scenario: Scenario) -> Result<(), String> {
     }
     let has_complete_log = (1..=scenario.voters).any(|id| contains(&recovered(&node(id)), TOPICS[2].as_bytes()));
     if has_complete_log && plan.safety != Safety::Safe {
-        return Err("a node has the whole log, so a plan by hand exists".to_owned());
+        return Err("a node has the complete log, but the plan is not safe".to_owned());
     }
     let promised = promised_topics(scenario, root, &assessment);
     let mut followed = follow(&assessment);
     if followed.started.is_empty() {
-        // Without a word against it, people start everything.
+        // If the plan has no start step, assume that the operator starts all nodes.
         followed.started = (1..=scenario.voters).collect();
     }
     let mut logs = Vec::new();
     for &id in &followed.started {
         logs.extend(can_vote(scenario, &node(id), id)?.then(|| recovered(&node(id))));
     }
-    // Real nodes showed this: the former leader stops if others still follow it, and it does not know that it led.
-    let remembers = |id: &i32| metadata_dir(&node(*id)).join("quorum-state").exists();
-    if followed.started.contains(&1) && !remembers(&1) && followed.started.iter().any(remembers) {
-        return Err("node 1 hears that it is the leader".to_owned());
+    // Seen on real nodes: a former leader that lost its quorum-state stops if others still follow it.
+    let has_quorum_state = |id: &i32| metadata_dir(&node(*id)).join("quorum-state").exists();
+    if followed.started.contains(&1) && !has_quorum_state(&1) && followed.started.iter().any(has_quorum_state) {
+        return Err("node 1 lost its quorum-state, but others still follow it".to_owned());
     }
     // All records have one epoch, so a candidate gets the votes of those whose log is no longer than its own.
     logs.sort_by_key(Vec::len);
@@ -112,7 +112,7 @@ fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
     assert!(failures.is_empty(), "{} plans fail:\n{}", failures.len(), failures.join("\n"));
 }
 
-/// With `KRAFTLENS_EXPORT=DIR`, this leaves the directories of all scenarios there, for new rows of the table.
+/// With `KRAFTLENS_EXPORT=DIR`, also writes the directories of all scenarios to DIR, to make new rows for the table.
 #[test]
 fn plans_match_real_node_outcomes() {
     if let Some(out) = std::env::var_os("KRAFTLENS_EXPORT") {

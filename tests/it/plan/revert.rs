@@ -1,4 +1,4 @@
-//! `diff --format commands`: what the script hands to Kafka's tools when bash runs it, word by word.
+//! `diff --format commands`: the exact arguments that Kafka's tools receive when bash runs the script.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::*;
@@ -9,7 +9,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
-/// The scripts of Kafka that a script may call.
+/// The Kafka tools that a generated script may call.
 const TOOLS: [&str; 8] = [
     "kafka-acls.sh",
     "kafka-cluster.sh",
@@ -21,8 +21,8 @@ const TOOLS: [&str; 8] = [
     "kafka-topics.sh",
 ];
 
-/// Stands in for each of Kafka's scripts: writes its name and its arguments down, each with a NUL behind it,
-/// and the content in place of a file; a NUL more ends the call.
+/// A stub for each Kafka tool. It logs its name and arguments, each followed by a NUL, and a second NUL ends the call.
+/// For an argument that is a file, it logs the file's content.
 const FAKE_TOOL: &str = r#"#!/usr/bin/env bash
 {
   printf '%s\0' "${0##*/}"
@@ -33,7 +33,7 @@ const FAKE_TOOL: &str = r#"#!/usr/bin/env bash
 } >> "$CALLS"
 "#;
 
-/// The script that leads from the second state to the first.
+/// The script that reverts `after` to `before`.
 fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> String {
     let dir = tempfile::tempdir().unwrap();
     let [a, b] = ["a", "b"].map(|name| dir.path().join(name));
@@ -42,12 +42,12 @@ fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> S
     let mut args = vec!["diff", arg(&a), arg(&b), "--format", "commands"];
     args.extend(more);
     let ran = kraftlens(&args);
-    // Only a record that Kafka rejects can take partitions from a topic.
+    // Only a record that Kafka rejects can remove partitions from a topic.
     assert_eq!(ran.status, if ran.err.contains("duplicate-topic-id") { 2 } else { 1 }, "{}", ran.err);
     ran.out
 }
 
-/// Runs a script with the stand-ins: what they were called with, and what stderr told.
+/// Runs a script against the stubs, and returns their calls and stderr.
 fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String) {
     let dir = tempfile::tempdir().unwrap();
     let tools = dir.path().join("tools");
@@ -74,7 +74,7 @@ fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String)
         .unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.success(), "{stderr}\n{script}");
-    // Nothing but what the test itself made: no name became a command or a file.
+    // Only the test's own files exist, so no name was run as a command or created a file.
     let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
     assert_eq!(left.len(), 3, "{left:?}");
     let text = std::fs::read_to_string(&calls).unwrap();
@@ -91,23 +91,23 @@ fn after(change: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
     all
 }
 
-/// Changes of all kinds undone; what the tools must be told stands here as a person would type it.
+/// Reverts each kind of change. The expected calls are written as a person would type them.
 #[test]
 fn each_change_is_undone_by_right_tool() {
     let gone = record("RemoveTopicRecord", 0).set("TopicId", T);
-    let same = ["--bootstrap-server", "host:9092"];
+    let bootstrap = ["--bootstrap-server", "host:9092"];
     let call = |tool: &str, args: &str| -> Vec<String> {
         let args = args.split(' ').map(str::to_owned);
         let mut all = vec![tool.to_owned()];
         for word in args {
             match word.as_str() {
-                "@" => all.extend(same.map(str::to_owned)),
+                "@" => all.extend(bootstrap.map(str::to_owned)),
                 _ => all.push(word),
             }
         }
         all
     };
-    let of_t = "--resource-pattern-type literal --allow-principal User:alice --allow-host * \
+    let acl_args = "--resource-pattern-type literal --allow-principal User:alice --allow-host * \
                 --operation Read --force";
     for (change, expected) in [
         (
@@ -176,7 +176,7 @@ fn each_change_is_undone_by_right_tool() {
         (
             vec![remove_acl(ALLOW), acl(U, ("pay", 4), ("User:eve", "10.0.0.1"), 4, 2)],
             vec![
-                call("kafka-acls.sh", &format!("@ --add --topic t {of_t}")),
+                call("kafka-acls.sh", &format!("@ --add --topic t {acl_args}")),
                 call(
                     "kafka-acls.sh",
                     "@ --remove --topic pay --resource-pattern-type prefixed --deny-principal \
@@ -209,7 +209,7 @@ fn each_change_is_undone_by_right_tool() {
         (
             vec![
                 partition_change(0).set("Replicas", vec![3, 2]).set("Isr", vec![3, 2]).set("Directories", vec![D1, D1]),
-                // A reassignment under way: it goes back to where it came from.
+                // A reassignment in progress is reverted to its original replicas.
                 partition_change(1)
                     .set("Replicas", vec![2, 3, 1, 4])
                     .set("Directories", vec![D1, D1, D1, D1])
@@ -273,7 +273,7 @@ fn deletions_need_delete_yes() {
     }
 }
 
-/// What the first state lacks by damage is in the cluster, and stays there.
+/// Objects that the first state lacks only because it is damaged must not be deleted from the cluster.
 #[test]
 fn objects_lost_to_damage_are_not_deleted() {
     let dir = tempfile::tempdir().unwrap();
@@ -307,7 +307,7 @@ fn objects_lost_to_damage_are_not_deleted() {
     assert!(has_facts(head, &["WARNING", "second", "damaged"]), "{head}");
 }
 
-/// Names that would run commands, end comments, be taken for options or act on a terminal.
+/// Names that could run commands, end comments, be parsed as options or control a terminal.
 const HOSTILE: [&str; 14] = [
     "\"$@\"",
     "\"$file\"",
@@ -341,8 +341,8 @@ fn hostile_names_reach_tools_unchanged() {
         ]);
         let all = after(change);
         let script = script(&before, &all, &[]);
-        let seen = |c: char| c == '\n' || !c.is_control() && c != '\u{202e}';
-        assert!(script.chars().all(seen), "{script:?}");
+        let is_printable = |c: char| c == '\n' || !c.is_control() && c != '\u{202e}';
+        assert!(script.chars().all(is_printable), "{script:?}");
         let (actual_calls, stderr) = calls(&script, &[("DELETE", "yes")]);
         assert_eq!(stderr, "");
         let joined = |option: &str, value: &str| -> Vec<String> {
@@ -373,7 +373,7 @@ fn hostile_names_reach_tools_unchanged() {
     }
 }
 
-/// What the tools' own readers would change or refuse is told and not tried.
+/// Values that the tools' parsers would alter or reject get a comment instead of a command.
 #[test]
 fn unsupported_changes_become_comments() {
     let mut before = cluster();
@@ -423,7 +423,7 @@ fn secrets_are_restored_only_with_reveal() {
     assert!(actual_calls[0].contains(&"ssl.keystore.password=hunter2".to_owned()));
 }
 
-/// Values that `--add-config` would change go through a file, which Java reads as it was.
+/// Values that `--add-config` would alter are passed in a file, escaped so that Java reads them unchanged.
 #[test]
 fn special_values_are_passed_in_file() {
     let value = "a=b, c [d] \\e\tf\u{e9}\u{1f600}";
@@ -442,13 +442,13 @@ fn special_values_are_passed_in_file() {
 
 #[test]
 fn uneven_and_large_assignments_are_restored() {
-    // Of unlike partitions the tool takes as many replicas each; the rest is a reassignment.
+    // The tool needs the same replica count for all partitions, so a reassignment adds the remaining replicas.
     let mut before = cluster();
     before.extend([topic("u", U), partition(U, 0, &[1, 2, 3]), partition(U, 1, &[2])]);
     let (actual_calls, _) = calls(&script(&before, &cluster(), &[]), &[]);
     assert!(actual_calls[0].contains(&"1,2".to_owned()), "{actual_calls:?}");
     assert!(actual_calls[1].last().unwrap().contains("[1,2,3]"), "{actual_calls:?}");
-    // What a system takes no argument of goes through a file.
+    // An assignment that is too long for a command-line argument is passed in a file.
     let mut before = cluster();
     before.push(topic("u", U));
     before.extend((0..30_000).map(|id| partition(U, id, &[1, 2])));
@@ -459,7 +459,7 @@ fn uneven_and_large_assignments_are_restored() {
     );
     let file = actual_calls[1].last().unwrap();
     assert_eq!(file.matches("[1,2]").count(), 30_000);
-    // Partitions that are gone are added, those that are more stay.
+    // Missing partitions are added again. Extra partitions are kept.
     let less = vec![topic("t", T), partition(T, 0, &[1, 2, 3])];
     let (actual_calls, _) = calls(&script(&cluster(), &after(less), &[]), &[]);
     assert_eq!(
@@ -479,7 +479,7 @@ fn equal_states_give_no_script() {
     assert_eq!((ran.status, ran.out.as_str()), (0, ""));
 }
 
-/// A comment for each of millions of partitions would neither be read nor fit in memory.
+/// One comment per partition would be unreadable for millions of partitions, and would not fit in memory.
 #[test]
 fn unrestorable_leaders_get_one_comment_per_topic() {
     let mut before = cluster();

@@ -1,4 +1,4 @@
-//! The same files give the same problems and the same plan, however they are passed and whichever command is asked.
+//! The same files give the same problems and the same plan, however they are passed and whichever command is run.
 
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
@@ -13,7 +13,7 @@ fn is_node(dir: &Path) -> bool {
     dir.join("meta.properties").exists() || dir.join("__cluster_metadata-0").exists()
 }
 
-/// Every log directory that stands alone, and every directory of several.
+/// Every standalone log directory, and every directory that contains only log directories.
 fn inputs(dir: &Path) -> Vec<PathBuf> {
     let below = subdirs(dir);
     if is_node(dir) || !below.is_empty() && below.iter().all(|dir| is_node(dir)) {
@@ -42,7 +42,7 @@ fn conclusions(document: &Value) -> Vec<(Vec<Value>, Value)> {
 }
 
 fn differences(input: &Path) -> Vec<&'static str> {
-    // A copy has no neighbors, which an archive could not have either.
+    // Use a copy, so that the directory has no sibling files, just like the archive.
     let temp = tempfile::tempdir().unwrap();
     let (dir, tar) = (temp.path().join("in/copy"), temp.path().join("copy.tar"));
     copy_dir(input, &dir);

@@ -1,5 +1,5 @@
-//! A cluster without some of its parts: the samples tell what became of their partitions when brokers
-//! really went, and small clusters have each case and its near miss.
+//! Simulated outages. The samples show what happened to partitions when brokers really stopped, and small generated
+//! clusters cover each case and its near miss.
 
 use crate::support::builder::{
     D1, D2, T, broker, cluster, config, controller, feature, partition, partition_change, state, topic, voters,
@@ -28,7 +28,7 @@ fn simulate<'a>(state: &'a State, parts: &[&str]) -> Outage<'a> {
     Outage::simulate(EffectiveConfigs::new(image, None), resolve(state, parts).unwrap())
 }
 
-/// Kafka's controller wrote the second state when the broker had left the first.
+/// Compares the prediction at `before` with what Kafka's controller wrote by `after`, when the broker had left.
 #[test]
 fn predicted_leaders_match_kafka() {
     let (dynamic, old) = ("kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/controller-3001");
@@ -53,7 +53,7 @@ fn predicted_leaders_match_kafka() {
                 isr.sort_unstable();
                 let mut left = outcome.isr;
                 left.sort_unstable();
-                // Without the ELR feature the last one in sync stays in the ISR, gone or not.
+                // Without the ELR feature, the last in-sync replica stays in the ISR even if its broker is down.
                 if leader.is_some() {
                     assert_eq!(isr, left, "{what}");
                 }
@@ -61,11 +61,11 @@ fn predicted_leaders_match_kafka() {
             }
         }
     }
-    assert!(led > 60 && offline > 5, "{led} led, {offline} not");
+    assert!(led > 60 && offline > 5, "{led} with a leader, {offline} offline");
 }
 
-/// Two brokers in sync, a third that is not; min.insync.replicas of the topic is 2.
-fn small(more: &[RecordBuilder]) -> State {
+/// Three brokers and one partition with a replica on each, followed by `more`. The topic's min.insync.replicas is 2.
+fn small_cluster(more: &[RecordBuilder]) -> State {
     let mut records = vec![
         feature("metadata.version", 25),
         broker(1, 3, 25, "a", &[]),
@@ -88,13 +88,13 @@ fn impacts(simulate: &Outage<'_>) -> Vec<(i32, Impact)> {
 fn partitions_fall_under_min_isr_or_lose_their_leader() {
     let isr = |ids: &[i32]| partition_change(0).set("Isr", ids.to_vec());
     // Three in sync, and two are enough.
-    let healthy = small(&[]);
+    let healthy = small_cluster(&[]);
     assert_eq!(impacts(&simulate(&healthy, &["1"])), []);
     assert_eq!(impacts(&simulate(&healthy, &["2"])), []);
     assert_eq!(simulate(&healthy, &["1"]).new_leaders_by_broker, [(2, 1)].into());
     assert_eq!(impacts(&simulate(&healthy, &["1", "2"])), [(0, Impact::UnderMinIsr)]);
-    // Two in sync: one of them is missed, the third broker is not.
-    let two = small(&[isr(&[1, 2])]);
+    // Two in sync: losing one of them has an impact, losing the third broker has none.
+    let two = small_cluster(&[isr(&[1, 2])]);
     assert_eq!(impacts(&simulate(&two, &["2"])), [(0, Impact::UnderMinIsr)]);
     assert_eq!(impacts(&simulate(&two, &["3"])), []);
     assert_eq!(impacts(&simulate(&two, &["rack:a"])), [(0, Impact::UnderMinIsr)]);
@@ -104,53 +104,53 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
         both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
     assert_eq!((candidates.electable, candidates.out_of_sync_active), (vec![], vec![3]));
     assert_eq!(candidates.electable_once_active, [1, 2]);
-    // Under it before, and no worse without the other.
-    let one = small(&[isr(&[1])]);
+    // Already under min ISR: losing an out-of-sync replica makes it no worse.
+    let one = small_cluster(&[isr(&[1])]);
     assert_eq!(impacts(&simulate(&one, &["2"])), []);
     assert_eq!(simulate(&one, &["2"]).partitions_losing_replica, 1);
 }
 
-/// What has no leader as it is still waits for somebody.
+/// An offline partition still depends on the replica that it waits for.
 #[test]
 fn offline_partition_can_lose_last_copy() {
-    let state = small(&[partition_change(0).set("Isr", vec![3]).set("Leader", -1)]);
+    let state = small_cluster(&[partition_change(0).set("Isr", vec![3]).set("Leader", -1)]);
     assert_eq!(impacts(&simulate(&state, &["3"])), [(0, Impact::LosesLastReplica)]);
     assert_eq!(impacts(&simulate(&state, &["1", "2"])), []);
     assert_eq!(impacts(&simulate(&state, &["1", "2", "3"])), [(0, Impact::LosesLastReplica)]);
 }
 
-/// From the ELR a broker may lead only where the feature is on.
+/// An ELR member can be elected only if the feature is enabled.
 #[test]
 fn elr_members_lead_only_with_feature() {
     let shrunk = partition_change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2]);
     let elr = feature("eligible.leader.replicas.version", 1);
-    let off = small(std::slice::from_ref(&shrunk));
+    let off = small_cluster(std::slice::from_ref(&shrunk));
     assert_eq!(impacts(&simulate(&off, &["1"])), [(0, Impact::NoLeader)]);
-    let on = small(&[elr.clone(), shrunk]);
+    let on = small_cluster(&[elr.clone(), shrunk]);
     let elected = simulate(&on, &["1"]);
     assert_eq!(elected.new_leaders_by_broker, [(2, 1)].into());
-    // Who is elected is in sync with itself, which is as many as there were.
+    // The new leader is the only ISR member, so the ISR size does not change.
     assert_eq!(impacts(&elected), []);
     let topic = on.image().topics().by_name("t").unwrap();
     assert_eq!(elected.predict_election(topic, topic.partition(0).unwrap()).isr, [2]);
-    // Who is in the ISR goes first, whatever the order of the replicas.
+    // ISR members are preferred to ELR members, whatever the replica order.
     let both = partition_change(0).set("Isr", vec![2, 3]).set("Leader", 2).set("EligibleLeaderReplicas", vec![1]);
-    let both = small(&[elr, both]);
+    let both = small_cluster(&[elr, both]);
     assert_eq!(simulate(&both, &["2"]).new_leaders_by_broker, [(3, 1)].into());
 }
 
 #[test]
 fn fenced_broker_does_not_take_over() {
     let fenced = kraftlens::internal::record::record("FenceBrokerRecord", 0).set("Id", 2).set("Epoch", 10i64);
-    let state = small(&[fenced]);
+    let state = small_cluster(&[fenced]);
     assert_eq!(simulate(&state, &["1"]).new_leaders_by_broker, [(3, 1)].into());
 }
 
-/// A directory takes its replicas with it; the last one of a broker takes the broker.
+/// A failed directory loses its replicas. If it is the broker's last directory, the broker fails too.
 #[test]
 fn failed_directory_takes_its_replicas() {
     let placed = partition_change(0).set("Directories", vec![D1, D2, Uuid([0x33; 16])]);
-    let state = small(&[placed, partition_change(0).set("Isr", vec![1, 2])]);
+    let state = small_cluster(&[placed, partition_change(0).set("Isr", vec![1, 2])]);
     let first = format!("directory:{D1}");
     assert_eq!(impacts(&simulate(&state, &[&first])), [(0, Impact::UnderMinIsr)]);
     let third = format!("directory:{}", Uuid([0x33; 16]));
@@ -170,8 +170,8 @@ fn quorum_survives_with_majority() {
     assert_eq!(left(&["broker:1"]), (3, Some(true)));
 }
 
-/// The metadata has racks of brokers alone: combined nodes stand where their broker does, and of other controllers
-/// nobody knows.
+/// The metadata has racks only for brokers. A combined node is in its broker's rack, and the racks of other controllers
+/// are unknown.
 #[test]
 fn rack_failure_includes_combined_controllers() {
     let quorum_after = |records: &[RecordBuilder], parts: &[&str]| {
@@ -189,28 +189,28 @@ fn rack_failure_includes_combined_controllers() {
     let combined = with_voters([1, 2, 3]);
     assert_eq!(quorum_after(&combined, &["rack:a"]), (vec![2, 3], vec![], Some(true)));
     assert_eq!(quorum_after(&combined, &["rack:b"]), (vec![1], vec![], Some(false)));
-    // One of three stands apart: the other two are enough, or one of them is not.
+    // Voter 9 is a dedicated controller, so the majority depends on its unknown rack.
     let mixed = with_voters([1, 2, 9]);
     assert_eq!(quorum_after(&mixed, &["rack:a"]), (vec![2, 9], vec![9], None));
-    let apart = with_voters([7, 8, 9]);
-    assert_eq!(quorum_after(&apart, &["rack:b"]), (vec![7, 8, 9], vec![7, 8, 9], None));
-    assert_eq!(quorum_after(&apart, &["broker:2"]), (vec![7, 8, 9], vec![], Some(true)));
-    // Who names them knows it.
-    assert_eq!(quorum_after(&apart, &["rack:b", "7"]), (vec![8, 9], vec![], Some(true)));
-    // The log dir with the metadata of a combined node takes all of it.
+    let dedicated = with_voters([7, 8, 9]);
+    assert_eq!(quorum_after(&dedicated, &["rack:b"]), (vec![7, 8, 9], vec![7, 8, 9], None));
+    assert_eq!(quorum_after(&dedicated, &["broker:2"]), (vec![7, 8, 9], vec![], Some(true)));
+    // If the user names a controller, the others are assumed to survive.
+    assert_eq!(quorum_after(&dedicated, &["rack:b", "7"]), (vec![8, 9], vec![], Some(true)));
+    // A combined node fails completely if its metadata log directory fails.
     let directory = format!("directory:{}", Uuid([0x51; 16]));
     let state = state(&combined);
     let resolve = resolve(&state, &[&directory]).unwrap();
     assert_eq!((resolve.brokers, resolve.controllers), ([1].into(), [1].into()));
 }
 
-/// Kafka loses records where it is allowed to, rather than to wait.
+/// If unclean election is enabled, Kafka loses records instead of waiting.
 #[test]
 fn unclean_elections_lose_records() {
     const ENABLE: &str = "unclean.leader.election.enable";
     let isr = partition_change(0).set("Isr", vec![2]).set("Leader", 2);
     let hit = |more: &[RecordBuilder]| {
-        let state = small(&[std::slice::from_ref(&isr), more].concat());
+        let state = small_cluster(&[std::slice::from_ref(&isr), more].concat());
         let simulate = simulate(&state, &["2"]);
         let outcome =
             simulate.predict_election(simulate.affected_partitions[0].topic, simulate.affected_partitions[0].partition);
@@ -223,7 +223,7 @@ fn unclean_elections_lose_records() {
     assert_eq!(hit(std::slice::from_ref(&default)), loss);
     let topic_override = config(2, "t", ENABLE, Some("false"));
     assert_eq!(hit(&[default.clone(), topic_override]), waits);
-    // That of a broker says nothing to the controller, unless it is both.
+    // A broker's own setting counts only if that node is also the active controller.
     let node_override = config(4, "1", ENABLE, Some("true"));
     assert_eq!(hit(std::slice::from_ref(&node_override)), waits);
     let led_by = |id: i32| {
@@ -232,7 +232,7 @@ fn unclean_elections_lose_records() {
             .set("Voters", Vec::<kraftlens::internal::record::Fields>::new())
     };
     assert_eq!(hit(&[node_override, led_by(1)]), loss);
-    // Releases before 3.9 never do it.
+    // Controllers before 3.9 ignore the setting.
     let old = controller(3000, 3, false).set(
         "Features",
         vec![
@@ -245,7 +245,7 @@ fn unclean_elections_lose_records() {
     assert_eq!(hit(&[default, old, led_by(3000)]), waits);
 }
 
-/// One pass over the partitions says of each broker what a pass for it alone says.
+/// Simulating all brokers in one pass gives the same results as simulating each alone.
 #[test]
 fn single_pass_matches_separate_simulations() {
     let state = state_at("kafka-4.4.0-dynamic/controller-3001", 158);
@@ -274,7 +274,7 @@ fn unknown_component_is_error() {
     }
 }
 
-/// What the command answers in JSON, and its exit status.
+/// The first JSON answer of `whatif`, and its exit status.
 #[cfg(feature = "cli")]
 fn run_whatif(parts: &str, more: &[&str]) -> (serde_json::Value, i32) {
     use crate::cli::{arg, kraftlens};

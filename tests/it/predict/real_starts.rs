@@ -1,5 +1,5 @@
-//! Log directories on which a real node of 4.4.0 was started: `tests/cases/starts.jsonl` has what came of it, and
-//! `tests/cases/damaged.jsonl` what came of samples that were damaged at random.
+//! Log directories on which a real 4.4.0 node was started. `tests/cases/starts.jsonl` has the outcomes, and
+//! `tests/cases/damaged.jsonl` has those for randomly damaged samples.
 
 use crate::assessed::{assess_only, describe};
 use crate::support::recorded_starts::{RecordedStart, starts};
@@ -42,7 +42,7 @@ fn log_recovery_matches_kafka() {
             }
             found
         });
-        // With a foreign or empty identity or topic id Kafka does not come to the log.
+        // With a foreign or empty identity or topic id, Kafka stops before it opens the log.
         let is_stopped_early = !start.kafka["damage"].is_null() || start.name.ends_with("/all-files-empty");
         let is_opened = start.kafka.get("log").is_some() || !is_stopped_early;
         if is_opened && found.as_ref() != start.kafka.get("log") {
@@ -52,19 +52,19 @@ fn log_recovery_matches_kafka() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// What keeps these from coming up is not in the metadata: other directories and identities of the log directories,
-/// which the diagnosis reports, and a registration that the controllers refuse.
+/// These fail to start for reasons outside the metadata: other directories and the identities of log directories, which
+/// the diagnosis reports, and a registration that the controllers refuse.
 const OUTSIDE_METADATA: &[&str] = &[
     "cases/disks/wrong-file-given",
     "cases/disks/identity-mismatch/node-1001",
     "cases/disks/in-the-wrong-machines/broker-21",
     // Its level is in confluent.metadata.version, which only Confluent Server reads.
     "cases/records/confluent-tags/confluent",
-    // An ELR at a level that cannot hold it: the broker waits for ever to be caught up.
+    // An ELR at a level that does not support it: the broker never catches up.
     "cases/upgrades/level-raised/b-newer-record/__cluster_metadata-0",
 ];
 
-/// Lines of `damaged.jsonl` that are judged by role: without a metadata.version only controllers stop.
+/// Lines of `damaged.jsonl` whose outcome depends on the role: without a metadata.version only controllers stop.
 const BROKER_ONLY: &[&str] = &["damaged.jsonl:124:"];
 
 /// Each directory with its answer. Shared between tests, because reading all of them takes seconds.
@@ -74,7 +74,7 @@ static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
         // Kafka was started on one node, so the answer for several says nothing about that start.
         let is_one = matches!(evidence.clusters.as_slice(), [cluster] if cluster.nodes.len() == 1);
         let assessment = is_one.then(|| assess_only(evidence, &DiagnoseOptions::default()))?;
-        // A static is never dropped, so it would leave the copy behind.
+        // A static is never dropped, so delete the temporary copy now.
         Some((RecordedStart { temp_dir: None, ..start }, assessment))
     };
     let all = starts();
@@ -89,7 +89,7 @@ fn nodes_come_up_as_predicted() {
     use StartupEffect::{DropsLog, Hangs, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates};
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {
-        // Kafka was given an identity where a directory has none.
+        // For the real start, a meta.properties was added to directories without one.
         let is_given = |event: &StartupEvent| {
             start.path.ends_with(METADATA)
                 && event.location.file.as_ref().is_some_and(|f| f.ends_with("meta.properties"))
@@ -120,7 +120,7 @@ fn diagnosis_agrees_with_kafka() {
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {
         let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
-        // Kafka was given an identity where a directory has none.
+        // For the real start, a meta.properties was added to directories without one.
         let refuses = |cause: &Cause| {
             cause.problem.startup_effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoMetaProperties
         };

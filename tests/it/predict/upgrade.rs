@@ -1,4 +1,4 @@
-//! `preflight` on the samples and cases: what their READMEs promise, through the command.
+//! Runs `preflight` on the samples and cases, and checks the results that their READMEs describe.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{builder, case, samples};
@@ -7,7 +7,7 @@ use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// What the command answers in JSON, which has to agree with its exit status.
+/// Returns the JSON output of `preflight`, and asserts that it agrees with the exit status.
 fn answer(path: &Path, request: &[&str]) -> Value {
     let mut args = vec!["preflight", arg(path), "--format", "json"];
     args.extend(request);
@@ -29,7 +29,7 @@ fn accepted_by_variant(answer: &Value) -> (bool, bool) {
     (extract(0, "stock"), extract(1, "patched"))
 }
 
-/// Who is in the way of the first change for one reader: role, id and maximum.
+/// The nodes that block the first change in one Kafka variant: role, id and maximum supported level.
 fn blockers(answer: &Value, variant: usize) -> Vec<(String, i64, i64)> {
     let refusals = &answer["variants"][variant]["changes"][0]["refusals"];
     let extract = |refusal: &Value| {
@@ -43,7 +43,7 @@ fn blockers(answer: &Value, variant: usize) -> Vec<(String, i64, i64)> {
     refusals.as_array().unwrap().iter().map(extract).collect()
 }
 
-/// The commands that help, without the words that say how the cluster is reached.
+/// The fix commands, without their `--bootstrap-*` option.
 fn commands(answer: &Value, variant: usize) -> Vec<String> {
     let fixes = answer["variants"][variant]["fixes"].as_array().unwrap();
     fixes.iter().filter_map(|fix| without_bootstrap(&fix["command"])).collect()
@@ -65,7 +65,7 @@ fn stock_and_patched_match_sample_readme() {
         ("option-g", true, true),
         ("option-a-and-g", true, true),
         ("bare-mark", false, true),
-        // Its kept range stops at 25; the hole that the rule leaves is a remark.
+        // Its kept range ends at 25. The decommissioned live voter is only a note.
         ("marked-live-voter", false, true),
     ] {
         let answer = answer(&marked.join(sample), &["metadata.version=26"]);
@@ -88,15 +88,15 @@ fn stock_and_patched_match_sample_readme() {
     let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
     let skipped = &option_a["variants"][1]["skipped"];
     assert_eq!(*skipped, json!([3000]));
-    let without_bootstrap = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
-    let blocker = &without_bootstrap["variants"][0]["blockers"][0];
+    let bare_mark = answer(&marked.join("bare-mark"), &["metadata.version=26"]);
+    let blocker = &bare_mark["variants"][0]["blockers"][0];
     assert_eq!((&blocker["id"], &blocker["range"]), (&json!(3000), &Value::Null));
 }
 
 #[test]
 fn decommissioned_static_voter_blocks_only_patched() {
     let marked = samples().join("marked-controllers");
-    // Static voters by the LeaderChange records: 3001, 3002, 3003.
+    // The LeaderChange records list the static voters 3001, 3002 and 3003.
     let log = answer(&marked.join("static-quorum-log"), &["metadata.version=22"]);
     assert_eq!(accepted_by_variant(&log), (true, false));
     assert_eq!(log["cluster"]["staticVoters"]["ids"], json!([3001, 3002, 3003]));
@@ -105,10 +105,10 @@ fn decommissioned_static_voter_blocks_only_patched() {
     assert_eq!(blockers(&log, 1), [("controller".to_owned(), 3003, -1)]);
     let action = &log["variants"][1]["remedy"]["actions"][0];
     assert_eq!(action["action"], "leave-static-voters");
-    // Before it was marked again, its registration counted: the first mark stood from 7 to 11.
+    // The first mark lasted from offset 7 to 11. Until it was marked again, the registration counted.
     let clear = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--at", "11"]);
     assert_eq!(clear["variants"][1]["skipped"], json!([]));
-    // Also for the recommended form, when flags put the id back.
+    // The recommended form is blocked too, if `--voters` lists the id as a static voter.
     let both = marked.join("option-a-and-g");
     for flags in [["--voters", "3000,3001"], ["--voters", "3000@a:9093,3001@b:9093"]] {
         let answer = answer(&both, &[&["metadata.version=26"][..], &flags[..]].concat());
@@ -139,7 +139,7 @@ fn only_former_controllers_block() {
         assert_eq!(first["registered"], json!({"offset": 4, "time": "2024-01-01T00:00:00.500Z", "isExact": true}));
         assert_eq!(first["endpoints"][0], "ctl-3.example:9093");
         assert_eq!(first["status"], "not-a-voter");
-        // Below 33 no record removes a registration: only newer software changes it.
+        // Below level 33 no record removes a registration. Only running a newer release updates it.
         assert!(commands(&answer, 0).is_empty());
         let actions = &answer["variants"][0]["remedy"]["actions"];
         assert_eq!(actions.as_array().unwrap().len(), 3);
@@ -149,8 +149,7 @@ fn only_former_controllers_block() {
     assert_eq!(accepted_by_variant(&same), (true, true));
 }
 
-// Blocked by brokers 1002 and 1003, whatever their fencing; 1002 is safe to unregister, 1003 holds
-// two replicas.
+// Blocked by brokers 1002 and 1003, although they are fenced. 1002 is safe to unregister, and 1003 has two replicas.
 #[test]
 fn fenced_old_brokers_block() {
     let case = case("brokers/gone-but-registered");
@@ -187,11 +186,11 @@ fn steps_remove_voter_then_retire_it_then_upgrade() {
     };
     let both = ["metadata.version=26", "--decommission", "3003", "--decommission", "3000"];
     assert_eq!(verbs(&both), ["remove-controller", "decommission-controller", "decommission-controller", "upgrade"]);
-    // Nothing follows a request that cannot work.
+    // A request that cannot succeed has no steps.
     assert_eq!(verbs(&["metadata.version=26", "--decommission", "7"]), [""; 0]);
 }
 
-/// All brokers of a cluster that was stopped are fenced, and are to come back.
+/// All brokers of a stopped cluster are fenced, but are expected to return.
 #[test]
 fn stopped_cluster_gets_no_unregister_advice() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001");
@@ -202,7 +201,7 @@ fn stopped_cluster_gets_no_unregister_advice() {
     assert_eq!(actions, ["run-release"; 6]);
 }
 
-// Raised from 19 to 20, which changed no record: the way back is open, for a downgrade.
+// The level was raised from 19 to 20, which changed no record format, so a downgrade is possible.
 #[test]
 fn level_without_metadata_change_can_be_downgraded() {
     for input in ["a-as-reported", "b-newer-record"] {
@@ -217,7 +216,7 @@ fn level_without_metadata_change_can_be_downgraded() {
         assert!(upgrade["variants"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
         let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
         assert_eq!(accepted_by_variant(&downgrade), (true, true));
-        // Level 20 brought nothing.
+        // Level 20 added no capability.
         let loss = &downgrade["losses"][0];
         assert_eq!(loss["feature"], "metadata.version");
         assert_eq!(loss["capabilities"], json!([]));
@@ -229,7 +228,7 @@ fn level_without_metadata_change_can_be_downgraded() {
     }
 }
 
-// ZooKeeper migration decides nothing since 4.0; registrations do.
+// Since 4.0 the ZooKeeper migration state does not affect the decision. Only registrations do.
 #[test]
 fn migration_state_does_not_block_3x_levels() {
     let waits = answer(&case("migration/waits-to-begin"), &["metadata.version=19"]);
@@ -251,7 +250,7 @@ fn migration_must_finish_before_kafka_4() {
     assert_eq!(first(&samples().join("kafka-3.9.2-static/controller-3001")), "run-release");
 }
 
-/// Kafka 3.9 says that it raised kraft.version, and does not.
+/// Kafka 3.9 reports that it raised kraft.version, but does not raise it.
 #[test]
 fn ineffective_kraft_upgrade_is_not_accepted() {
     let conditions = |sample: &str| {
@@ -276,9 +275,9 @@ fn answer_names_source_of_active_controller_release() {
     let newest = answer(&lone, &["metadata.version=25"]);
     assert_eq!(newest["cluster"]["activeController"]["source"], "controllers");
     assert_eq!(newest["cluster"]["activeController"]["leader"]["id"], Value::Null);
-    let stock = answer(&lone, &["metadata.version=26", "--kafka", "patched"]);
-    assert_eq!(stock["accepted"], true);
-    assert_eq!(stock["variants"].as_array().unwrap().len(), 1);
+    let patched = answer(&lone, &["metadata.version=26", "--kafka", "patched"]);
+    assert_eq!(patched["accepted"], true);
+    assert_eq!(patched["variants"].as_array().unwrap().len(), 1);
 }
 
 // 4.0 and later read levels from 7 on. In the second case the only node registered levels 1 to 19, which is 3.7.
@@ -354,7 +353,7 @@ fn thousand_old_brokers_are_summarized() {
     }
 }
 
-/// Brokers of 4.1 and later do not start with what 3.9 allowed.
+/// Brokers of 4.1 and later do not start with some topic configs that 3.9 allowed.
 #[test]
 fn upgrade_to_4_notes_refused_topic_configs() {
     use builder::{T, broker, config, feature, partition, topic, write};
@@ -370,7 +369,7 @@ fn upgrade_to_4_notes_refused_topic_configs() {
         write(dir.path(), &records);
         let answer = answer(dir.path(), &[level]);
         let notes = answer["notes"].as_array().unwrap();
-        let names = notes.iter().map(|remark| remark["name"].to_string());
+        let names = notes.iter().map(|note| note["name"].to_string());
         names.collect::<Vec<_>>().join(" ")
     };
     let has_note = |names: String| names.contains("refused-topic-config");
@@ -385,10 +384,10 @@ fn unreleased_version_notes_other_levels() {
     let open = |args: &[&str]| {
         let answer = answer(&path, args);
         let notes = answer["notes"].as_array().unwrap().clone();
-        let open = notes.into_iter().find(|remark| remark["name"] == "level-open");
+        let open = notes.into_iter().find(|note| note["name"] == "level-open");
         (
             answer["variants"][0]["changes"][0]["level"].clone(),
-            open.map(|remark| remark["message"].as_str().unwrap().to_owned()),
+            open.map(|note| note["message"].as_str().unwrap().to_owned()),
         )
     };
     let (to, others) = open(&["4.5", "--release", "4.5"]);
@@ -494,7 +493,7 @@ fn files_are_checked_where_brokers_report_nothing() {
     assert!(text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)), "{text}");
 }
 
-/// As `KafkaConfig` of 4.1.1 and of 4.2.0 judged these lines.
+/// The expected results are those of `KafkaConfig` in 4.1.1 and 4.2.0.
 #[test]
 fn empty_list_entries_are_refused_from_4_2() {
     let (dir, file) = (static_quorum(25, vec![old_node("Broker", 2, 25)]), tempfile::NamedTempFile::new().unwrap());
@@ -514,7 +513,7 @@ fn empty_list_entries_are_refused_from_4_2() {
     }
 }
 
-/// As `KafkaConfig` of 3.9.2 and of 4.0.0 judged this file.
+/// The expected results are those of `KafkaConfig` in 3.9.2 and 4.0.0.
 #[test]
 fn listeners_are_checked_against_target_release() {
     let (dir, file) = (static_quorum(21, Vec::new()), tempfile::NamedTempFile::new().unwrap());

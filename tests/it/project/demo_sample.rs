@@ -1,4 +1,4 @@
-//! `sample-snapshots/demo` is what its script writes, and kraftlens finds the story in it and nothing else.
+//! `sample-snapshots/demo` matches its script, and kraftlens finds the scripted problems and no others.
 
 use crate::cli::{codes, items, kraftlens, run_json};
 use crate::support::{demo, samples, walk};

@@ -3,7 +3,7 @@
 use crate::cli::kraftlens;
 use crate::support::project;
 
-/// Words of a command line as a shell splits them: blanks, and single or double quotes.
+/// Splits a command line like a shell: on spaces, respecting single and double quotes.
 fn split_command_line(line: &str) -> Vec<String> {
     let mut args = Vec::new();
     let mut word: Option<String> = None;
@@ -60,7 +60,7 @@ fn check(name: &str, (short, full): (&str, &str), min_examples: usize) {
         // Notes on stderr come first on a terminal too.
         let out = (ran.err + &ran.out).replace(full, short);
         rendered.push_str(&format!("{command}\n{out}"));
-        // A no is an answer, and the page shows its status.
+        // A non-zero exit status is part of the result, so the page shows it.
         if ran.status != 0 {
             rendered.push_str(&format!("$ echo $?\n{}\n", ran.status));
         }
@@ -73,5 +73,5 @@ fn check(name: &str, (short, full): (&str, &str), min_examples: usize) {
         std::fs::write(&path, &rendered).unwrap();
         return;
     }
-    assert!(rendered == page, "{name} is stale: KRAFTLENS_REWRITE=1 writes it again\n{rendered}");
+    assert!(rendered == page, "{name} is stale: KRAFTLENS_REWRITE=1 regenerates it\n{rendered}");
 }

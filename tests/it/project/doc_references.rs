@@ -1,4 +1,4 @@
-//! What the Markdown files refer to exists: linked files, paths in the repository, and Rust names.
+//! Everything that the Markdown files refer to exists: linked files, repository paths and Rust names.
 
 use crate::support::{project, walk};
 use regex::Regex;
@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The directories that a path in code font is recognized by.
+/// Text in backticks is treated as a path if it starts with one of these directories.
 const ROOTS: [&str; 7] = ["src", "tests", "docs", "benches", "fuzz", "sample-snapshots", ".ci"];
 
 /// All Markdown files with their text, except those in build directories.

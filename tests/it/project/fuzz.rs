@@ -1,23 +1,23 @@
-//! The bodies of the fuzz targets, on their seeds and on small changes of them, so that none of them
-//! rots and a plain test run meets what is easy to find.
+//! Runs the fuzz targets on their seeds and on small mutations, so that they keep working and a normal test run finds
+//! shallow bugs.
 
-#[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and shows all")]
+#[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and exports all of it")]
 #[path = "../../../fuzz/src/cluster.rs"]
 mod cluster;
-#[allow(unreachable_pub, reason = "the fuzz crate shows it")]
+#[allow(unreachable_pub, reason = "the fuzz crate exports it")]
 #[path = "../../../fuzz/src/corpus.rs"]
 mod corpus;
-#[allow(unreachable_pub, reason = "the fuzz crate shows it")]
+#[allow(unreachable_pub, reason = "the fuzz crate exports it")]
 #[path = "../../../fuzz/src/recovery.rs"]
 mod recovery;
-#[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and shows all")]
+#[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and exports all of it")]
 #[path = "../../../fuzz/src/targets.rs"]
 mod targets;
 
 use crate::support::samples;
 use std::collections::BTreeSet;
 
-/// Numbers that only look random: the same in each run.
+/// A deterministic pseudo-random generator (xorshift).
 struct Random(u64);
 
 impl Random {
@@ -28,7 +28,7 @@ impl Random {
         (self.0 >> 11) as usize % limit.max(1)
     }
 
-    /// A few small changes.
+    /// Applies one to three small mutations.
     fn mutate(&mut self, seed: &[u8]) -> Vec<u8> {
         let mut bytes = seed.to_vec();
         for _ in 0..=self.below(3) {
@@ -61,7 +61,7 @@ fn every_target_passes_on_seeds_and_mutations() {
         for (name, target) in targets::ALL {
             let seeds = seeds.for_target(name);
             assert!(!seeds.is_empty(), "{name} has no seeds");
-            // Those that read files take a hundred times as long.
+            // Targets that read files take a hundred times as long.
             let mutation_count = match *name {
                 "report_export" => 10,
                 "audit" | "browser" | "bundle" => 30,

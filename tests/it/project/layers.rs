@@ -1,9 +1,9 @@
-//! Holds the order of the modules: data flows one way, and a module knows only those before it.
+//! Enforces the module layering: data flows one way, and a module may use only the modules before it.
 
 use crate::support::{project, walk};
 use std::path::{Component, Path};
 
-/// The stages of the data, first to last. A module may use earlier stages, and in its own those to its left.
+/// The layers, in the order of the data flow. A module may use earlier rows, and modules to its left in its own row.
 const ROWS: &[&[&str]] = &[
     &["base", "source", "record", "log"],
     &["kafka", "image"],
@@ -13,7 +13,7 @@ const ROWS: &[&[&str]] = &[
     &["tui", "cli"],
 ];
 
-/// The crate's roots declare modules and start the program; they stand above no row.
+/// The crate roots only declare modules and start the program, so they are not checked.
 const ROOTS: &[&str] = &["lib.rs", "main.rs"];
 
 #[test]
@@ -34,10 +34,10 @@ fn modules_import_only_from_rows_above_their_own() {
         };
         let text = std::fs::read_to_string(&path).unwrap();
         for (line, used) in imports(&text, depth) {
-            // Something of the crate's root that is no module (a macro, say) has no row.
+            // An item of the crate root that is not a module, such as a macro, has no row.
             if used != module && rank(&used).is_some_and(|other| other > own) {
                 broken.push(format!(
-                    "src/{}:{line}: `{module}` uses `{used}`, which stands below it",
+                    "src/{}:{line}: `{module}` uses `{used}`, which is later in ROWS",
                     relative.display()
                 ));
             }
@@ -67,11 +67,12 @@ fn only_kafka_tools_builds_admin_command_lines() {
 fn only_plan_builds_steps_and_edits() {
     let src = project().join("src");
     let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
-    let orders = |path: &std::path::PathBuf| {
+    let builds_steps = |path: &std::path::PathBuf| {
         let text = std::fs::read_to_string(path).unwrap();
         text.contains("Step { action") || text.contains("FileEdit::")
     };
-    let modules: Vec<String> = files.filter(orders).map(|path| module(path.strip_prefix(&src).unwrap()).0).collect();
+    let modules: Vec<String> =
+        files.filter(builds_steps).map(|path| module(path.strip_prefix(&src).unwrap()).0).collect();
     assert!(!modules.is_empty() && modules.iter().all(|module| module == "plan"), "{modules:?}");
 }
 
@@ -104,8 +105,7 @@ fn rank(module: &str) -> Option<usize> {
     ROWS.iter().flat_map(|row| row.iter()).position(|name| *name == module)
 }
 
-/// The module of the crate's root that a file belongs to, and how many `super` lead from the file to
-/// the crate's root.
+/// The top-level module that a file belongs to, and the number of `super` segments from the file to the crate root.
 fn module(relative: &Path) -> (String, usize) {
     let parts: Vec<String> = relative
         .with_extension("")
@@ -119,12 +119,12 @@ fn module(relative: &Path) -> (String, usize) {
     (parts.first().unwrap().clone(), depth)
 }
 
-/// The first path segments that `crate::` and enough `super::` lead to, with their lines.
+/// The first segment and line number of each path that starts at the crate root, through `crate::` or `super::`.
 fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
     let tokens = tokens(text);
     let word = |index: usize| tokens.get(index).map(|(_, word)| word.as_str());
     let mut found = Vec::new();
-    // Inline modules, as the brace depths at which they began: inside them one more `super` is needed.
+    // The brace depth at which each open inline module began. Each of them adds one `super` to reach the root.
     let (mut braces, mut inline) = (0usize, Vec::new());
     let mut index = 0;
     while let Some(token) = word(index) {
@@ -141,7 +141,7 @@ fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
                     inline.pop();
                 }
             }
-            // `$crate` in a macro is a path like any other; `pub(crate)` has no `::` behind it.
+            // `$crate` in a macro counts as a path. `pub(crate)` does not, because no `::` follows it.
             "crate" | "super" => {
                 let mut supers = usize::from(token == "super");
                 while word(index + 1) == Some("::") && word(index + 2) == Some("super") {
@@ -160,7 +160,7 @@ fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
     found
 }
 
-/// The names at the head of a path or of each branch of a braced list.
+/// Collects the first name of a path, or of each branch of a braced list.
 fn segments(tokens: &[(usize, String)], from: usize, found: &mut Vec<(usize, String)>) {
     let mut nesting = 0;
     let mut head = true;
@@ -182,14 +182,14 @@ fn segments(tokens: &[(usize, String)], from: usize, found: &mut Vec<(usize, Str
     }
 }
 
-/// Words, `::` and single marks of Rust source, each with its line; comments, strings and characters
-/// left out.
+/// Splits Rust source into words, `::` and single punctuation characters, each with its line number. Skips comments and
+/// string and character literals.
 pub(super) fn tokens(text: &str) -> Vec<(usize, String)> {
     let chars: Vec<char> = text.chars().collect();
     let index = |i: usize| chars.get(i).copied().unwrap_or('\0');
     let mut out = Vec::new();
     let (mut i, mut line) = (0, 1);
-    // The end of a quoted run that begins at `i`, counting the lines it spans.
+    // Returns the end of the string literal whose content starts at `i`, and adds its newlines to `line`.
     let quoted = |mut i: usize, hashes: usize, raw: bool, line: &mut usize| {
         while i < chars.len() {
             match index(i) {

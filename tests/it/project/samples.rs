@@ -1,4 +1,4 @@
-//! The samples and goldens themselves: that they are whole, as copied, and belong together.
+//! The samples and goldens are complete and unmodified, and correspond to each other.
 
 use crate::support::{files, samples, trees, walk};
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ fn is_metadata(path: &Path) -> bool {
     let name = path.file_name().unwrap().to_str().unwrap();
     let dir = path.parent().unwrap();
     let partition = dir.join("partition.metadata");
-    // Only the metadata partition and hand-made directories count: `orders-0` and its like hold user data.
+    // Only the metadata partition and hand-made directories count: directories like `orders-0` hold user data.
     let user_data = partition.exists() && !dir.ends_with("__cluster_metadata-0");
     let second_bootstrap = name == "bootstrap.checkpoint" && dir.join(".kafka_cleanshutdown").exists();
     (name.ends_with(".log") || name.ends_with(".checkpoint")) && !user_data && !second_bootstrap

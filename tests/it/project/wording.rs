@@ -1,4 +1,5 @@
-//! Every sentence of the program is in `tests/messages.txt`, which this writes: a change of words is read there as prose.
+//! Checks the wording of messages and names. Writes all messages to `tests/messages.txt`, so that changes can be
+//! reviewed.
 
 use crate::support::project;
 use regex::{Regex, RegexSet};
@@ -42,7 +43,7 @@ fn literals(source: &str) -> Vec<String> {
     found.map(text).collect()
 }
 
-/// Whether people read a literal as words: three of them at least.
+/// Whether a literal is prose, which means at least three words.
 fn is_sentence(literal: &str) -> bool {
     let is_word = |word: &&str| word.chars().filter(|c| c.is_ascii_alphabetic()).count() > 1;
     literal.trim().contains(' ') && literal.split(|c: char| !c.is_alphanumeric()).filter(is_word).count() > 2
@@ -62,7 +63,7 @@ fn sources(dir: &Path, all: &mut Vec<PathBuf>) {
 
 #[test]
 fn messages_use_plain_terms() {
-    // What is in braces is a name of the code.
+    // Text in braces is a format argument, not prose.
     let names = Regex::new(r"\{[^{}]*\}").unwrap();
     let rule = |(prose, _): &(&str, &str)| format!(r"(?i)(^|[\s(])({prose})($|[\s,.;:)])");
     let rules = RegexSet::new(BANNED.iter().map(rule)).unwrap();
@@ -102,7 +103,7 @@ fn messages_use_plain_terms() {
         }
     }
     std::fs::write(project().join("tests/messages.txt"), &page).unwrap();
-    assert!(wrong.is_empty(), "say it in other words:\n{}", wrong.join("\n"));
+    assert!(wrong.is_empty(), "reword these messages:\n{}", wrong.join("\n"));
 }
 
 /// Words that do not belong in a name, and what to write instead.

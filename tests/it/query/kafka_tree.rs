@@ -1,4 +1,4 @@
-//! The tree equals the one that Kafka's own classes make of every sample.
+//! For every sample, our tree equals the one that Kafka's own classes build.
 
 use crate::support;
 use kraftlens::internal::image::State;
@@ -28,7 +28,7 @@ fn tree_matches_kafka_for_every_sample() {
             failed.push(format!("{}: missing {line}", golden.name()));
         }
         for line in ours.difference(&expected).take(3) {
-            failed.push(format!("{}: invented {line}", golden.name()));
+            failed.push(format!("{}: unexpected {line}", golden.name()));
         }
     }
     assert!(failed.is_empty(), "{}", failed.join("\n"));

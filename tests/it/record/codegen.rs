@@ -1,5 +1,5 @@
-//! Writes the typed records of `src/record/generated` from the schemas, and fails when the files there
-//! are not what it would write. `KRAFTLENS_REWRITE=1` writes them.
+//! Generates the typed records of `src/record/generated` from the schemas, and fails if the files there are stale.
+//! `KRAFTLENS_REWRITE=1` rewrites them.
 
 use kraftlens::internal::record::schema::{
     DefaultValue, Field, RecordSchema, Schemas, Struct, Type, Versions, snake_case,
@@ -13,7 +13,7 @@ use std::sync::Arc;
 const METADATA: &str = "src/record/generated/metadata.rs";
 const CONTROL: &str = "src/record/generated/control.rs";
 
-/// Nested structs whose schema name says too little or is taken by another record.
+/// Nested structs whose schema name is too vague or is used by another record.
 const RENAMED: &[(&str, &str, &str)] =
     &[("LeaderChangeMessage", "Voter", "LeaderChangeVoter"), ("VotersRecord", "Endpoint", "VoterEndpoint")];
 
@@ -37,17 +37,17 @@ fn check(file: &str, text: &str) {
         assert!(rustfmt.status().unwrap().success(), "rustfmt {file}");
     }
     let found = std::fs::read_to_string(&path).unwrap_or_default();
-    // rustfmt moves blanks, commas and the braces of match arms only, so that it is not needed to see
-    // that a file is stale.
+    // rustfmt changes only whitespace, commas and the braces of match arms. Ignoring those detects a stale file without
+    // running it.
     let bare = |text: &str| -> String {
         text.chars().filter(|c| !c.is_whitespace() && !matches!(c, ',' | '{' | '}')).collect()
     };
-    let (found, wanted) = (bare(&found), bare(text));
-    let same = found.chars().zip(wanted.chars()).take_while(|(a, b)| a == b).count();
+    let (found, expected) = (bare(&found), bare(text));
+    let same = found.chars().zip(expected.chars()).take_while(|(a, b)| a == b).count();
     assert!(
-        found == wanted,
+        found == expected,
         "{file} is stale (at {:?}): run this test with KRAFTLENS_REWRITE=1",
-        wanted.chars().skip(same).take(60).collect::<String>()
+        expected.chars().skip(same).take(60).collect::<String>()
     );
 }
 
@@ -82,8 +82,8 @@ fn file_header(what: &str) -> String {
     )
 }
 
-/// One `record_structs!` with the records and the structs nested in them. It is indented here, because rustfmt leaves
-/// it alone. `key_name` is what the docs call a record's key, and `key_option` what the macro does.
+/// Writes one `record_structs!` with the records and their nested structs. It is indented here, because rustfmt leaves
+/// it alone. `key_name` is the name of a record's key in the docs, and `key_option` its name in the macro.
 fn structs(out: &mut String, records: &[Arc<RecordSchema>], key_name: &str, key_option: &str) {
     let mut declarations = Vec::new();
     let mut written = HashSet::new();
@@ -110,7 +110,7 @@ struct RecordGenerator<'s> {
 }
 
 impl RecordGenerator<'_> {
-    /// Calls for each nested struct that was not yet written, and its Rust name.
+    /// Calls `each` with every nested struct that has not been written yet, and its Rust name.
     fn nested(&self, layout: &Struct, written: &mut HashSet<String>, each: &mut dyn FnMut(&Struct, &str)) {
         for field in &layout.fields {
             let kind = match &field.kind {
@@ -152,7 +152,7 @@ impl RecordGenerator<'_> {
     /// The versions of the record that have a field. The generated conditions have a lower bound only.
     fn versions(&self, field: &Field) -> Versions {
         let versions = field.versions.intersect(&self.record.versions);
-        assert_eq!(versions.highest(), self.record.versions.highest(), "{} is gone in a later version", field.name);
+        assert_eq!(versions.highest(), self.record.versions.highest(), "{} is removed in a later version", field.name);
         versions
     }
 
@@ -160,8 +160,8 @@ impl RecordGenerator<'_> {
         self.versions(field).lowest()
     }
 
-    /// Whether each version has the field. A list in a later version may hold structs that are younger
-    /// than the record; their own fields are then always there.
+    /// Whether every version has the field. A list added in a later version may hold structs that are newer than the
+    /// record; the fields that they start with count as always present.
     fn is_in_every_version(&self, field: &Field) -> bool {
         self.versions(field).covers(&self.record.versions) || self.in_younger_struct(field)
     }

@@ -1,4 +1,4 @@
-//! Records of the samples: the same by both decoders, the same text as Kafka's, the same bytes again.
+//! Records of the samples: both decoders agree, the text matches Kafka's, and encoding gives the same bytes again.
 
 use crate::record::codegen::rust_name;
 use crate::support::{Golden, files, project, samples, walk};
@@ -16,7 +16,7 @@ use regex::Regex;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-/// Key and value of every record of a file.
+/// For each record of a file: whether it is a control record, its key and its value.
 fn records(path: &std::path::Path) -> Vec<(bool, Vec<u8>, Option<Vec<u8>>)> {
     let log = Log::open(path, &LogOptions::default()).unwrap();
     log.batches()
@@ -63,21 +63,21 @@ fn sample_records_match_dump_log() {
         assert_eq!(found.len(), lines.len(), "{}", sample.display());
         for ((control, key, value), line) in found.iter().zip(lines) {
             let (offset, rest) = line.split_once(' ').unwrap();
-            let (_, wanted) = rest.split_once("headerKeys: [] ").unwrap();
+            let (_, expected) = rest.split_once("headerKeys: [] ").unwrap();
             let value = value.as_deref().unwrap();
             // RegisterBrokerRecord version 5, which Kafka 4.4.0 does not know.
             if value.starts_with(&[1, 0, 5]) && !control {
                 newer += 1;
                 continue;
             }
-            assert_eq!(dump_text(offset, *control, key, value), wanted, "{}", sample.display());
+            assert_eq!(dump_text(offset, *control, key, value), expected, "{}", sample.display());
             same += 1;
         }
     }
     assert!(same > 10_000 && newer > 0, "{same} records compared, {newer} left out");
 }
 
-/// Every value of a metadata record in the samples, each once.
+/// The distinct metadata record values in the samples.
 fn values() -> Vec<Vec<u8>> {
     let mut all = BTreeSet::new();
     for golden in files("dump.txt") {
@@ -119,14 +119,14 @@ fn spans(record: &Struct<'_>, found: &mut RecordedSpans) {
     });
 }
 
-/// What a typed record says of itself, without what only its types say.
+/// The `Debug` text of a typed record, without type names and wrappers.
 fn typed_text(record: &impl std::fmt::Debug) -> String {
     static NAMES: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\w+\()?\w+ \{|Present|Some|[()]").unwrap());
     let plain = |found: &regex::Captures<'_>| if found[0].ends_with('{') { "{" } else { "" };
     NAMES.replace_all(&format!("{record:?}"), plain).into_owned()
 }
 
-/// The same of a record that was read by schema.
+/// The same text for a record that was decoded by schema.
 fn dynamic_text(record: &Struct<'_>) -> String {
     struct Raw(String);
     impl std::fmt::Debug for Raw {
@@ -166,13 +166,13 @@ fn dynamic_text(record: &Struct<'_>) -> String {
     typed_text(&Raw(struct_text(record)))
 }
 
-/// Reads a value by both decoders, which must agree in everything; gives the fields when it is whole.
+/// Decodes a value with both decoders, which must agree. Returns the fields if it is valid and has no leftover bytes.
 fn decode_with_both(value: &[u8]) -> Option<Fields> {
     let mut found = RecordedSpans::default();
     let typed = read_with_spans(value, &mut found);
     let dynamic = dynamic::decode(Schemas::builtin(), value);
     let (record, rest): (MetadataRecord<'_>, &[u8]) = match (typed, &dynamic) {
-        (Ok(reading), Ok(_)) => (reading.record, &[]),
+        (Ok(parsed), Ok(_)) => (parsed.record, &[]),
         (Err(ParseError::TrailingBytes(_, record, rest)), Ok(_)) => (*record, rest),
         (Err(a), Err(b)) if a == *b => return None,
         (typed, dynamic) => panic!("{typed:?}\n{dynamic:?}\n{value:x?}"),
@@ -180,11 +180,11 @@ fn decode_with_both(value: &[u8]) -> Option<Fields> {
     let dynamic = dynamic.unwrap();
     assert_eq!(dynamic.leftover, rest, "{value:x?}");
     assert_eq!(typed_text(&record), dynamic_text(&dynamic.data), "{value:x?}");
-    let mut wanted = RecordedSpans::default();
-    spans(&dynamic.data, &mut wanted);
-    // A tagged field that comes twice is told twice while it is decoded, and the last one counts.
-    assert!(found.0.is_superset(&wanted.0), "{found:?}\n{wanted:?}\n{value:x?}");
-    let twice = found.0.len() - wanted.0.len();
+    let mut expected = RecordedSpans::default();
+    spans(&dynamic.data, &mut expected);
+    // A duplicate tagged field is reported twice during decoding, and the last one wins.
+    assert!(found.0.is_superset(&expected.0), "{found:?}\n{expected:?}\n{value:x?}");
+    let twice = found.0.len() - expected.0.len();
     let names: BTreeSet<_> = found.0.iter().map(|(name, ..)| name).collect();
     assert!(twice == 0 || names.len() < found.0.len(), "{value:x?}");
     let fields = Fields::from(dynamic.data);
@@ -205,11 +205,11 @@ fn decoders_agree_and_samples_round_trip() {
     }
 }
 
-/// Numbers that look random and are the same each time.
+/// A deterministic xorshift generator.
 struct Rng(u64);
 
 impl Rng {
-    /// One below `limit`.
+    /// A number below `limit`.
     fn below(&mut self, limit: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -237,14 +237,14 @@ fn both_decoders_agree_on_damaged_records() {
             }
         }
         intact += usize::from(decode_with_both(&value).is_some());
-        // Kafka's own reading must end too.
+        // Decoding in Kafka's way must not panic or hang either.
         let _ = decode_as_kafka(Schemas::builtin(), &value);
     }
     assert!(intact > 500, "{intact} of the records stayed readable");
 }
 
 fn random_value(rng: &mut Rng, kind: &Type, version: i16) -> OwnedValue {
-    let mut bytes = |most: usize| -> Vec<u8> { (0..rng.below(most)).map(|_| rng.below(256) as u8).collect() };
+    let mut bytes = |limit: usize| -> Vec<u8> { (0..rng.below(limit)).map(|_| rng.below(256) as u8).collect() };
     let int = |rng: &mut Rng, bits: u32| {
         let n = rng.below(usize::MAX) as i64;
         OwnedValue::Int(n.wrapping_shl(64 - bits) >> (64 - bits))
@@ -282,7 +282,7 @@ fn random_fields(rng: &mut Rng, layout: &kraftlens::internal::record::schema::St
     all
 }
 
-/// What stays of fields when those tagged ones are left out that equal their default.
+/// The fields after an encode and decode round trip, which omits tagged fields that equal their default.
 fn retained_fields(record: &RecordSchema, version: i16, all: &Fields) -> Fields {
     let value = encode_body(record, version, all).unwrap();
     let mut framed = Vec::new();
@@ -340,9 +340,9 @@ fn decoders_agree_on_control_records() {
                     other => panic!("{other:?} has no schema"),
                 };
                 assert_eq!(typed, dynamic_text(&dynamic.data));
-                let mut wanted = RecordedSpans::default();
-                spans(&dynamic.data, &mut wanted);
-                assert_eq!(found, wanted);
+                let mut expected = RecordedSpans::default();
+                spans(&dynamic.data, &mut expected);
+                assert_eq!(found, expected);
                 let states = dynamic.data.fields().map(|f| (f.field.name.clone(), f.value));
                 for (name, value) in states {
                     let Field::Present(value) = value else { panic!("{name} is in every version") };
@@ -353,8 +353,7 @@ fn decoders_agree_on_control_records() {
     }
 }
 
-/// Each byte of each record of the samples, healthy or not, is in one piece without parts, and the
-/// pieces are where the file has them.
+/// Each byte of each sample record, damaged or not, is in exactly one leaf span, and the spans are in file order.
 #[test]
 fn labeled_spans_cover_record_in_order() {
     let schemas = kraftlens::internal::record::schema::Schemas::builtin();

@@ -6,7 +6,7 @@ use kraftlens::internal::recover::apply::Step;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-/// Takes the first `limit` steps, and stops as if killed. Returns how many there were.
+/// Executes the first `limit` steps, and stops as if killed. Returns how many steps were pending before.
 fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool, limit: usize) -> usize {
     let repair = NodeRepair::lock_and_check(plan, *id, dirs).unwrap();
     let mut steps = if undo { repair.undo_steps() } else { repair.remaining_steps() };
@@ -15,7 +15,7 @@ fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool,
     steps.len()
 }
 
-/// An exact bundle of all nodes.
+/// An unmasked bundle of all nodes.
 fn bundle(drill: &Drill, dir: &Path) -> PathBuf {
     let out = dir.join("all.tar.gz");
     assert_eq!(kraftlens(["bundle", arg(drill.root()), "--reveal", "--force", "--out", arg(&out)]).status, 0);
@@ -137,7 +137,7 @@ fn unpacked_bundle_and_damaged_snapshot_are_refused() {
         assert_eq!(NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
     }
     let (id, dirs) = &drill.nodes()[0];
-    // A bundle that was cut short has no manifest, and that of a controller has no partitions.
+    // A truncated bundle has no manifest, and a controller's bundle has no partitions.
     fs::remove_file(temp.path().join("all/kraftlens-manifest.json")).unwrap();
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
@@ -194,7 +194,7 @@ fn new_files_get_the_owners_and_modes_of_the_old() {
     let drill = Drill::healthy();
     let (plan, dir) = (drill.recover(&none()).plan, drill.path("broker-4/data"));
     for (name, mode) in [(METADATA, 0o2770), ("meta.properties", 0o640)] {
-        // Only root can give files away.
+        // Only root can change the owner.
         let _ = std::os::unix::fs::chown(dir.join(name), Some(1001), Some(1002));
         fs::set_permissions(dir.join(name), fs::Permissions::from_mode(mode)).unwrap();
     }

@@ -1,4 +1,4 @@
-//! The plans are still those that real Kafka has judged, and they announced all that it found missing.
+//! The plans still equal those tested on real Kafka, and they announce every loss that those runs found.
 
 use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
@@ -88,7 +88,7 @@ fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
     let drill = Drill::new("segments-lost");
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
     assert_eq!(drill.damaged_replicas(), damaged.map(|dir| (Code::MissingSegments, Severity::Error, dir.to_owned())));
-    // By itself, a broker cannot tell whether the topic was once compacted.
+    // With only this broker it is unknown whether the topic was once compacted. The gap is still reported.
     let alone = crate::cli::only_cluster(&["info", arg(&drill.path("broker-4"))]);
     assert!(crate::cli::codes(&alone).contains(&"missing-segments"), "{alone}");
     drill.apply(&drill.recover(&none()).plan);

@@ -56,7 +56,7 @@ fn records_have_the_versions_of_the_level() {
         let recovery = Drill::new("metadata-lost").recover(&with_release(release));
         let log = recovery.plan.open_snapshot().unwrap();
         let records = log.batches().filter(|batch| !batch.header.is_control()).flat_map(|batch| batch.records());
-        // A frame is its own version, the type and the record's version.
+        // A frame consists of the frame version, the record type and the record version.
         let frames = records.map(|record| record.unwrap().value.unwrap()[1..3].to_vec());
         let frames: std::collections::BTreeSet<_> = frames.filter(|frame| [0, 3].contains(&frame[0])).collect();
         assert_eq!(Vec::from_iter(frames), [[0, broker], [3, partition]]);
@@ -85,7 +85,7 @@ fn outdated_metadata_lists_access_that_may_be_revoked() {
     assert!(subjects(&recovery, NoteCode::RevokedAccess).contains(&"scram:alice/SCRAM-SHA-256"));
     assert_eq!(subjects(&recovery, NoteCode::AdoptedTopic), ["topic:payments", "topic:refunds"]);
     assert_eq!(subjects(&recovery, NoteCode::AdoptedPartition), ["partition:orders-3"]);
-    // Node 1 has only the stale source of this partition's reassignment.
+    // Node 1 has only the stale source replica of this partition's reassignment.
     assert_eq!(assignment(&repaired(&recovery), "clicks", 0), (vec![3], vec![3]));
 }
 
@@ -226,7 +226,7 @@ fn logs_that_end_before_the_high_watermark_are_announced() {
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::ShortLog), ["partition:orders-1"]);
 }
 
-/// Makes one batch of a log's only segment disappear, as if it had been a segment of its own. Returns its offsets.
+/// Splits a log's only segment and removes one batch, as if a segment had been lost. Returns the batch's offsets.
 fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offset> {
     let path = |base| drill.path(dir).join(writer::segment_name(base));
     let bytes = fs::read(path(Offset(0))).unwrap();
@@ -417,7 +417,7 @@ fn replica_without_its_oldest_segment_is_copied_again() {
     let (replicas, isr) = assignment(&repaired(&recovery), "orders", 1);
     assert!(replicas.contains(&4) && !isr.contains(&4), "{replicas:?} {isr:?}");
 
-    // Retention cuts the list of epochs too.
+    // Retention also truncates the list of epochs.
     let epochs = "broker-4/data/orders-1/leader-epoch-checkpoint";
     let original = fs::read_to_string(drill.path(epochs)).unwrap();
     drill.edit(epochs, |text| text.replacen(" 0\n", &format!(" {start}\n"), 1));

@@ -28,7 +28,7 @@ pub(crate) struct Drill(tempfile::TempDir);
 
 impl Drill {
     pub(crate) fn new(name: &str) -> Self {
-        /// Each file with its bytes, and each directory with none.
+        /// The archive's entries: files with their bytes, directories with `None`.
         static ENTRIES: LazyLock<Vec<(PathBuf, Option<Vec<u8>>)>> = LazyLock::new(|| {
             let file = fs::File::open(project().join("tests/drills/clusters.tar.zst")).unwrap();
             let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
@@ -99,7 +99,7 @@ impl Drill {
         collect(&[self.root().into()], &[], &LogOptions::default())
     }
 
-    /// What a diagnosis says about segments, with each directory.
+    /// The problems that a diagnosis reports about replica segments, each with its directory.
     fn damaged_replicas(&self) -> Vec<(Code, Severity, String)> {
         let [cluster] = self.evidence().clusters.try_into().unwrap();
         let diagnosis = kraftlens::assess(cluster, &Default::default(), &()).unwrap().diagnosis;

@@ -1,4 +1,4 @@
-//! What `recover` does not do, each beside the nearest thing that it does.
+//! Inputs that `recover` refuses, each beside the most similar one that it accepts.
 
 use super::*;
 use crate::cli::{arg, kraftlens};

@@ -1,4 +1,4 @@
-//! What `cat` shows of an object, and the times that a snapshot hides.
+//! What `cat` shows for an object, including times that a snapshot does not record.
 
 use crate::cli::{arg, kraftlens};
 use crate::history::cluster::copy_of_retained_log;
@@ -41,7 +41,8 @@ fn topic_links_to_configs_partitions_and_acls() {
     assert!(broker.contains("ssl.keystore.password") && !broker.contains("hunter2"), "{broker}");
 }
 
-/// kafka-dump-log has the leader of orders-0 set at 06:04:49; the snapshot that covers it is from 06:04:57.
+/// According to kafka-dump-log, the leader of orders-0 was set at 06:04:49. The snapshot that covers it is from
+/// 06:04:57.
 #[test]
 fn change_time_comes_from_log_before_snapshot() {
     let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
@@ -70,9 +71,9 @@ fn snapshot_alone_gives_only_upper_bound_on_time() {
 
 #[test]
 fn stopped_cluster_tables_suggest_last_healthy() {
-    let points = |path: &str, at: &str| {
+    let suggests_last_healthy = |path: &str, at: &str| {
         kraftlens(["list", "topics", arg(&samples().join(path)), "--at", at]).err.contains("--at last-healthy")
     };
-    assert!(points("kafka-4.4.0-dynamic/controller-3001", "235"));
-    assert!(!points("kafka-4.4.0-dynamic/controller-3001", "180"));
+    assert!(suggests_last_healthy("kafka-4.4.0-dynamic/controller-3001", "235"));
+    assert!(!suggests_last_healthy("kafka-4.4.0-dynamic/controller-3001", "180"));
 }

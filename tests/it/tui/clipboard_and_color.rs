@@ -1,4 +1,4 @@
-//! What outlives the browser: what was copied; and its colours.
+//! The browser's clipboard support, the copied text that it prints on exit, and its colors.
 
 use super::session::Session;
 

@@ -1,4 +1,4 @@
-//! The browser as its users have it: the built program on a real terminal.
+//! End-to-end tests of the browser: the built binary on a pseudo-terminal.
 
 mod clipboard_and_color;
 mod overview;

@@ -1,4 +1,4 @@
-//! The overview of clusters that no sample has.
+//! The overview screen, for clusters that no sample covers.
 
 use crate::support::builder::{broker, feature, write};
 use kraftlens::internal::tui::HeadlessApp;

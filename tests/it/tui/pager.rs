@@ -1,4 +1,4 @@
-//! Answers that are longer than the screen.
+//! Output that is longer than the screen.
 
 use super::session::Session;
 

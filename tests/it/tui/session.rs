@@ -1,6 +1,6 @@
-//! A program on a terminal of its own, and what is to be seen there.
+//! Runs a program on its own pseudo-terminal and inspects the screen.
 //!
-//! A frame comes in pieces, so every assertion waits for the screen instead of reading it once.
+//! A frame arrives in pieces, so every assertion waits for the screen instead of reading it once.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser, Screen};
 
-/// After this time a screen does not come any more, however busy the machine is.
+/// How long to wait for a screen. Long enough for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What the terminal was asked to put on the clipboard.
@@ -33,7 +33,7 @@ pub(super) struct Session {
     child: Box<dyn Child + Send + Sync>,
     master: Box<dyn MasterPty + Send>,
     modes: String,
-    /// Where the program keeps what it keeps.
+    /// The program's HOME, where it stores its state.
     _home: TempDir,
 }
 
@@ -51,7 +51,7 @@ impl Session {
         })
     }
 
-    /// A shell with job control, in which `kraftlens` is the program.
+    /// Starts a shell with job control, in which `kraftlens` runs the binary under test.
     pub(super) fn shell() -> Self {
         let mut session = Self::start("sh", |command| {
             command.arg("-i");
@@ -120,7 +120,7 @@ impl Session {
         self
     }
 
-    /// Quits once no prompt is open, where Ctrl-C would only cancel the input. The status must be 0.
+    /// Waits until no prompt is open (Ctrl-C would only cancel it), then quits with Ctrl-C. The status must be 0.
     pub(super) fn quit(&mut self) {
         self.wait_for("? help").press("<C-c>");
         assert_eq!(self.wait_for_exit(), Ok(0));
@@ -137,17 +137,17 @@ impl Session {
         self.press(line).press("<Enter>")
     }
 
-    /// Waits until a text is to be seen.
+    /// Waits until the screen contains `text`.
     pub(super) fn wait_for(&mut self, text: &str) -> &mut Self {
-        self.wait_until(&format!("{text:?} is seen"), |screen| screen.contents().contains(text))
+        self.wait_until(&format!("{text:?} is visible"), |screen| screen.contents().contains(text))
     }
 
-    /// Waits until a text is not to be seen.
+    /// Waits until the screen no longer contains `text`.
     pub(super) fn wait_for_absence(&mut self, text: &str) -> &mut Self {
         self.wait_until(&format!("{text:?} is gone"), |screen| !screen.contents().contains(text))
     }
 
-    /// Waits until the screen is as it should be.
+    /// Waits until the screen satisfies `condition`.
     pub(super) fn wait_until(&mut self, description: &str, condition: impl Fn(&Screen) -> bool) -> &mut Self {
         let deadline = Instant::now() + TIMEOUT;
         while !condition(self.terminal.screen()) {
@@ -155,20 +155,20 @@ impl Session {
             match self.output.recv_timeout(left) {
                 Ok(bytes) => self.terminal.process(&bytes),
                 Err(error) => {
-                    let end = match error {
-                        RecvTimeoutError::Timeout => "in time",
-                        RecvTimeoutError::Disconnected => "before the end",
+                    let reason = match error {
+                        RecvTimeoutError::Timeout => "timed out",
+                        RecvTimeoutError::Disconnected => "the program exited",
                     };
-                    panic!("not {end}: {description}\n{}", self.terminal.screen().contents());
+                    panic!("{reason} while waiting for: {description}\n{}", self.terminal.screen().contents());
                 }
             }
         }
         self
     }
 
-    /// Waits until the program has the screen, or has given it back with all that belongs to it.
+    /// Waits until the program has entered full-screen mode, or has left it and reset all related terminal modes.
     pub(super) fn wait_for_full_screen(&mut self, is_active: bool) -> &mut Self {
-        self.wait_until(&format!("the screen is taken: {is_active}"), |screen| {
+        self.wait_until(&format!("full-screen mode is {is_active}"), |screen| {
             let modes = [
                 screen.alternate_screen(),
                 screen.hide_cursor(),
@@ -179,7 +179,7 @@ impl Session {
         })
     }
 
-    /// Whether a line that is typed is edited and shown by the terminal, as it was at first.
+    /// Whether the termios settings, such as line editing and echo, are the same as before the program started.
     pub(super) fn has_original_modes(&self) -> bool {
         format!("{:?}", self.master.get_termios()) == self.modes
     }
@@ -193,34 +193,34 @@ impl Session {
         texts.collect()
     }
 
-    /// Gives the terminal another size.
+    /// Resizes the terminal.
     pub(super) fn resize(&mut self, columns: u16, rows: u16) -> &mut Self {
         self.terminal.set_size(rows.try_into().unwrap(), columns.try_into().unwrap());
         self.master.resize(size(columns, rows)).unwrap();
         self
     }
 
-    /// The id of the program's process.
+    /// The program's process id.
     pub(super) fn pid(&self) -> u32 {
         self.child.process_id().unwrap()
     }
 
-    /// The process that has the terminal, of those that a shell started.
+    /// The id of the terminal's foreground job, for programs started from a shell.
     pub(super) fn foreground_pid(&self) -> u32 {
         let leader = self.master.process_group_leader().unwrap();
         leader.try_into().unwrap()
     }
 
-    /// Waits for the end of the program: its status, or the name of the signal that ended it. The
-    /// terminal must be as it was before.
+    /// Waits for the program to exit. Returns its status, or the name of the signal that killed it. Asserts that the
+    /// terminal was restored.
     pub(super) fn wait_for_exit(&mut self) -> Result<u32, String> {
-        // Its output ends with it, which can be waited for only so long.
+        // Wait for the end of the output first, because `wait` has no timeout.
         loop {
             match self.output.recv_timeout(TIMEOUT) {
                 Ok(bytes) => self.terminal.process(&bytes),
                 Err(RecvTimeoutError::Disconnected) => break,
                 Err(RecvTimeoutError::Timeout) => {
-                    panic!("it does not end:\n{}", self.terminal.screen().contents());
+                    panic!("the program does not exit:\n{}", self.terminal.screen().contents());
                 }
             }
         }
@@ -236,7 +236,7 @@ impl Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        // A test that failed leaves nothing behind.
+        // Do not leave the process running after a failed test.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,4 +1,4 @@
-//! The terminal is the shell's again, however the browser ends or stops.
+//! The terminal is restored however the browser exits or is suspended.
 
 use super::session::{Session, signal};
 use crate::cli::inputs::truncated_while_mapped::{EXPECTED_TERMS, truncate_files, write_large_log};
@@ -22,12 +22,12 @@ fn signals_restore_terminal_and_terminate() {
         let mut session = Session::browse(SAMPLE);
         session.wait_for("1 Overview").wait_for_full_screen(true);
         signal(name, session.pid());
-        let ended = session.wait_for_exit().expect_err(name);
-        assert!(ended.starts_with(status), "{name}: {ended}");
+        let signal_name = session.wait_for_exit().expect_err(name);
+        assert!(signal_name.starts_with(status), "{name}: {signal_name}");
     }
 }
 
-/// A pipe that nobody writes to is read for ever.
+/// A named pipe without a writer. Reading it blocks forever.
 fn endless_pipe() -> (tempfile::TempDir, std::path::PathBuf) {
     let dir = tempfile::tempdir().unwrap();
     let pipe = dir.path().join("00000000000000000000.log");
@@ -49,25 +49,25 @@ fn quits_while_loading() {
     assert!(session.wait_for_exit().is_err());
 }
 
-/// Ctrl-Z, and somebody else who stops the job.
+/// Suspends the browser with Ctrl-Z, and with a SIGTSTP from another process.
 #[test]
 fn suspends_and_resumes() {
     let (_dir, pipe) = endless_pipe();
-    for (path, seen) in [(SAMPLE, "1 Overview"), (pipe.to_str().unwrap(), "reading")] {
+    for (path, expected) in [(SAMPLE, "1 Overview"), (pipe.to_str().unwrap(), "reading")] {
         for by_key in [true, false] {
             let mut session = Session::shell();
             session.line(&format!("kraftlens {path}"));
-            session.wait_for(seen).wait_for_full_screen(true);
+            session.wait_for(expected).wait_for_full_screen(true);
             if by_key {
                 session.press("<C-z>");
             } else {
                 signal("TSTP", session.foreground_pid());
             }
-            // Before that, keys are still the browser's.
+            // Until the shell reports the stop, keys would still go to the browser.
             session.wait_for_full_screen(false).wait_for("Stopped");
             session.line("echo $((6 * 7)) is the answer");
             session.wait_for("42 is the answer");
-            session.line("fg").wait_for(seen).wait_for_full_screen(true);
+            session.line("fg").wait_for(expected).wait_for_full_screen(true);
             session.wait_for_absence("is the answer").press("q");
             session.wait_for_full_screen(false);
         }
@@ -81,7 +81,7 @@ fn resumes_after_sigstop() {
     session.line(&format!("kraftlens {SAMPLE}"));
     session.wait_for("1 Overview").wait_for_full_screen(true);
     signal("STOP", session.foreground_pid());
-    // The terminal still has the browser's modes: a line ends with a line feed.
+    // The terminal is still in the browser's raw mode, so the line must end with a line feed.
     session.wait_for("Stopped").send(b"fg\n");
     session.wait_for_absence("Stopped").wait_for("1 Overview").press("q");
     session.wait_for_full_screen(false);

@@ -1,11 +1,11 @@
-//! Looking at real files: each sample opens, each view is reached, and keys lead where they should.
+//! Browsing real files: every sample opens, every view is reachable, and keys navigate as expected.
 
 use super::session::Session;
 use crate::support::trees;
 
 const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 
-/// The level is the one that Kafka's own tree of the same directory has.
+/// The expected metadata.version comes from Kafka's own tree of the same directory.
 #[test]
 fn every_sample_opens() {
     let samples = trees();
@@ -24,8 +24,8 @@ fn every_sample_opens() {
 #[test]
 fn every_view_opens_by_key() {
     let mut session = Session::browse(SAMPLE);
-    // What stands in it is what Kafka's shell says of these files.
-    for (key, heading, seen) in [
+    // The expected contents come from Kafka's shell on the same files.
+    for (key, heading, expected) in [
         ("2", "Timeline: ", "controller 3003"),
         ("3", "Topics: 7", "weird_name-1.2"),
         ("4", "Brokers: 3", "localhost:19001"),
@@ -39,7 +39,7 @@ fn every_view_opens_by_key() {
         (":features<Enter>", "Features: ", "eligible.leader.replicas.version"),
         (":partitions<Enter>", "Partitions: 19", "__transaction_state"),
     ] {
-        session.press(key).wait_for(heading).wait_for(seen);
+        session.press(key).wait_for(heading).wait_for(expected);
     }
     session.press("?").wait_for("Keys that work here").press("?").wait_for("All keys");
     session.press("q").wait_for_absence("All keys").quit();
@@ -62,13 +62,13 @@ fn filter_prompt_and_drill_down_work() {
     session.quit();
 }
 
-/// From a partition to the bytes that took its leader away, to that record in the log, and back.
+/// Navigates from a partition to the bytes of the record that removed its leader, to that record in the log, and back.
 #[test]
 fn object_links_to_bytes_record_and_history() {
     let mut session = Session::browse(SAMPLE);
     session.press(":partitions<Enter>/orders-3").wait_for("1 found").press("<Enter>");
     session.press("b").wait_for("Kw2VS5wuTUquOQK7Rq2PBQ");
-    // The list is there, and not only the record that is looked for.
+    // Wait for the whole list, not only the selected record.
     session.press("<Enter>").wait_for("Records: ").wait_for("offset 221").wait_for("weird_name-1.2-0");
     session.press("H").wait_for("History").wait_for("2 -> none");
     session.press("<Esc>").wait_for_absence("History");
@@ -76,7 +76,7 @@ fn object_links_to_bytes_record_and_history() {
     assert_eq!(session.wait_for_exit(), Ok(0));
 }
 
-/// In one read they have the bytes of Alt and that key.
+/// If Esc and a key arrive in one read, their bytes are the same as for Alt plus that key.
 #[test]
 fn key_right_after_escape_is_not_lost() {
     let mut session = Session::browse(SAMPLE);
@@ -92,7 +92,7 @@ fn screen_follows_terminal_size() {
         .resize(40, 10)
         .wait_for("Topics: 7")
         .wait_for_absence("weird_name-1.2")
-        // Only the program leaves out names: it has seen the new size, and not only the terminal.
+        // Only the program drops the tab names, so this proves that it has seen the new size.
         .wait_for_absence("4 Nodes");
     session.press("G").wait_for("weird_name-1.2");
     session.resize(30, 5).wait_for("terminal too small");
@@ -102,7 +102,7 @@ fn screen_follows_terminal_size() {
     assert_eq!(session.wait_for_exit(), Ok(0));
 }
 
-/// Both come at the same moment, and the one must not take the place of the other.
+/// A resize and a key arrive at the same time, and neither may be lost.
 #[test]
 fn key_during_resize_is_not_lost() {
     let mut session = Session::browse(SAMPLE);
@@ -133,20 +133,19 @@ fn metadata_shell_commands_work_at_prompt() {
     session.quit();
 }
 
-/// What changed, when, and by whom: the offsets are those of the sample's log, the changes those that
-/// `kraftlens diff` tells of them.
+/// The offsets come from the sample's log, and the changes are those that `kraftlens diff` reports between them.
 #[test]
 fn moments_can_be_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
     session.wait_for("1 Overview").press(":partitions<Enter>").wait_for("Partitions: 19");
     session.press(":@163<Enter>").wait_for("(offset 163) · ");
     session.wait_for("partition orders-2  leader 3 -> 2");
-    // The mark is for where the keys before it lead.
+    // The mark is set at the offset that the preceding keys selected.
     session.press("m").wait_for("mark at 163");
     session.press(":@186<Enter>").wait_for("(offset 186) · ").press("D");
     session.wait_for("Changes: ").wait_for("3003");
     session.press("$").wait_for("--from 163 --to 186");
-    // Commands tell of the same moment.
+    // Commands use the same offset.
     session.press(":list voters<Enter>").wait_for("Voters: 2");
     session.press("$").wait_for(&format!("list voters {SAMPLE} --at 186"));
     session.press(":end<Enter>").wait_for("the end");
@@ -175,7 +174,7 @@ fn archive_on_stdin_takes_keys_from_terminal() {
     assert_eq!(session.wait_for_exit(), Ok(0));
 }
 
-/// Keys go to the rows that they are meant for, also when those have to be made first.
+/// Keys that are typed before the rows have loaded still apply to those rows.
 #[test]
 fn keys_wait_for_rows() {
     let dir = tempfile::tempdir().unwrap();
@@ -186,7 +185,7 @@ fn keys_wait_for_rows() {
     assert_eq!(session.wait_for_exit(), Ok(0));
     let mut session = Session::browse("sample-snapshots/static-configs");
     session.press("44c/log.roll.h").wait_for("Configs of broker 1: 1 of ");
-    // First what is typed is dropped, then the browser left.
+    // The first Ctrl-C clears the typed filter, and the second quits.
     session.press("<C-c>").wait_for_absence(": 1 of ");
     session.quit();
 }
@@ -197,13 +196,12 @@ fn open_switches_to_another_path() {
     session.press("4").wait_for("Brokers: 3");
     session.press(":open nowhere<Enter>").wait_for("nowhere: ");
     session.press(":open sample-snapshots/static-configs<Enter>").wait_for("Brokers: 5");
-    // Commands are over it too, and it is what is read again.
+    // Commands and reloading use the new path too.
     session.press(":ls /static-configs<Enter>").wait_for("▾ static-configs").press("$");
     session.wait_for("kraftlens ls sample-snapshots/static-configs /static-configs");
     session.press("R").wait_for("read sample-snapshots/static-configs").quit();
 }
 
-/// The other one is the old side.
 #[test]
 fn diff_treats_other_path_as_old() {
     let mut session = Session::browse("sample-snapshots/static-configs");
@@ -212,7 +210,7 @@ fn diff_treats_other_path_as_old() {
     session.quit();
 }
 
-/// A colleague who runs the line sees the same.
+/// The printed command line must reproduce the same view.
 #[test]
 fn command_line_includes_reading_flags() {
     for flags in [["--as-kafka"].as_slice(), &["--untrusted", "--reveal"]] {
@@ -223,7 +221,7 @@ fn command_line_includes_reading_flags() {
     }
 }
 
-/// The sample is a controller's directory, so the file belongs to none of its nodes.
+/// The sample is a controller's directory, so the properties files belong to none of its nodes.
 #[test]
 fn server_properties_supply_static_configs() {
     let dir = tempfile::tempdir().unwrap();

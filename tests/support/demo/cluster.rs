@@ -192,7 +192,7 @@ impl DemoCluster {
         self.controllers.insert(id, controller);
     }
 
-    /// Writes the registration again, with its ranges as they were and the decommission entry.
+    /// Writes the registration again, with its feature ranges unchanged plus the decommission entry.
     pub(super) fn decommission(&mut self, id: i32) {
         self.controllers.get_mut(&id).unwrap().decommissioned = true;
         self.append(&[self.controllers[&id].to_record(id)]);
@@ -215,7 +215,7 @@ impl DemoCluster {
 
     // Brokers
 
-    /// Changes a broker's server.properties. Nothing shows before it registers again.
+    /// Changes a broker's server.properties. The log shows this only when the broker registers again.
     pub(super) fn edit_file(&mut self, id: i32, key: &'static str, value: &str) {
         self.brokers.entry(id).or_default().file.insert(key, value.to_owned());
     }

@@ -64,7 +64,7 @@ impl MetadataLog {
         self.snapshots.push(Snapshot { end, epoch, bytes });
     }
 
-    /// Where the log of a node that joins now begins: it fetches the leader's newest snapshot.
+    /// The end offset of the newest snapshot. A node that joins now fetches it, and its log starts there.
     pub(super) fn newest_snapshot(&self) -> Option<Offset> {
         self.snapshots.last().map(|snapshot| snapshot.end)
     }

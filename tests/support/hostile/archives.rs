@@ -1,4 +1,4 @@
-//! Archives of at most 1 MiB made to cost as much as they can, by name.
+//! Named archives of at most 1 MiB, built to be as expensive to read as possible.
 
 use super::files::{HostileFile, MAX_FILE_SIZE};
 use flate2::Compression;
@@ -9,7 +9,7 @@ use std::io::Write as _;
 use tar::{EntryType, Header};
 
 const TAR: &str = "backup.tar.gz";
-/// More than any archive of this size may have.
+/// More members than kraftlens accepts in an archive of this size.
 const MAX_MEMBERS: u64 = 35_000;
 
 /// Two records in a batch.
@@ -26,7 +26,7 @@ fn segment(n: u64) -> String {
     format!("__cluster_metadata-0/{n:020}.log")
 }
 
-/// A gzipped tar of so many members, or of as many as fit.
+/// A gzipped tar with `members` members, or as many as fit.
 fn gzipped_tar(members: u64, mut add: impl FnMut(&mut Vec<u8>, u64)) -> Vec<u8> {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
     let mut tar = Vec::new();
@@ -34,7 +34,7 @@ fn gzipped_tar(members: u64, mut add: impl FnMut(&mut Vec<u8>, u64)) -> Vec<u8> 
         tar.clear();
         add(&mut tar, n);
         gzip.write_all(&tar).unwrap();
-        // What is not yet written is less than this.
+        // Leaves room for the output that the encoder still buffers.
         if gzip.get_ref().len() > MAX_FILE_SIZE - (64 << 10) {
             break;
         }
@@ -56,14 +56,14 @@ fn member(tar: &mut Vec<u8>, name: &str, kind: EntryType, link: &str, content: &
     tar.resize(tar.len().next_multiple_of(512), 0);
 }
 
-/// A zip whose directory gives the same deflated bytes many names.
+/// A zip whose central directory lists the same deflated bytes under many names.
 fn zip_with_shared_content(plain: &[u8]) -> Vec<u8> {
     let mut deflate = DeflateEncoder::new(Vec::new(), Compression::best());
     deflate.write_all(plain).unwrap();
     let packed = deflate.finish().unwrap();
     let mut crc = flate2::Crc::new();
     crc.update(plain);
-    // Version, flags, method 8, time and date; then the sum and both sizes.
+    // Version, flags, method 8, time and date; then the CRC and both sizes.
     let mut shared = vec![20, 0, 0, 0, 8, 0, 0, 0, 0, 0];
     let sizes = [crc.sum(), packed.len() as u32, plain.len() as u32];
     shared.extend(sizes.iter().flat_map(|n| n.to_le_bytes()));
@@ -78,7 +78,7 @@ fn zip_with_shared_content(plain: &[u8]) -> Vec<u8> {
         zip.extend(b"PK\x01\x02\x14\0");
         zip.extend(&shared);
         zip.extend((name.len() as u16).to_le_bytes());
-        zip.extend([0; 16]); // no extra field, no comment, place 0
+        zip.extend([0; 16]); // no extra field, no comment, offset 0
         zip.extend(name.as_bytes());
         count += 1;
     }

@@ -1,16 +1,16 @@
-//! Files of at most 1 MiB made to cost as much as they can, by name.
+//! Named files of at most 1 MiB, built to be as expensive to read as possible.
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::log::writer::{BatchWriter, control_key, update_crc};
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use std::io::Write as _;
 
-/// The greatest file.
+/// The size limit of a generated file.
 pub(super) const MAX_FILE_SIZE: usize = 1 << 20;
 
-/// A file, and how it is named on disk.
+/// A file generator, with the file's name on disk.
 pub(super) struct HostileFile {
-    /// What it is.
+    /// The name of the test case.
     pub(super) name: String,
     pub(super) file: &'static str,
     make: Box<dyn Fn() -> Vec<u8> + Send + Sync>,
@@ -39,8 +39,8 @@ fn batch(base: i64) -> BatchWriter {
     BatchWriter::new(Offset(base), Epoch(7), Timestamp(1_700_000_000_000))
 }
 
-/// A record whose bytes are made once, and changed where the number stands: as an id, as a node's id,
-/// and in names as eight digits.
+/// A record that is encoded once and then patched wherever its number occurs: in a UUID, as a node id, or as eight hex
+/// digits in a name.
 struct Template {
     bytes: Vec<u8>,
     slots: Vec<(usize, usize)>,
@@ -91,17 +91,17 @@ fn templated(make: impl Fn(u64) -> RecordBuilder) -> Values {
     Box::new(move |n| template.value(n))
 }
 
-/// A topic, and after it records of these kinds in turn, each with the number of its turn.
+/// A topic record, followed by the records of [`round_robin`].
 fn with_topic(generators: Vec<Values>) -> Values {
     let topic = templated(|_| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(0)));
-    let turn = round_robin(generators);
+    let rest = round_robin(generators);
     Box::new(move |n| match n.checked_sub(1) {
         None => topic(0),
-        Some(n) => turn(n),
+        Some(n) => rest(n),
     })
 }
 
-/// Records of these kinds in turn, each with the number of its turn.
+/// Cycles through the generators, passing each the number of the round.
 fn round_robin(generators: Vec<Values>) -> Values {
     let kinds = generators.len() as u64;
     Box::new(move |n| generators[(n % kinds) as usize](n / kinds))
@@ -288,7 +288,7 @@ fn voters() -> Vec<u8> {
     out
 }
 
-/// A set of more voters than there is room for in a file that is not compressed: a thousand again and again.
+/// More voters than fit into an uncompressed file: 1,000 ids, repeated.
 fn compressed_voters() -> Vec<u8> {
     const VOTERS: u32 = 600_000;
     // Version 0, and the count as an unsigned varint of four bytes.
@@ -314,7 +314,7 @@ fn single_record_batch(value: &[u8]) -> Vec<u8> {
     out
 }
 
-/// As many records as fit, `each` in a batch.
+/// As many records as fit, with `batch_size` records per batch.
 fn plain(values: &Values, batch_size: i32) -> Vec<u8> {
     let mut out = Vec::new();
     let mut n = 0;
@@ -362,8 +362,7 @@ type Compressor = fn(&[u8]) -> Vec<u8>;
 const CODECS: [(&str, i16, Compressor); 4] =
     [("gzip", 1, gzip), ("snappy", 2, snappy), ("lz4", 3, lz4), ("zstd", 4, zstd)];
 
-/// Compressed batches of these records, of `expanded` bytes each, until the file is full or holds more
-/// than any reader may keep.
+/// Compressed batches of `expanded` uncompressed bytes each, until the file is full or has `records` records.
 fn compressed_batches(values: &Values, expanded: usize, records: u64) -> Vec<u8> {
     let mut out = Vec::new();
     let mut n = 0;
@@ -406,10 +405,10 @@ fn empty_batches() -> Vec<u8> {
     out
 }
 
-/// Bytes of a header, and what they become.
+/// A case name, a byte range of the batch header, and its new contents.
 type HeaderEdit = (&'static str, std::ops::Range<usize>, &'static [u8]);
 
-/// Headers whose numbers are at their ends, with right CRCs.
+/// Header fields with extreme values. The CRCs stay valid.
 const EXTREMES: [HeaderEdit; 13] = [
     ("base-offset-greatest", 0..8, &[0x7f, 255, 255, 255, 255, 255, 255, 255]),
     ("base-offset-least", 0..8, &[0x80, 0, 0, 0, 0, 0, 0, 0]),
@@ -437,7 +436,7 @@ fn extreme((_, slot, bytes): &HeaderEdit) -> Vec<u8> {
     out
 }
 
-/// Frames of records with counts, lengths and deltas at their ends.
+/// Record frames with extreme counts, lengths and deltas.
 fn odd_frames() -> Vec<u8> {
     let mut out = Vec::new();
     let longest = [0xff, 0xff, 0xff, 0xff, 0x0f];
@@ -460,7 +459,7 @@ fn odd_frames() -> Vec<u8> {
     out
 }
 
-/// Names with everything that a terminal would act on.
+/// Records whose names contain terminal escape sequences and other special characters.
 fn terminal_names() -> Vec<u8> {
     let mut out = Vec::new();
     for (n, name) in super::NAMES.iter().enumerate() {
@@ -482,7 +481,7 @@ fn terminal_names() -> Vec<u8> {
         let feature = record("FeatureLevelRecord", 0).set("Name", *name).set("FeatureLevel", -5);
         let broker = record("RegisterBrokerRecord", 0).set("BrokerId", i32::MIN).set("Rack", *name);
         let mut next = batch(n * 10);
-        // The topic twice: its name is then in a problem too.
+        // The topic is written twice, so that its name also appears in a problem.
         for record in [&topic, &topic, &config, &user, &quota, &acl, &feature, &broker] {
             next = next.record(None, Some(&record.to_bytes().unwrap()));
         }
@@ -503,7 +502,7 @@ fn noise() -> Vec<u8> {
 
 type Make = fn() -> Vec<u8>;
 
-/// All of them, the compressed ones with up to this many records.
+/// All hostile files. The compressed ones have up to `records` records.
 pub(super) fn all(records: u64) -> Vec<HostileFile> {
     let mut all = Vec::new();
     let mut add = |name: String, file, make: Box<dyn Fn() -> Vec<u8> + Send + Sync>| {

@@ -1,5 +1,4 @@
-//! Files made to cost as much as they can, read by the program: what it takes of memory, how it ends,
-//! and what it lets through to a terminal.
+//! Runs the program on files built to be as expensive as possible, and checks its memory, CPU time and exit status.
 
 mod archives;
 mod files;
@@ -12,7 +11,7 @@ use std::time::{Duration, Instant};
 
 /// The exhaustive tests are built with `--release`.
 const IS_OPTIMIZED: bool = cfg!(feature = "exhaustive");
-/// Names that a terminal would act on, or a reader could not tell apart.
+/// Names that a terminal would interpret, or that look confusing.
 const NAMES: &[&str] = &[
     "\u{1b}[2J\u{1b}]0;title\u{7}",
     "\u{9b}31m",
@@ -28,7 +27,7 @@ const NAMES: &[&str] = &[
     "<script>alert(1)</script>",
 ];
 
-/// What every file is read with.
+/// The commands that are run on every file.
 #[cfg(feature = "exhaustive")]
 const COMMANDS: &[&[&str]] = &[
     &["info"],
@@ -56,19 +55,18 @@ const COMMANDS: &[&[&str]] = &[
 /// How a run ended.
 struct RunResult {
     status: Option<i32>,
-    /// KiB; none where the system does not tell.
+    /// Peak memory in KiB; `None` if the system does not report it.
     peak: Option<u64>,
-    /// What the processors worked on it, where the system tells: what it waited says nothing of the file.
+    /// CPU time, if the system reports it. Time spent waiting does not depend on the file.
     time: Option<Duration>,
     stderr_text: String,
 }
 
-/// KiB that a process takes, or took at most. Without optimisation the text of the program alone is
-/// resident with some 18 MiB, which say nothing of what a file does to it, so there only what the program
-/// made itself is counted.
+/// The memory of a process in KiB: the peak RSS in optimized builds. Unoptimized builds have about 18 MiB of resident
+/// code regardless of the input, so only their current anonymous memory is counted.
 fn memory_kib(id: u32) -> Option<u64> {
     static OURS: LazyLock<PathBuf> = LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
-    // For a moment after it was started a process still has the memory of this one.
+    // Until it calls exec, the child still has the memory of this process.
     let program = std::fs::read_link(format!("/proc/{id}/exe")).ok()?;
     if program != *OURS {
         return None;
@@ -79,16 +77,16 @@ fn memory_kib(id: u32) -> Option<u64> {
     line.trim().strip_suffix(" kB")?.parse().ok()
 }
 
-/// How long the first thread of a process worked.
+/// The CPU time of a process's main thread.
 fn cpu_time(id: u32) -> Option<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{id}/schedstat")).ok()?;
     let nanoseconds = stat.split_whitespace().next()?.parse().ok()?;
     Some(Duration::from_nanos(nanoseconds))
 }
 
-/// Runs the program to its end, and kills it when it hangs. What it prints is thrown away.
+/// Runs the program to completion, and kills it if it hangs. Its stdout is discarded.
 fn run(path: &Path, args: &[&str]) -> RunResult {
-    // The path stands behind the kind of a list.
+    // For `list`, the path comes after the kind.
     let (command, flags) = args.split_at(if args[0] == "list" { 2 } else { 1 });
     let started = Instant::now();
     let mut child = Command::new(env!("CARGO_BIN_EXE_kraftlens"))
@@ -118,32 +116,31 @@ fn run(path: &Path, args: &[&str]) -> RunResult {
     RunResult { status: status.code(), peak, time, stderr_text: stderr_text.join().unwrap() }
 }
 
-/// Longer than any run takes, also without optimisation on a busy machine.
+/// Longer than any run takes, even unoptimized on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// KiB that the program may have at any time.
+/// The memory limit of a run.
 const MAX_MEMORY_KIB: u64 = 64 << 10;
 
-/// What the processors may work on a file where the program is optimised. The promise is two seconds,
-/// which benches/hostile.rs measures: a busy machine works some times as long on the same, so that here
-/// only what grows without bounds is told.
+/// The CPU time limit per run in optimized builds. The target is two seconds, which benches/hostile.rs measures. A busy
+/// machine can take several times as long, so this limit only catches unbounded growth.
 const MAX_CPU_TIME: Duration = Duration::from_secs(20);
 
-/// Every file, those with compressed records with up to this many.
+/// All files and archives. The compressed files have up to `records` records.
 fn all(records: u64) -> Vec<files::HostileFile> {
     let mut all = files::all(records);
     all.extend(archives::all());
     all
 }
 
-/// Reads a file with commands. Tells what does not hold, the most memory that any of them took, and the
-/// longest work.
+/// Runs the commands on a file. Returns the failures, the peak memory in KiB, and the longest CPU time with its
+/// command.
 fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<String>, u64, (Duration, String)) {
     let path = dir.join(&hostile.name).join(hostile.file);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     let bytes = hostile.bytes();
     std::fs::write(&path, &bytes).unwrap();
-    // The file is mapped, and a part of the other count already.
+    // The file is mapped. VmHWM already includes it, but RssAnon does not.
     let mapped = if IS_OPTIMIZED { 0 } else { bytes.len() as u64 >> 10 };
     let mut failures = Vec::new();
     let (mut max_memory, mut longest) = (0, (Duration::ZERO, String::new()));
@@ -154,9 +151,9 @@ fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<
         if !matches!(result.status, Some(0..=2)) || result.stderr_text.contains("panicked") {
             failures.push(format!("{what} ended with {:?}: {first_line}", result.status));
         }
-        // Or the file was never read.
+        // After a usage error the file was never read.
         if result.stderr_text.contains("--help") {
-            failures.push(format!("{what} is wrong usage: {first_line}"));
+            failures.push(format!("{what} is a usage error: {first_line}"));
         }
         let peak = result.peak.unwrap_or(0).saturating_add(mapped);
         if peak > MAX_MEMORY_KIB {
@@ -175,7 +172,7 @@ fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<
     (failures, max_memory, longest)
 }
 
-/// Reads files with commands and tells what does not hold.
+/// Runs the commands on the files and returns the failures.
 fn check(files: &[files::HostileFile], commands: &[&[&str]]) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
     let read = |hostile: &files::HostileFile| {
@@ -189,10 +186,10 @@ fn check(files: &[files::HostileFile], commands: &[&[&str]]) -> Vec<String> {
     failures
 }
 
-/// Every file with every command: what does not hold.
+/// Runs every command on every file and returns the failures.
 #[cfg(feature = "exhaustive")]
 pub(crate) fn check_all() -> Vec<String> {
-    // Anything that a file of this size may expand to is filled by so many records.
+    // This many records fill the decompression budget of a file of this size.
     check(&all(300_000), COMMANDS)
 }
 
@@ -203,15 +200,15 @@ fn no_1_mib_file_takes_64_mib() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// The worst files only, with the commands that read all: the whole takes minutes.
+/// Only the worst files, with one command that reads everything: the full set takes minutes.
 #[cfg(not(feature = "exhaustive"))]
 #[test]
 fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
     let worst = |file: &files::HostileFile| WORST.contains(&file.name.as_str());
     let files: Vec<_> = all(65_000).into_iter().filter(worst).collect();
     assert_eq!(files.len(), WORST.len());
-    let wrong = check(&files, &[&["info"]]);
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    let failures = check(&files, &[&["info"]]);
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[cfg(not(feature = "exhaustive"))]

@@ -1,6 +1,6 @@
 //! A large, busy cluster: two days of log, about as much as Kafka's default retention keeps (90 MB).
 //!
-//! It has 50 brokers and 200,000 partitions, and two NoOp records a second. On the first day all brokers restart in turn.
+//! It has 50 brokers, 200,000 partitions and two NoOp records a second. On the first day all brokers restart in turn.
 //! An hour before the end brokers 1, 2 and 3 die, and partitions go offline.
 
 use super::{END, TIME, set_partition, topic_id, uuid};

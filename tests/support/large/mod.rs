@@ -1,6 +1,6 @@
-//! A snapshot of many partitions, the same bytes each time: for benches and for what memory they take.
+//! A deterministic snapshot with many partitions, for benchmarks and memory tests.
 
-#[allow(dead_code, reason = "only benchmarks take it")]
+#[allow(dead_code, reason = "only benchmarks use it")]
 pub(crate) mod busy;
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -8,7 +8,7 @@ use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name
 use kraftlens::internal::record::{OwnedValue, record};
 use std::path::{Path, PathBuf};
 
-/// The end of the checkpoint, and when all was written.
+/// The end offset of the snapshot, and the timestamp of all records.
 const END: Offset = Offset(50_000_000);
 const TIME: Timestamp = Timestamp(1_767_225_600_000);
 
@@ -21,7 +21,7 @@ pub(crate) fn topic_id(topic: u32) -> Uuid {
     uuid(0x5ca1_ab1e, u64::from(topic) + 1000)
 }
 
-/// Points an encoded PartitionRecord or PartitionChangeRecord at a partition, which is far faster than encoding it again.
+/// Points an encoded PartitionRecord or PartitionChangeRecord at a partition: far faster than encoding it again.
 fn set_partition(value: &mut [u8], topic: Uuid, partition: u32) {
     value[3..7].copy_from_slice(&partition.to_be_bytes());
     value[7..23].copy_from_slice(&topic.0);
@@ -41,18 +41,19 @@ fn partition_led_by(leader: i32, in_sync: usize) -> Vec<u8> {
     value.to_bytes().unwrap()
 }
 
-/// Writes it into a directory and tells where. Each partition has three replicas among 100 brokers and
+/// Writes the snapshot into `dir` and returns its path. Each partition has three replicas among 100 brokers, with
 /// directories, as a cluster at 4.0-IV0 writes them.
 pub(crate) fn write_snapshot(dir: &Path, topics: u32, partitions: u32) -> PathBuf {
     write_snapshot_with_shrunk_isr(dir, topics, partitions, 0)
 }
 
-/// The same, but so many partitions, spread over all topics, lost a replica of their ISR.
+/// Like [`write_snapshot`], but `shrunk` partitions, spread over all topics, have one replica fewer in their ISR.
 pub(crate) fn write_snapshot_with_shrunk_isr(dir: &Path, topics: u32, partitions: u32, shrunk: u32) -> PathBuf {
     write_snapshot_with_changes(dir, topics, partitions, shrunk, 0)
 }
 
-/// The same, but these partitions are also `shift` brokers further on, with other replicas and another leader.
+/// Like [`write_snapshot_with_shrunk_isr`], but the shrunk partitions also have their replicas and leader moved by
+/// `shift` brokers.
 pub(crate) fn write_snapshot_with_changes(
     dir: &Path,
     topics: u32,
@@ -83,9 +84,9 @@ pub(crate) fn write_snapshot_with_changes(
     path
 }
 
-/// A log behind the checkpoint in which each partition changes up to three times, as when its leader restarts: the leader
-/// leaves, rejoins the ISR, and is elected again. Each change belongs to another topic than the one before.
-#[allow(dead_code, reason = "most who take a large cluster leave it as it is")]
+/// Writes a log after the snapshot in which each partition changes up to three times, as when its leader restarts: the
+/// leader leaves, rejoins the ISR, and is elected again. Consecutive changes belong to different topics.
+#[allow(dead_code, reason = "most users of this module need only the snapshot")]
 pub(crate) fn write_partition_changes(dir: &Path, topics: &[Uuid], partitions: u32, times: u32) {
     let all = topics.len() as u32 * partitions;
     let mut log = Vec::new();

@@ -1,15 +1,15 @@
-//! What the simulated controller knows. It holds only what the next record must agree with, never what
-//! an image shows: a fault in kraftlens cannot hide in a like fault here.
+//! The state of the simulated controller. It holds only what is needed to make the next record valid, and is no model
+//! of the image, so a bug in kraftlens cannot be hidden by the same bug here.
 
 use super::random::Random;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::RecordBuilder;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whom a quota is for: types with names, where no name is everyone without a quota of their own.
+/// A quota entity: pairs of type and name. `None` is the default entity of that type.
 pub(super) type Entity = Vec<(&'static str, Option<String>)>;
 
-/// The controller's memory.
+/// The controller's in-memory state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cluster {
     pub(super) level: i16,
@@ -57,9 +57,9 @@ impl Partition {
     }
 }
 
-/// What happened since the state was last published, at the end of a batch or of a transaction. Kafka
-/// compares some records with the last published state, not with the record before: a controller keeps
-/// clear of that by writing what belongs together in one batch, and so does this one.
+/// Changes since the state was last published, at the end of a batch or transaction. Kafka compares some records with
+/// the last published state, not with the preceding record. Like a real controller, this one avoids that case by
+/// writing related records in one batch.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unpublished {
     /// Topics whose configuration changed.
@@ -70,7 +70,7 @@ pub(crate) struct Unpublished {
     pub(super) scram: BTreeSet<(i8, bool)>,
 }
 
-/// One request that the controller answers, as the records that it becomes.
+/// One request to the controller, and the records that it produces.
 pub(crate) struct Step<'a> {
     pub(super) random: &'a mut Random,
     pub(super) unpublished: &'a mut Unpublished,
@@ -116,7 +116,7 @@ impl Cluster {
         self.brokers.keys().copied().collect()
     }
 
-    /// Answers one random request. There may be nothing to do: then no records come of it.
+    /// Handles one random request, which may produce no records.
     pub(crate) fn step(&mut self, step: &mut Step<'_>) {
         match step.random.below(100) {
             0..8 => self.create_topic(step),

@@ -1,8 +1,8 @@
 //! Random valid histories of a cluster, as the files that its controllers would have written.
 //!
-//! A history obeys the controller's rules: no unknown topics, partitions or brokers, epochs that match,
-//! records only at levels that allow them, transactions that are well formed. It uses the encoder and
-//! the writer of kraftlens and nothing that reads. The same seed gives the same bytes.
+//! A history obeys the controller's rules: no unknown topics, partitions or brokers, matching epochs, records only at
+//! levels that allow them, and well-formed transactions. It uses the encoder and writer of kraftlens, but none of its
+//! reading code. The same seed gives the same bytes.
 
 mod cluster;
 mod nodes;
@@ -21,28 +21,28 @@ use std::fs;
 use std::io::Write as _;
 use std::path::Path;
 
-/// The levels that Kafka 4.4 reads and a controller may finalise.
+/// The levels that Kafka 4.4 reads and a controller may finalize.
 pub(crate) const LEVELS: std::ops::RangeInclusive<i16> = 7..=33;
 
 const GZIP: i16 = 1;
 const ZSTD: i16 = 4;
 
-/// Voters have the ids from 3000 on, at most this many.
+/// The maximum number of voters. Their ids start at 3000.
 const MAX_VOTERS: i32 = 5;
 
-/// A history.
+/// A generated metadata log.
 #[derive(Debug, PartialEq)]
 pub(crate) struct History {
-    /// The level it begins at.
+    /// The initial metadata.version level.
     pub(crate) level: i16,
     /// Its segments: base offset and bytes.
     pub(crate) segments: Vec<(i64, Vec<u8>)>,
-    /// The ends of data batches outside transactions: where a snapshot could be.
+    /// The end offsets of data batches outside transactions, where a snapshot could be taken.
     pub(crate) ends: Vec<i64>,
 }
 
 impl History {
-    /// The history of a seed. The levels take turns.
+    /// Generates the history for a seed. Consecutive seeds cycle through the levels.
     pub(crate) fn new(seed: u64) -> Self {
         let levels = LEVELS.count() as u64;
         let level = LEVELS.start() + (seed % levels) as i16;
@@ -56,22 +56,22 @@ impl History {
 
     /// Writes the segments into a directory.
     pub(crate) fn write(&self, dir: &Path) {
-        fs::create_dir_all(dir).expect("a folder of the test's own");
+        fs::create_dir_all(dir).expect("creating a test directory");
         for (base, bytes) in &self.segments {
-            fs::write(dir.join(segment_name(Offset(*base))), bytes).expect("a file of the test's own");
+            fs::write(dir.join(segment_name(Offset(*base))), bytes).expect("writing a test file");
         }
     }
 }
 
 /// A transaction that is open.
 struct OpenTransaction {
-    /// What the controller goes back to when it is aborted.
+    /// The state to restore if the transaction is aborted.
     before: Cluster,
-    /// Whether a leader change has doomed it.
-    doomed: bool,
+    /// Whether the leader has changed, so that the transaction must be aborted.
+    must_abort: bool,
 }
 
-/// The log while it is written.
+/// Generates the log batch by batch.
 struct HistoryWriter {
     random: Random,
     cluster: Cluster,
@@ -87,7 +87,7 @@ struct HistoryWriter {
 }
 
 impl HistoryWriter {
-    /// The first batches: a leader, and the records that formatting asked for.
+    /// Writes the first batches: a leader change, the bootstrap records and some broker registrations.
     fn begin(mut random: Random, level: i16) -> Self {
         let clock = random.within(1_500_000_000_000, 1_900_000_000_000);
         let voters = vec![3000, 3001, 3002];
@@ -114,7 +114,7 @@ impl HistoryWriter {
         }
         writer.data(records);
         for _ in 0..3 {
-            writer.requests(Cluster::register_broker);
+            writer.append_requests(Cluster::register_broker);
         }
         writer
     }
@@ -130,20 +130,20 @@ impl HistoryWriter {
             }
             8..10 if self.dynamic => self.voters(),
             10..18 if self.cluster.level >= 13 => self.transaction(),
-            _ if self.open.as_ref().is_some_and(|open| open.doomed) => self.abort(Vec::new()),
-            _ => self.requests(Cluster::step),
+            _ if self.open.as_ref().is_some_and(|open| open.must_abort) => self.abort(Vec::new()),
+            _ => self.append_requests(Cluster::step),
         }
     }
 
-    /// A batch of answers to one or more requests.
-    fn requests(&mut self, answer: fn(&mut Cluster, &mut Step<'_>)) {
-        let records = self.answers(answer, 0);
+    /// Appends one batch with the records of one or more requests.
+    fn append_requests(&mut self, handle: fn(&mut Cluster, &mut Step<'_>)) {
+        let records = self.request_records(handle, 0);
         if !records.is_empty() {
             self.data(records);
         }
     }
 
-    fn answers(&mut self, answer: fn(&mut Cluster, &mut Step<'_>), after: usize) -> Vec<RecordBuilder> {
+    fn request_records(&mut self, handle: fn(&mut Cluster, &mut Step<'_>), after: usize) -> Vec<RecordBuilder> {
         let mut records = Vec::new();
         for _ in 0..1 + self.random.below(4) {
             let mut step = Step {
@@ -153,7 +153,7 @@ impl HistoryWriter {
                 now: self.clock,
                 records: Vec::new(),
             };
-            answer(&mut self.cluster, &mut step);
+            handle(&mut self.cluster, &mut step);
             records.append(&mut step.records);
         }
         records
@@ -164,38 +164,38 @@ impl HistoryWriter {
         if self.open.is_none() {
             let mut records = Vec::new();
             if self.random.percent(40) {
-                records = self.answers(Cluster::step, 0);
+                records = self.request_records(Cluster::step, 0);
             }
             let before = self.cluster.clone();
-            // What stands before the beginning is published there.
+            // The records before BeginTransactionRecord are published at that point.
             self.unpublished = Unpublished::default();
             let name = self.random.percent(70).then(|| self.random.odd_text());
             records.push(record("BeginTransactionRecord", 0).set("Name", name));
             let after = records.len();
-            records.append(&mut self.answers(Cluster::step, after));
-            self.open = Some(OpenTransaction { before, doomed: false });
+            records.append(&mut self.request_records(Cluster::step, after));
+            self.open = Some(OpenTransaction { before, must_abort: false });
             if self.random.percent(25) {
                 records.push(record("EndTransactionRecord", 0));
                 self.open = None;
             }
             self.data(records);
-        } else if self.open.as_ref().is_some_and(|open| open.doomed) || self.random.percent(35) {
-            let records = if self.random.percent(40) { self.answers(Cluster::step, 0) } else { Vec::new() };
+        } else if self.open.as_ref().is_some_and(|open| open.must_abort) || self.random.percent(35) {
+            let records = if self.random.percent(40) { self.request_records(Cluster::step, 0) } else { Vec::new() };
             self.abort(records);
         } else {
-            let mut records = if self.random.percent(40) { self.answers(Cluster::step, 0) } else { Vec::new() };
+            let mut records = if self.random.percent(40) { self.request_records(Cluster::step, 0) } else { Vec::new() };
             records.push(record("EndTransactionRecord", 0));
             self.open = None;
             if self.random.percent(40) {
                 let after = records.len();
-                records.append(&mut self.answers(Cluster::step, after));
+                records.append(&mut self.request_records(Cluster::step, after));
             }
             self.data(records);
         }
     }
 
-    /// Aborts the open transaction. The record is the last of its batch: Kafka's loader forgets the
-    /// abortion when an ordinary record follows in the same batch.
+    /// Aborts the open transaction. The record is the last of its batch, because Kafka's loader forgets the abort if an
+    /// ordinary record follows in the same batch.
     fn abort(&mut self, mut records: Vec<RecordBuilder>) {
         let reason = self.random.percent(70).then(|| self.random.odd_text());
         records.push(record("AbortTransactionRecord", 0).set("Reason", reason));
@@ -214,23 +214,23 @@ impl HistoryWriter {
         }
     }
 
-    /// Controllers do not compress; what others compress is read all the same.
+    /// Compresses a few batches. Controllers do not compress, but compressed batches must still be readable.
     fn codec(&mut self, batch: BatchWriter) -> BatchWriter {
         match self.random.below(40) {
             0 => batch.compressed(GZIP, |records| {
                 let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-                gzip.write_all(records).expect("memory takes all");
-                gzip.finish().expect("memory takes all")
+                gzip.write_all(records).expect("writing to memory");
+                gzip.finish().expect("writing to memory")
             }),
-            1 => batch.compressed(ZSTD, |records| zstd::bulk::compress(records, 1).expect("memory takes all")),
+            1 => batch.compressed(ZSTD, |records| zstd::bulk::compress(records, 1).expect("writing to memory")),
             _ => batch,
         }
     }
 
-    /// The batch that a new leader begins with.
+    /// Writes the first batch of a new leader.
     fn elect_leader(&mut self) {
         if let Some(open) = &mut self.open {
-            open.doomed = true;
+            open.must_abort = true;
         }
         let leader = *self.random.pick(&self.voters);
         let voters: Vec<Fields> = self.voters.iter().map(|id| fields().set("VoterId", *id)).collect();
@@ -248,7 +248,7 @@ impl HistoryWriter {
         self.control(&records);
     }
 
-    /// A voter joins or leaves.
+    /// Adds or removes a voter.
     fn voters(&mut self) {
         let max = self.voters.len() == MAX_VOTERS as usize;
         if max || self.voters.len() > 2 && self.random.percent(50) {
@@ -285,13 +285,13 @@ impl HistoryWriter {
     }
 
     fn append(&mut self, batch: BatchWriter) {
-        let (_, bytes) = self.segments.last_mut().expect("there is one from the beginning");
+        let (_, bytes) = self.segments.last_mut().expect("there is always a segment");
         batch.write(bytes);
         self.next = batch.next_offset().0;
     }
 
     fn end(mut self, level: i16) -> History {
-        // A segment is only made when something goes into it; the same base cannot come twice.
+        // Drops empty segments, whose base offset may equal that of the next one.
         self.segments.retain(|(_, bytes)| !bytes.is_empty());
         History { level, segments: self.segments, ends: self.ends }
     }

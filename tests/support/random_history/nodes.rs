@@ -1,4 +1,4 @@
-//! Brokers and controllers: registrations and what becomes of them.
+//! Broker and controller registrations, and changes to them.
 
 use super::MAX_VOTERS;
 use super::cluster::{Broker, Cluster, Step, broker_version};
@@ -17,7 +17,7 @@ const FEATURES: &[&str] = &[
     "streams.version",
     "test.feature.version",
 ];
-/// A controller with this in its registration is gone for good.
+/// The feature name that marks a controller's registration as decommissioned.
 const DECOMMISSIONED: &str = "__decommissioned_controller";
 
 impl Cluster {
@@ -26,7 +26,7 @@ impl Cluster {
         let known = self.brokers.get(&id).cloned();
         let same = known.clone().filter(|_| step.random.percent(30));
         if known.is_some() && same.is_none() {
-            // What was left of the incarnation before goes first, in the same batch.
+            // The previous incarnation first leaves every ISR, in the same batch.
             self.leave_every_isr(step, id);
         }
         let broker = same.unwrap_or_else(|| Broker {
@@ -37,7 +37,7 @@ impl Cluster {
             directories: (0..step.random.below(4)).map(|_| step.random.uuid()).collect(),
         });
         let highest = broker_version(self.level);
-        // An older software at the same level registered at a lower version.
+        // An older release at the same level would have used a lower record version.
         let version = if step.random.percent(90) { highest } else { step.random.within(1, highest.into()) as i16 };
         let mut new = record("RegisterBrokerRecord", version)
             .set("BrokerId", id)
@@ -114,7 +114,8 @@ impl Cluster {
         self.brokers.insert(id, broker);
     }
 
-    /// The old form has a record for each way; it was written below 3.3-IV2 and still counts.
+    /// Fences or unfences a broker. The old form has one record type for each; it was written below 3.3-IV2 and is
+    /// still applied.
     fn fencing(&self, new: bool, id: i32, broker: &Broker, value: i8, old: &str) -> RecordBuilder {
         if new {
             self.registration_change(id, broker, 0).set("Fenced", value)
@@ -134,7 +135,7 @@ impl Cluster {
         }
         let id = *step.random.pick(&ids);
         self.leave_every_isr(step, id);
-        let broker = self.brokers.remove(&id).expect("it was picked from there");
+        let broker = self.brokers.remove(&id).expect("the key was picked from this map");
         step.push(record("UnregisterBrokerRecord", 0).set("BrokerId", id).set("BrokerEpoch", broker.epoch));
     }
 
@@ -151,7 +152,7 @@ impl Cluster {
         }
         let id = 3000 + step.random.below(7) as i32;
         self.controllers.insert(id);
-        // A voter is never gone for good.
+        // A voter is never decommissioned.
         let decommission = id >= 3000 + MAX_VOTERS && step.random.percent(50);
         let new = record("RegisterControllerRecord", 0)
             .set("ControllerId", id)
@@ -200,7 +201,7 @@ fn ranges(step: &mut Step<'_>, decommission: bool) -> Vec<Fields> {
     all
 }
 
-/// Some of the directories, perhaps none, which is not the same as not saying.
+/// A random subset of the directories. It may be empty, which differs from an absent field.
 fn cordoned(step: &mut Step<'_>, directories: &[Uuid]) -> Vec<Uuid> {
     let count = step.random.below(directories.len() + 1);
     step.random.sample(directories, count)

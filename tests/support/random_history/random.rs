@@ -1,4 +1,4 @@
-//! Numbers from a seed: the same seed gives the same numbers on every machine.
+//! A seeded random generator that gives the same numbers on every machine.
 
 use kraftlens::internal::base::ids::Uuid;
 
@@ -19,12 +19,12 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// Below `end`, which is above 0.
+    /// A number in `0..end`. `end` must be positive.
     pub(crate) fn below(&mut self, end: usize) -> usize {
         (self.next() % end as u64) as usize
     }
 
-    /// From `low` to `high`, both possible.
+    /// A number in `low..=high`.
     pub(crate) fn within(&mut self, low: i64, high: i64) -> i64 {
         low + (self.next() % (high - low + 1) as u64) as i64
     }
@@ -37,7 +37,7 @@ impl Random {
         &from[self.below(from.len())]
     }
 
-    /// A few of the items, in any order, none twice.
+    /// Up to `count` distinct items, in random order.
     pub(crate) fn sample<T: Clone>(&mut self, from: &[T], count: usize) -> Vec<T> {
         let mut left = from.to_vec();
         (0..count.min(from.len()))
@@ -48,7 +48,7 @@ impl Random {
             .collect()
     }
 
-    /// An id, with all bits free: Kafka compares the halves of an id as signed numbers.
+    /// A random id, including the sign bits: Kafka compares the halves of an id as signed numbers.
     pub(crate) fn uuid(&mut self) -> Uuid {
         let mut bytes = [0; 16];
         bytes[..8].copy_from_slice(&(self.next() | 1 << 32).to_be_bytes());
@@ -60,7 +60,7 @@ impl Random {
         (0..count).map(|_| self.next() as u8).collect()
     }
 
-    /// A text such as nobody expects where users may write what they like.
+    /// An unusual string, for fields that accept arbitrary user input.
     pub(crate) fn odd_text(&mut self) -> String {
         const TEXTS: &[&str] = &[
             "plain",

@@ -1,4 +1,4 @@
-//! Access rules, SCRAM users and delegation tokens.
+//! ACLs, SCRAM users and delegation tokens.
 
 use super::cluster::{Cluster, Step};
 use kraftlens::internal::record::record;
@@ -40,7 +40,7 @@ impl Cluster {
         let known: Vec<_> = self.scram.iter().cloned().collect();
         if !known.is_empty() && step.random.percent(35) {
             let (mechanism, user) = step.random.pick(&known).clone();
-            if !stays_clear(step, mechanism, false) {
+            if !try_note_scram_change(step, mechanism, false) {
                 return;
             }
             step.push(record("RemoveUserScramCredentialRecord", 0).set("Name", &user).set("Mechanism", mechanism));
@@ -48,7 +48,7 @@ impl Cluster {
             return;
         }
         let mechanism = step.random.within(1, 2) as i8;
-        if !stays_clear(step, mechanism, true) {
+        if !try_note_scram_change(step, mechanism, true) {
             return;
         }
         let user = step.random.odd_text();
@@ -93,10 +93,10 @@ impl Cluster {
     }
 }
 
-/// Whether a user of a mechanism may be set or removed now.
-// Kafka: ScramDelta.apply drops the mechanism with its last user and goes on to fill the dropped map, so
-// a user who is set in the same flush is lost or not, as the hash order has it.
-fn stays_clear(step: &mut Step<'_>, mechanism: i8, set: bool) -> bool {
+/// Records that a user of a mechanism is set or removed. Returns false if the opposite is also unpublished.
+// Kafka: ScramDelta.apply drops the mechanism with its last user and keeps filling the dropped map, so whether a user
+// set in the same flush is lost depends on the hash order.
+fn try_note_scram_change(step: &mut Step<'_>, mechanism: i8, set: bool) -> bool {
     step.unpublished.scram.insert((mechanism, set));
     !step.unpublished.scram.contains(&(mechanism, !set))
 }

@@ -11,7 +11,7 @@ const BROKER_LOGGER: i8 = 8;
 const CLIENT_METRICS: i8 = 16;
 const GROUP: i8 = 32;
 
-/// Lowering the level must not cross one that changed the records: these runs may be walked downwards.
+/// Level ranges within which a downgrade is allowed. It must not cross a level that changed the records.
 const DOWNGRADES: &[(i16, i16)] = &[(8, 10), (11, 12), (15, 16), (17, 22), (23, 29), (30, 31)];
 
 impl Cluster {
@@ -35,7 +35,7 @@ impl Cluster {
             ("eligible.leader.replicas.version", 1),
             ("share.version", 2),
             ("streams.version", 1),
-            // Written by mistake by some releases, and passed over by all that came later.
+            // Written by mistake by some releases, and ignored by all later ones.
             ("kraft.version", 1),
         ]);
         if name.starts_with("eligible") && self.level < 23 {
@@ -45,7 +45,7 @@ impl Cluster {
         self.features.insert(name, level);
         step.push(feature(name, level));
         if name.starts_with("eligible") && level > 0 {
-            // Turning it on fixes the default for the cluster and takes it from single brokers.
+            // Enabling ELR sets the cluster default. Kafka also removes the per-broker values.
             self.set_config(step, BROKER, "", "min.insync.replicas");
         }
     }
@@ -144,7 +144,7 @@ impl Cluster {
             }
         };
         let key = *step.random.pick(keys);
-        // Doubles that every Java release prints alike.
+        // Doubles that every Java release prints the same way.
         let value = *step.random.pick(&[
             0.1,
             0.5,

@@ -33,7 +33,7 @@ impl Cluster {
         let id = step.random.uuid();
         step.push(record("TopicRecord", 0).set("Name", &name).set("TopicId", id));
         if step.random.percent(30) {
-            // As the controller has it: configuration of a new topic stands between topic and partitions.
+            // Like Kafka's controller, write a new topic's configs between the topic and its partitions.
             self.set_config(step, 2, &name, "retention.ms");
         }
         self.topics.insert(name.clone(), Topic { id, partitions: Vec::new() });
@@ -59,7 +59,7 @@ impl Cluster {
         let replicas = step.random.sample(&brokers, count);
         let isr = if step.random.percent(80) { replicas.clone() } else { vec![replicas[0]] };
         let partition = Partition { leader: replicas[0], replicas, isr, ..Partition::default() };
-        let topic = self.topics.get(name).expect("the caller found it");
+        let topic = self.topics.get(name).expect("the topic exists");
         let mut new = record("PartitionRecord", partition_version(self.level))
             .set("PartitionId", topic.partitions.len() as i32)
             .set("TopicId", topic.id)
@@ -72,11 +72,11 @@ impl Cluster {
             new = new.set("Directories", self.directories(step, &partition.replicas));
         }
         step.push(new);
-        let topic = self.topics.get_mut(name).expect("the caller found it");
+        let topic = self.topics.get_mut(name).expect("the topic exists");
         topic.partitions.push(partition);
     }
 
-    /// Where the replicas are: not said yet, lost, moved from a level without directories, or in one.
+    /// Picks each replica's directory: unassigned, lost, migrating from a level without directories, or a real one.
     fn directories(&self, step: &mut Step<'_>, replicas: &[i32]) -> Vec<Uuid> {
         let same = step.random.below(10);
         replicas
@@ -99,7 +99,7 @@ impl Cluster {
         if step.unpublished.configured.contains(&name) {
             return;
         }
-        let topic = self.topics.remove(&name).expect("it was picked from there");
+        let topic = self.topics.remove(&name).expect("the key was picked from this map");
         self.configs.retain(|(kind, resource, _)| *kind != 2 || *resource != name);
         step.push(record("RemoveTopicRecord", 0).set("TopicId", topic.id));
         step.unpublished.removed.insert(name);
@@ -123,7 +123,7 @@ impl Cluster {
         let change = self.begin_change(topic.id, index);
         if let Some(change) = self.random_change(step, &mut partition, change) {
             step.push(change);
-            let topic = self.topics.get_mut(&name).expect("it was picked from there");
+            let topic = self.topics.get_mut(&name).expect("the key was picked from this map");
             topic.partitions[index] = partition;
         }
     }
@@ -134,7 +134,7 @@ impl Cluster {
             .set("TopicId", topic)
     }
 
-    /// A change that fits what the partition is, or none.
+    /// A random change that is valid for the partition's current state, if any.
     fn random_change(
         &self,
         step: &mut Step<'_>,
@@ -177,7 +177,7 @@ impl Cluster {
         })
     }
 
-    /// Takes a broker out of the ISR, and its lead if it has it.
+    /// Removes a broker from the ISR, and moves the leadership if it was the leader.
     fn leave_isr(&self, partition: &mut Partition, id: i32, mut change: RecordBuilder) -> RecordBuilder {
         if partition.isr == [id] {
             return self.lose_leader(partition, change);
@@ -188,7 +188,7 @@ impl Cluster {
             partition.leader = partition.isr[0];
             change = change.set("Leader", partition.leader);
         } else if self.level < 12 {
-            // The leader epoch rises with each shrinking of the ISR at these levels.
+            // At these levels every ISR shrink bumps the leader epoch.
             change = change.set("Leader", partition.leader);
         }
         if self.elr() {
@@ -214,8 +214,8 @@ impl Cluster {
         change
     }
 
-    /// Gives a leaderless partition a leader: a member of the ISR, an eligible replica, or any replica,
-    /// which then has to recover.
+    /// Elects a leader for an offline partition: an ISR member, an eligible replica, or any replica, which then has to
+    /// recover.
     fn elect_again(&self, step: &mut Step<'_>, partition: &mut Partition, mut change: RecordBuilder) -> RecordBuilder {
         let clean = [&partition.isr[..], &partition.eligible[..]].concat();
         let unclean = clean.is_empty() || step.random.percent(40);
@@ -243,7 +243,7 @@ impl Cluster {
         if adding.is_empty() && removing.is_empty() || target.is_empty() {
             return None;
         }
-        // Kafka puts the target first and what goes behind it.
+        // Kafka lists the target replicas first, then those being removed.
         partition.replicas = [target, removing.clone()].concat();
         (partition.adding, partition.removing) = (adding, removing);
         let mut change = change.set("Replicas", partition.replicas.clone());
@@ -256,7 +256,7 @@ impl Cluster {
         Some(self.with_directories(step, partition, change))
     }
 
-    /// Completes a reassignment, or calls it off.
+    /// Completes or cancels a reassignment.
     fn end_reassignment(
         &self,
         step: &mut Step<'_>,
@@ -298,7 +298,7 @@ impl Cluster {
         if self.level >= 17 { change.set("Directories", self.directories(step, &partition.replicas)) } else { change }
     }
 
-    /// Takes a broker that goes out of every ISR that it is in.
+    /// Removes a departing broker from every ISR.
     pub(super) fn leave_every_isr(&mut self, step: &mut Step<'_>, id: i32) {
         let mut topics = std::mem::take(&mut self.topics);
         for topic in topics.values_mut() {

@@ -1,4 +1,4 @@
-//! `audit` as it is run: what is wanted of it, what was accepted, its formats and its status.
+//! The `audit` command: rule selection, baselines, output formats and exit status.
 
 use crate::cli::{RunOutput, arg, codes, items, kraftlens, only_cluster, problems};
 use crate::support::project;
@@ -7,7 +7,7 @@ use kraftlens::internal::diagnosis::rule_runner::RULES;
 use serde_json::Value;
 use std::path::PathBuf;
 
-/// Three partitions without a leader, brokers that are gone or waited for.
+/// A case with three offline partitions and unavailable brokers.
 fn case() -> PathBuf {
     project().join("tests/cases/partitions/offline")
 }
@@ -77,11 +77,11 @@ fn baseline_suppresses_accepted_problems() {
     let accepting = || only_cluster(&["audit", arg(&case), "--baseline", file]);
     let (before, after) = (only_cluster(&["audit", arg(&case)]), accepting());
     assert_eq!(after["accepted"], 2);
-    let mut left = codes(&before);
-    left.retain(|code| *code != "offline-partition");
-    assert_eq!(codes(&after), left);
+    let mut remaining = codes(&before);
+    remaining.retain(|code| *code != "offline-partition");
+    assert_eq!(codes(&after), remaining);
 
-    // It is no longer accepted.
+    // Once the baseline names another partition, orders-1 is reported again.
     let text = std::fs::read_to_string(file).unwrap();
     std::fs::write(file, text.replace("orders/1", "orders/7")).unwrap();
     let after = accepting();
@@ -117,14 +117,14 @@ fn junit_has_a_case_for_each_rule() {
     assert_eq!(ran.out.matches("<failure ").count(), 2, "{}", ran.out);
 }
 
-/// What is there is read first, to see that it is a baseline; /dev/full has no end.
+/// An existing file is read first, to check that it is a baseline. Reading /dev/full would never end.
 #[test]
 fn baseline_is_written_only_to_regular_files() {
     let ran = audit(&["--write-baseline", "/dev/full"]);
     assert_eq!(ran.status, 2, "{}", ran.err);
 }
 
-/// The name of the directory stands in an attribute, and a terminal's control characters stand nowhere in XML.
+/// The directory name goes into an XML attribute, and XML does not allow terminal control characters.
 #[test]
 fn junit_escapes_input() {
     let case = project().join("tests/cases/partitions/offline");
@@ -144,14 +144,14 @@ fn every_problem_is_explained() {
         assert!(ran.out.contains(&format!("  {code} ")), "{code}");
     }
     let rule = RULES[0];
-    let one = kraftlens(["explain", rule.code.id, "--format", "json"]).out;
-    let one: serde_json::Value = serde_json::from_str(&one).unwrap();
-    assert_eq!((&one["rules"][0]["meaning"], &one["reading"]), (&rule.meaning.into(), &serde_json::json!([])));
-    let near = kraftlens(["explain", "ofline-partition"]);
-    assert!(near.status == 2 && near.err.contains("offline-partition"), "{}", near.err);
+    let output = kraftlens(["explain", rule.code.id, "--format", "json"]).out;
+    let output: serde_json::Value = serde_json::from_str(&output).unwrap();
+    assert_eq!((&output["rules"][0]["meaning"], &output["reading"]), (&rule.meaning.into(), &serde_json::json!([])));
+    let misspelled = kraftlens(["explain", "ofline-partition"]);
+    assert!(misspelled.status == 2 && misspelled.err.contains("offline-partition"), "{}", misspelled.err);
 }
 
-/// Other commands begin with the newest snapshot, and an audit may not need it.
+/// Other commands start from the newest snapshot, so `audit` must check it even if the log alone gives the state.
 #[test]
 fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     let dir = tempfile::tempdir().unwrap();
@@ -173,11 +173,11 @@ fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     }
 }
 
-/// A broker that registered before the log begins is not there, and is no error.
+/// An unknown broker may have registered before the start of the log, so it is not an error.
 #[test]
 fn problem_that_may_predate_log_is_info() {
-    let begins_late = project().join("tests/cases/segments/log-starts-above-zero/a");
-    let cluster = only_cluster(&["audit", arg(&begins_late)]);
+    let starts_above_zero = project().join("tests/cases/segments/log-starts-above-zero/a");
+    let cluster = only_cluster(&["audit", arg(&starts_above_zero)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
     let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
     let symptoms: Vec<_> = symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();

@@ -1,4 +1,4 @@
-//! The short answer of `info`.
+//! The short output of `info`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
 use crate::support::{all_cases, case, samples, subdirs};
@@ -21,7 +21,7 @@ fn healthy_cluster_fits_fifteen_lines() {
     }
 }
 
-/// Every case and sample as a whole, and every directory directly in it.
+/// Runs on every case and sample, and on each of their direct subdirectories.
 #[test]
 fn every_case_and_sample_fits_fifteen_lines() {
     let cases = [all_cases(), subdirs(&samples())].concat();
@@ -32,8 +32,8 @@ fn every_case_and_sample_fits_fifteen_lines() {
     }
 }
 
-/// The records decide which copies belong together, not the cluster.id. March continues February, and January
-/// was before the node was formatted again.
+/// Copies are grouped by their records, not by cluster.id. The March copy continues the February one; the January copy
+/// is from before the node was reformatted.
 #[test]
 fn copies_are_grouped_by_their_records() {
     for (name, expected) in [
@@ -62,7 +62,8 @@ fn copies_are_grouped_by_their_records() {
     assert!(text.find("march").unwrap() < text.find("january").unwrap(), "the current node comes first: {text}");
 }
 
-/// An empty disk beside a lagging one: as Kafka 4.x formats it, as Kafka 3.2 does, and with that of a broker, which has no vote.
+/// An empty disk beside a lagging one, in three variants: formatted by Kafka 4.x, formatted by Kafka 3.2, and belonging
+/// to a broker, which has no vote.
 #[test]
 fn freshly_formatted_disk_has_vote() {
     let case = case("quorum/empty-disk-beside-a-lagging-one");

@@ -1,4 +1,4 @@
-//! Tables: that they hold what Kafka's own tree holds, and how they are written.
+//! The `list` command: its rows compared with Kafka's own tree, and its output formats.
 
 use crate::cli::{arg, kraftlens, write_raw_segment};
 use crate::support::{Golden, has_facts, samples, trees};
@@ -14,7 +14,7 @@ fn rows(golden: &Golden, kind: &str) -> Vec<Value> {
     lines.map(|l| serde_json::from_str(l).unwrap()).collect()
 }
 
-/// Paths and texts of the files of Kafka's tree that are asked for.
+/// The path and text of each file in Kafka's tree that `wanted` selects.
 fn kafka_lines(golden: &Golden, wanted: impl Fn(&str) -> bool) -> BTreeSet<(String, String)> {
     let text = golden.text();
     let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -27,15 +27,15 @@ fn kafka_lines(golden: &Golden, wanted: impl Fn(&str) -> bool) -> BTreeSet<(Stri
         .collect()
 }
 
-/// Holds the lines that `line` makes of rows against those of Kafka's that are wanted, on every sample;
-/// returns how many there were.
+/// For every sample, compares the lines that `line` builds from our rows with the lines of Kafka's tree that `wanted`
+/// selects. Returns the number of lines compared.
 fn compare(kind: &str, wanted: impl Fn(&str) -> bool, line: impl Fn(&Value) -> Vec<(String, String)>) -> usize {
     let mut seen = 0;
     for golden in trees() {
         let rows = rows(&golden, kind);
         let ours: Vec<_> = rows.iter().flat_map(&line).collect();
         let set: BTreeSet<_> = ours.iter().cloned().collect();
-        assert_eq!(ours.len(), set.len(), "{}: doubled {kind}", golden.name());
+        assert_eq!(ours.len(), set.len(), "{}: duplicate {kind}", golden.name());
         assert_eq!(set, kafka_lines(&golden, &wanted), "{} {kind}", golden.name());
         seen += ours.len();
     }
@@ -73,12 +73,12 @@ fn topics_match_kafka() {
         vec![(format!("/topics/byId/{id}/name"), name.to_owned()), (format!("/topics/byId/{id}/id"), id.to_owned())]
     });
     assert!(seen > 400, "{seen}");
-    // Each topic tells how many partitions it has.
+    // Each topic row has the right counts of partitions and offline partitions.
     for golden in trees() {
         let topics = kafka_lines(&golden, |path| path.starts_with("/topics/byId/"));
         for topic in rows(&golden, "topics") {
-            let below = format!("/topics/byId/{}/", text(&topic, "id"));
-            let all: Vec<_> = topics.iter().filter(|(path, _)| path.starts_with(&below)).collect();
+            let prefix = format!("/topics/byId/{}/", text(&topic, "id"));
+            let all: Vec<_> = topics.iter().filter(|(path, _)| path.starts_with(&prefix)).collect();
             let offline = all.iter().filter(|(_, text)| text.contains("leader=-1,"));
             assert_eq!(topic["partitions"], all.len() - 2, "{}", golden.name());
             assert_eq!(topic["offline"], offline.count(), "{}", golden.name());
@@ -136,7 +136,7 @@ fn features(row: &Value) -> String {
     format!("{{{}}}", each.join(", "))
 }
 
-/// What Kafka prints of registrations, the listeners by their names and without the security protocol.
+/// The listeners of a registration as Kafka prints them, but sorted by name and without the security protocol.
 fn listeners(row: &Value) -> String {
     let each = row["endpoints"].as_object().unwrap().iter().map(|(name, endpoint)| {
         let (host, port) = (endpoint["host"].as_str().unwrap(), &endpoint["port"]);
@@ -187,7 +187,7 @@ fn brokers_and_controllers_match_kafka() {
                 (format!("/cluster/brokers/{}", row["id"]), text.replace('"', ""))
             })
             .collect());
-        // Directories sorted as texts here, and cordoned ones, which are hardly ever said, left out.
+        // Sort the directories as strings, and drop the cordoned directories, which are rarely set.
         let kafka_values = |dir: &str| kafka_lines(&golden, |path| path.starts_with(dir));
         let theirs = set(kafka_values("/cluster/brokers/")
             .into_iter()
@@ -226,8 +226,8 @@ fn brokers_and_controllers_match_kafka() {
 
 #[test]
 fn settings_match_kafka() {
-    let below = |dir: &'static str| move |path: &str| path.starts_with(dir);
-    let seen = compare("configs", below("/configs/"), |row| {
+    let has_prefix = |dir: &'static str| move |path: &str| path.starts_with(dir);
+    let seen = compare("configs", has_prefix("/configs/"), |row| {
         let (kind, resource, key) = (text(row, "type"), text(row, "resource"), text(row, "name"));
         let colon = if resource.is_empty() { "" } else { ":" };
         let path = format!("/configs/{kind}{colon}{resource}/{key}");
@@ -235,8 +235,8 @@ fn settings_match_kafka() {
     });
     assert!(seen > 100, "{seen}");
 
-    let seen = compare("quotas", below("/clientQuotas/"), |row| {
-        // Kafka's tree has no way to entities with a default part.
+    let seen = compare("quotas", has_prefix("/clientQuotas/"), |row| {
+        // Entities with a default part cannot be reached in Kafka's tree.
         if row["defaultFor"] != Value::Array(Vec::new()) {
             return Vec::new();
         }
@@ -246,7 +246,7 @@ fn settings_match_kafka() {
     });
     assert!(seen > 10, "{seen}");
 
-    let seen = compare("features", below("/features/"), |row| {
+    let seen = compare("features", has_prefix("/features/"), |row| {
         let level = row["level"].to_string();
         match text(row, "name") {
             "kraft.version" => Vec::new(),
@@ -262,8 +262,8 @@ fn settings_match_kafka() {
 
 #[test]
 fn access_rules_match_kafka() {
-    let below = |dir: &'static str| move |path: &str| path.starts_with(dir);
-    let seen = compare("acls", below("/acls/byId/"), |row| {
+    let has_prefix = |dir: &'static str| move |path: &str| path.starts_with(dir);
+    let seen = compare("acls", has_prefix("/acls/byId/"), |row| {
         let facts = pairs(
             row,
             &["resourceType", "resourceName", "patternType", "principal", "host", "operation", "permissionType"],
@@ -273,7 +273,7 @@ fn access_rules_match_kafka() {
     });
     assert!(seen > 10, "{seen}");
 
-    let seen = compare("scram", below("/scram/"), |row| {
+    let seen = compare("scram", has_prefix("/scram/"), |row| {
         let facts = pairs(row, &["salt", "storedKey", "serverKey", "iterations"]);
         let path = format!("/scram/{}/{}", text(row, "mechanism"), text(row, "user"));
         vec![(path, format!("ScramCredentialData({facts})"))]
@@ -281,10 +281,10 @@ fn access_rules_match_kafka() {
     assert!(seen > 3, "{seen}");
 
     // No sample has a token: the clusters had no secret key to issue them with.
-    compare("tokens", below("/delegationToken/"), |row| panic!("{row}"));
+    compare("tokens", has_prefix("/delegationToken/"), |row| panic!("{row}"));
 }
 
-/// A token, hand-made, and what a table and Kafka's text say of it.
+/// A hand-made token is listed in the jsonl, text and csv formats.
 #[test]
 fn tokens_are_listed() {
     let temp = tempfile::tempdir().unwrap();
@@ -297,30 +297,30 @@ fn tokens_are_listed() {
         .set("MaxTimestamp", 1_700_604_800_000_i64)
         .set("TokenId", "token-1");
     write_raw_segment(temp.path(), &[token.to_bytes().unwrap()]);
-    let of = |format: &str| {
+    let list_as = |format: &str| {
         let columns = "tokenId,owner,renewers,expires";
         let path = arg(temp.path());
         let args = ["list", "tokens", path, "--columns", columns, "--format", format];
         kraftlens(args).out
     };
     assert_eq!(
-        of("jsonl"),
+        list_as("jsonl"),
         "{\"tokenId\":\"token-1\",\"owner\":\"User:alice\",\"renewers\":[\"User:bob\",\"User:a,b\"],\
          \"expires\":\"2023-11-15T22:13:20Z\"}\n"
     );
     assert_eq!(
-        of("text"),
+        list_as("text"),
         "tokenId  owner       renewers           expires\n\
          token-1  User:alice  User:bob,User:a,b  2023-11-15T22:13:20Z\n"
     );
     assert_eq!(
-        of("csv"),
+        list_as("csv"),
         "tokenId,owner,renewers,expires\n\
          token-1,User:alice,\"User:bob,User:a,b\",2023-11-15T22:13:20Z\n"
     );
 }
 
-/// Names from the log can hold anything: nothing of it acts on a terminal or a spreadsheet.
+/// Names in the log can contain anything, but must not control a terminal or run as a spreadsheet formula.
 #[test]
 fn odd_names_are_harmless() {
     let temp = tempfile::tempdir().unwrap();
@@ -372,7 +372,7 @@ fn odd_names_are_harmless() {
 #[test]
 fn invalid_queries_get_marked_errors() {
     let sample = samples().join("static-configs");
-    let ask = |more: &[&str]| {
+    let list_error = |more: &[&str]| {
         let mut args = vec!["list", "brokers", arg(&sample)];
         args.extend(more);
         let ran = kraftlens(args);
@@ -384,13 +384,13 @@ fn invalid_queries_get_marked_errors() {
         ("--sort", "-eboch", "eboch", "epoch"),
         ("--columns", "id,xyzzy", "xyzzy", "`kraftlens list brokers --help`"),
     ] {
-        let error = ask(&[option, value]);
+        let error = list_error(&[option, value]);
         let [first, pointer @ .., last] = &error.lines().collect::<Vec<_>>()[..] else { panic!("{error}") };
         assert!(has_facts(first, &[option, "brokers", unknown]) && has_facts(last, &["hint:", hint]), "{error}");
         let expected = ["  fenced or rak = 'x'", "            ^^^"];
         assert_eq!(pointer, if option == "--where" { &expected[..] } else { &[] });
     }
-    let both = ask(&["--count-by", "rack", "--sort", "id"]);
+    let both = list_error(&["--count-by", "rack", "--sort", "id"]);
     assert!(has_facts(&both, &["--count-by", "--sort"]), "{both}");
     let kind = kraftlens(["list", "borkers", arg(&sample)]);
     assert_eq!(kind.status, 2);
@@ -402,7 +402,7 @@ fn invalid_queries_get_marked_errors() {
 #[test]
 fn rows_are_sorted_limited_and_counted() {
     let sample = samples().join("static-configs");
-    let ask = |more: &[&str]| {
+    let list_csv = |more: &[&str]| {
         let mut args = vec!["list", "brokers", arg(&sample), "--format", "csv"];
         args.extend(more);
         let ran = kraftlens(args);
@@ -410,17 +410,17 @@ fn rows_are_sorted_limited_and_counted() {
         ran.out.replace('\n', " ")
     };
     let ids = ["--columns", "id,rack"];
-    let with = |more: &[&'static str]| ask(&[&ids[..], more].concat());
+    let with = |more: &[&'static str]| list_csv(&[&ids[..], more].concat());
     assert_eq!(with(&["--sort", "rack,-id"]), "id,rack 3,rack-0 4,rack-1 1,rack-1 5,rack-2 2,rack-2 ");
     assert_eq!(with(&["--sort=-RACK", "--limit", "2"]), "id,rack 2,rack-2 5,rack-2 ");
     // Null is last in both orders: broker 5 reported no static configs.
     assert_eq!(with(&["--sort", "staticConfigs,id", "--limit", "1"]), "id,rack 1,rack-1 ");
     assert_eq!(with(&["--sort=-static-configs", "--where", "id > 3"]), "id,rack 4,rack-1 5,rack-2 ");
     assert_eq!(with(&["--limit", "0"]), "id,rack ");
-    assert_eq!(ask(&["--count-by", "rack"]), "rack,count rack-1,2 rack-2,2 rack-0,1 ");
-    assert_eq!(ask(&["--count-by", "rack", "--limit", "1"]), "rack,count rack-1,2 ");
-    assert_eq!(ask(&["--where", "id < 3", "--where", "id > 1", "--columns", "id"]), "id 2 ");
-    // Some of a kind by name, as every command takes them.
+    assert_eq!(list_csv(&["--count-by", "rack"]), "rack,count rack-1,2 rack-2,2 rack-0,1 ");
+    assert_eq!(list_csv(&["--count-by", "rack", "--limit", "1"]), "rack,count rack-1,2 ");
+    assert_eq!(list_csv(&["--where", "id < 3", "--where", "id > 1", "--columns", "id"]), "id 2 ");
+    // Object selectors work here as in the other commands.
     let named = |objects: &str| {
         let sample = samples().join("kafka-4.4.0-dynamic/controller-3001");
         kraftlens(["list", objects, arg(&sample), "--count-by", "name", "--format", "csv"]).out
@@ -428,8 +428,8 @@ fn rows_are_sorted_limited_and_counted() {
     assert_eq!(named("config:topic:orders"), "name,count cleanup.policy,1 min.insync.replicas,1 ".replace(' ', "\n"));
     assert_eq!(named("topic:orders"), "name,count\norders,1\n");
     // A list counts once for each of its elements.
-    assert_eq!(ask(&["--count-by", "cordonedLogDirs"]), "cordonedLogDirs,count ,5 ");
-    let features = ask(&["--count-by", "features", "--where", "id = 1 or id = 2"]);
+    assert_eq!(list_csv(&["--count-by", "cordonedLogDirs"]), "cordonedLogDirs,count ,5 ");
+    let features = list_csv(&["--count-by", "features", "--where", "id = 1 or id = 2"]);
     assert!(features.contains("kraft.version 0-1,2 "), "{features}");
 }
 
@@ -447,7 +447,7 @@ fn help_lists_columns() {
     assert!(ran.out.contains("--where"));
 }
 
-/// What `cat` adds to a config is what the definitions say of it.
+/// `cat` shows a config together with its definition: type, default and releases.
 #[test]
 fn config_rows_include_definition() {
     let temp = tempfile::tempdir().unwrap();
@@ -482,11 +482,11 @@ fn config_rows_include_definition() {
     let gone = serde_json::json!(["STRING", "3.0-IV1", true, "3.3.2", "3.9.2", true]);
     assert_eq!(cat("TOPIC:t/message.format.version"), gone);
     assert_eq!(cat("TOPIC:t/made.up"), serde_json::json!([null, null, null, null, null, true]));
-    // Kafka keeps any key of a broker.
+    // Kafka keeps unknown broker config keys.
     assert_eq!(cat("BROKER:1/made.up"), serde_json::json!([null, null, null, null, null, false]));
-    let of_listener = serde_json::json!(["STRING", null, true, "3.3.2", "4.4.0", false]);
-    assert_eq!(cat("BROKER:1/listener.name.ext.ssl.keystore.location"), of_listener);
-    // Tables say the same.
+    let listener_config = serde_json::json!(["STRING", null, true, "3.3.2", "4.4.0", false]);
+    assert_eq!(cat("BROKER:1/listener.name.ext.ssl.keystore.location"), listener_config);
+    // `list` has the same fields.
     let ran = kraftlens([
         "list",
         "configs",

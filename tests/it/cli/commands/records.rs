@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// Runs `records` in a folder: standard output, standard error, exit status.
+/// Runs `records` in a directory. Returns stdout, stderr and the exit status.
 fn records(dir: &Path, args: &[&str]) -> (String, String, i32) {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens"))
         .env_clear()
@@ -70,20 +70,20 @@ fn dir_prints_segments_and_uncovered_snapshot() {
             .map(|path| path.rsplit('/').next().unwrap().to_owned())
             .collect()
     };
-    // The log reaches back to 0.
+    // The log starts at offset 0, so no snapshot is printed.
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let (out, err, status) = records(&dir, &["__cluster_metadata-0", "--format", "dump-log"]);
     assert_eq!(files_of(&out), ["00000000000000000000.log"]);
     assert!(err.contains("ignored: 00000000000000000158-0000000001.checkpoint"), "{err}");
     assert_eq!(status, 0, "{err}");
-    // It does not.
+    // This log starts at 900, so the snapshot is printed too.
     let dir = samples().join("codecs/zstd");
     let (out, err, _) = records(&dir, &[".", "--format", "dump-log"]);
     assert_eq!(files_of(&out), ["00000000000000000900-0000000002.checkpoint", "00000000000000000900.log"]);
     assert!(!err.contains("ignored"), "{err}");
 }
 
-/// Logs at which kafka-dump-log dies with a stack trace.
+/// Logs on which kafka-dump-log crashes with a stack trace.
 const FATAL_TO_KAFKA: [&str; 14] = [
     "18-zeros",
     "bad-gzip",
@@ -114,7 +114,7 @@ fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
         let file = "./00000000000000000000.log";
         let (ours, ..) = records(&dir, &[file, "--format", "dump-log", "--reveal"]);
         if name == "magic-0-and-1" {
-            // Their headers are shown, but not their records.
+            // The batch headers are shown, but not the records.
             let headers = kafka.lines().filter(|line| !line.starts_with("| "));
             assert!(ours.lines().filter(|line| !line.starts_with("kraftlens: records of magic")).eq(headers), "{ours}");
         } else if !FATAL_TO_KAFKA.contains(&name.as_str()) {
@@ -123,7 +123,7 @@ fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
         } else {
             let more = ours.strip_prefix(&kafka);
             let more = more.unwrap_or_else(|| panic!("{name}:\n{ours}\nkafka:\n{kafka}"));
-            // Only this one reads well all the same.
+            // Of these logs, kraftlens can decode only leader-change-1. For the others it reports the error.
             let count = more.matches("; kafka-dump-log ends here\n").count();
             match name.as_str() {
                 "leader-change-1" => assert!(more.starts_with(" LeaderChange: {\"version\":1,")),
@@ -136,7 +136,7 @@ fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
     assert_eq!(seen.len(), 27);
 }
 
-/// The offsets of the records shown, by their JSON.
+/// The offsets of the records in the jsonl output.
 fn offsets(dir: &Path, args: &[&str]) -> Vec<i64> {
     let (out, ..) = records(dir, &[args, &["--format", "jsonl"]].concat());
     out.lines()
@@ -152,7 +152,7 @@ fn records_are_chosen_by_type_object_offset_and_time() {
     let chosen = |args: &[&str]| offsets(&dir, &[&["__cluster_metadata-0"], args].concat());
     assert_eq!(chosen(&["--type", "LEADER_CHANGE"]), [0]);
     assert_eq!(chosen(&["--type", "voters,kraft_version", "--to", "2"]), [1, 2]);
-    // It is created at 47 with two partitions, and again at 140 under another id.
+    // Topic doomed is created at offset 47 with two partitions, and again at 140 with another id.
     let doomed = chosen(&["--object", "doomed", "--to", "141"]);
     // 55 clears the ELR of all topics.
     assert_eq!(doomed, [47, 48, 49, 50, 55, 78, 81, 104, 140, 141]);
@@ -228,7 +228,7 @@ fn text_marks_damage() {
         assert!(out.contains(part), "{part}\n{out}");
     }
     let (out, ..) = text("cut-batch");
-    // Its offset was had already, so it is not the one that is due.
+    // The truncated batch repeats an earlier offset instead of the expected one, so it is reported as not-a-batch.
     assert!(has_facts(&out, &["! error:", "40", "[not-a-batch]"]));
 }
 
@@ -264,7 +264,7 @@ fn secrets_are_shown_only_on_request() {
     }
 }
 
-/// The record that removes a topic has its id only. An older snapshot knows its name, the newest does not.
+/// RemoveTopicRecord has only the topic id. The name is in an older snapshot, but not in the newest.
 #[test]
 fn deleted_topic_is_found_by_name() {
     let dir = tempfile::tempdir().unwrap();

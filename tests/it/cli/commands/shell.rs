@@ -1,4 +1,4 @@
-//! `shell`: with `--compat` against kafka-metadata-shell 4.3.1, and its prompt at a terminal.
+//! The `shell` command: `--compat` compared with kafka-metadata-shell 4.3.1, and the interactive prompt.
 
 use crate::support::{files, project, samples};
 use kraftlens::internal::image::State;
@@ -24,8 +24,8 @@ struct Recorded {
     exit: i32,
 }
 
-/// Kafka's shell stops with an exception and status 1 at a name that it lists and cannot look up; ours
-/// goes on, so what it printed until there must be how ours begins.
+/// Kafka's shell exits with an exception and status 1 on a name that it lists but cannot look up. Ours continues, so in
+/// that case Kafka's output must be a prefix of ours.
 #[test]
 fn batch_commands_match_kafka() {
     let mut runs = 0;
@@ -62,16 +62,16 @@ fn snapshot() -> PathBuf {
 }
 
 fn run_shell(args: &[&str]) -> (String, String, i32) {
-    answer(kraftlens().args(args).output().unwrap())
+    decode_output(kraftlens().args(args).output().unwrap())
 }
 
-fn answer(output: Output) -> (String, String, i32) {
+fn decode_output(output: Output) -> (String, String, i32) {
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    let status = output.status.code().expect("it ends by itself");
+    let status = output.status.code().expect("the process was killed by a signal");
     (text(output.stdout), text(output.stderr), status)
 }
 
-/// Read from runs of the real shell, as recorded ones are.
+/// Like the goldens, the expected output was taken from runs of Kafka's shell.
 #[test]
 fn compat_errors_match_kafka() {
     let file = snapshot();
@@ -101,8 +101,8 @@ fn compat_errors_match_kafka() {
     ] {
         let run =
             kraftlens().args(["shell", "--compat", "--snapshot"]).arg(&file).arg("--").args(args).output().unwrap();
-        let (out, _, ended) = answer(run);
-        assert_eq!((out.as_str(), ended), (stdout, status), "{args:?}");
+        let (out, _, actual_status) = decode_output(run);
+        assert_eq!((out.as_str(), actual_status), (stdout, status), "{args:?}");
     }
 }
 
@@ -122,7 +122,7 @@ fn relative_at_counts_from_the_shells_own_log() {
 fn path_is_accepted_in_three_positions() {
     let file = snapshot();
     let file = file.to_str().unwrap();
-    let wanted = "offset 56, epoch 1, time 2026-11-30T06:40:51.51Z[UTC]\n";
+    let expected = "offset 56, epoch 1, time 2026-11-30T06:40:51.51Z[UTC]\n";
     for args in [
         &["shell", file, "--compat", "cat", "/image/provenance"][..],
         &["shell", "--compat", file, "cat", "/image/provenance"],
@@ -130,7 +130,7 @@ fn path_is_accepted_in_three_positions() {
         &["shell", "--compat", file, "--", "cat", "/image/provenance"],
         &["shell", "--compat", "--", file, "cat", "/image/provenance"],
     ] {
-        assert_eq!(run_shell(args), (wanted.to_owned(), String::new(), 0), "{args:?}");
+        assert_eq!(run_shell(args), (expected.to_owned(), String::new(), 0), "{args:?}");
     }
     let (out, _, status) = run_shell(&["shell", file, "ls", "/image/topics", "--format", "jsonl"]);
     assert!(out.starts_with('{') && status == 0, "{out}");
@@ -145,7 +145,7 @@ fn piped_lines_go_on_after_invalid_utf8() {
     assert_eq!((&output.stdout[..], output.status.success()), (&b"/image\n"[..], false));
 }
 
-/// The same lines as the real prompt was given, as it answered them; its own prompts left out.
+/// The expected output is what Kafka's interactive shell printed for the same lines, without its prompts.
 #[test]
 fn piped_lines_match_kafka_prompt() {
     let mut child = kraftlens()
@@ -159,7 +159,7 @@ fn piped_lines_match_kafka_prompt() {
         history x\nhistory 1 2\nman nope\nls -x\n''\ncat \"/image/producerIds/nextProducerId\"\n\
         cat '/image/prov'enance\ncd image/c*\npwd\ncd ../..\npwd\nhi\nexit\npwd\n";
     child.stdin.take().unwrap().write_all(lines.as_bytes()).unwrap();
-    let (out, ..) = answer(child.wait_with_output().unwrap());
+    let (out, ..) = decode_output(child.wait_with_output().unwrap());
     assert_eq!(
         out,
         "Loading...\nStarting...\n[ Kafka Metadata Shell ]\n\
@@ -180,7 +180,7 @@ fn piped_lines_match_kafka_prompt() {
     );
 }
 
-/// A prompt at a terminal, with the screen that it makes.
+/// The shell running on a pseudo-terminal, and the emulated screen.
 struct Terminal {
     master: Box<dyn MasterPty + Send>,
     keys: Box<dyn Write + Send>,
@@ -189,7 +189,7 @@ struct Terminal {
     child: Box<dyn Child + Send + Sync>,
 }
 
-/// Long enough for a busy machine; no test waits for it to pass.
+/// Long enough for a busy machine. Only a failing test waits this long.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 impl Terminal {
@@ -235,12 +235,12 @@ impl Terminal {
         while !done(self.text().trim_end()) {
             let left = end.saturating_duration_since(Instant::now());
             let bytes = self.output.recv_timeout(left);
-            let bytes = bytes.unwrap_or_else(|_| panic!("{what} did not come:\n{}", self.text()));
+            let bytes = bytes.unwrap_or_else(|_| panic!("timed out waiting for {what}:\n{}", self.text()));
             self.screen.process(&bytes);
         }
     }
 
-    /// Waits until the screen ends so.
+    /// Waits until the screen text ends with `end`.
     fn wait_for_suffix(&mut self, end: &str) {
         self.wait_until(end, |text| text.ends_with(end));
     }
@@ -263,8 +263,8 @@ impl Terminal {
     }
 
     fn status(mut self) -> u32 {
-        let ended = self.child.wait().unwrap();
-        ended.exit_code()
+        let exit_status = self.child.wait().unwrap();
+        exit_status.exit_code()
     }
 }
 
@@ -275,7 +275,7 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.wait_for_suffix(">>");
     assert!(!state.path().join("kraftlens").exists(), "nothing was typed yet");
 
-    // Complete: the command, directories with their slash, a leaf with a blank.
+    // Tab completion: a command, directories with a trailing slash, and a leaf with a trailing space.
     prompt.type_in("pw\t");
     prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
@@ -285,33 +285,33 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.type_in("cat na\t\r");
     prompt.wait_until("the name", |text| text.contains("orders\n") && text.ends_with("\n>>"));
 
-    // Several names: what they have in common, then all of them.
+    // With several matches, the first Tab completes the common prefix and the second lists them.
     prompt.clear();
     prompt.type_in("ls /image/topics/by\t\t");
-    prompt.wait_until("both", |text| text.contains("byId/") && text.contains("byName/"));
+    prompt.wait_until("both completions", |text| text.contains("byId/") && text.contains("byName/"));
     // Ctrl-C drops the line.
     prompt.type_in("\x03");
     prompt.wait_for_suffix("\n>>");
 
-    // Edit: to the head of the line and back, and one letter away.
+    // Line editing: Ctrl-A, insert a letter, Ctrl-E, Backspace.
     prompt.clear();
     prompt.type_in("wdd\x01p\x05\x7f\r");
     prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n>>");
 
-    // A wrong command.
+    // An unknown command.
     prompt.clear();
     prompt.type_in("lss\r");
-    prompt.wait_until("the complaint", |text| text.contains("kraftlens: no command lss"));
+    prompt.wait_until("the error message", |text| text.contains("kraftlens: no command lss"));
     prompt.wait_for_suffix(">>");
 
-    // History: three lines back.
+    // History: two lines back.
     prompt.clear();
     prompt.type_in("\x1b[A\x1b[A");
     prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
     prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n>>");
 
-    // Columns follow the width.
+    // The number of columns depends on the terminal width.
     prompt.type_in("cd\r");
     prompt.wait_for_suffix(">> cd\n>>");
     prompt.clear();
@@ -328,7 +328,7 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.type_in("\x04");
     assert_eq!(prompt.status(), 0);
 
-    // Another run knows the lines of this one.
+    // The history is kept for the next run.
     let mut again = Terminal::open(state.path(), &[]);
     again.wait_for_suffix(">>");
     again.type_in("\x1b[A");

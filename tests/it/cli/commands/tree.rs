@@ -1,4 +1,4 @@
-//! Kafka's forms through the command line equal Kafka's.
+//! `tree`, `cat`, `ls` and `find`: their Kafka formats compared with Kafka's own output.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{files, trees};
@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 fn lines(text: &str) -> BTreeSet<String> {
-    // Through one JSON writer: how characters are escaped is free.
+    // Re-serialize each line, because JSON allows several ways to escape a character.
     let parsed = |line| serde_json::from_str::<Value>(line).unwrap().to_string();
     text.lines().map(parsed).collect()
 }
@@ -42,9 +42,8 @@ fn cat_kafka_format_matches_every_leaf() {
     assert!(compared > 5000, "only {compared} leaves");
 }
 
-/// What kafka-metadata-shell printed, but for what is ours on purpose: the root has more in it, nodes
-/// that are not there are told on stderr, the state is as of the log's offsets, and default quota
-/// entities have names.
+/// The output equals that of kafka-metadata-shell, except for intended differences: the root has more entries, missing
+/// nodes are reported on stderr, the provenance uses the log's offsets, and default quota entities have names.
 #[test]
 fn listings_match_metadata_shell() {
     const EXTENDED_PATHS: [&str; 5] = ["/", "/nope", "/image", "/image/*", "/image/provenance"];

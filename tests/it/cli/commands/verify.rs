@@ -1,4 +1,4 @@
-//! `verify` as people and programs read it.
+//! The text and JSON output of `verify`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems};
 use crate::support::{case, has_facts, samples};
@@ -76,7 +76,7 @@ fn thousands_of_one_kind_are_counted_on_one_screen() {
     assert!(found > 1000 && reported >= found, "{reported} of {found}");
 }
 
-/// Directories that Kafka set apart.
+/// Partition directories that Kafka renamed with a -stray, -delete or -future suffix.
 #[test]
 fn stray_deleted_and_future_directories_are_named() {
     let ran = kraftlens(["verify", arg(&case("disks/partitions-differ-from-metadata/data"))]);

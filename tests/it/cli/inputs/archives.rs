@@ -1,4 +1,4 @@
-//! Archives as PATH: the answers are those of the directories that they were made of.
+//! An archive as PATH gives the same output as the directory it was made from.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{is_large, samples, walk};
@@ -9,7 +9,7 @@ use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::log::{Log, LogOptions};
 use std::path::{Path, PathBuf};
 
-/// The directory and its archives have names of one length, so that columns stay where they are.
+/// The directory and its archives have names of the same length, so that columns in the output line up.
 const DIR: &str = "copy.dir";
 const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.zst", "copy.zip", "kept.zip"];
 
@@ -42,15 +42,15 @@ fn pack(sample: &Path, into: &Path, archive: &str) {
     }
 }
 
-/// What a command says on both streams, and its status, with the directory's name for the archive's.
-fn answer(args: &[&str], name: &str) -> (i32, String, String) {
+/// Runs a command. Returns its status, stdout and stderr, with the archive's name replaced by the directory's.
+fn run_normalized(args: &[&str], name: &str) -> (i32, String, String) {
     let output = kraftlens(args);
     let named = |text: String| text.replace(name, DIR);
     (output.status, named(output.out), named(output.err))
 }
 
-/// The directories of samples that a command takes as one state.
-fn states() -> Vec<PathBuf> {
+/// The sample directories that each contain a single state.
+fn state_dirs() -> Vec<PathBuf> {
     let is_metadata = |dir: &Path| dir.ends_with("__cluster_metadata-0");
     let mut dirs: Vec<PathBuf> = walk(&samples())
         .iter()
@@ -59,10 +59,10 @@ fn states() -> Vec<PathBuf> {
             name.ends_with(".log") || name.ends_with(".checkpoint")
         })
         .map(|file| file.parent().unwrap())
-        // Below the directory of a node other topics have directories too.
+        // Skip the partition directories of a broker's other topics.
         .filter(|dir| is_metadata(dir) || !dir.to_str().unwrap().contains("/broker-"))
         .map(|dir| match dir.parent() {
-            // The node's identity lies beside its metadata directory.
+            // Use the node's directory, because meta.properties is beside the metadata directory.
             Some(node) if is_metadata(dir) => node.into(),
             _ => dir.into(),
         })
@@ -80,31 +80,31 @@ fn archives_give_same_output_as_dirs() {
         &["tree", "/"],
         &["records", "--format", "dump-log"],
     ];
-    // Each sample is read in one form, and the forms take turns.
-    for (sample, archive) in states().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle()) {
-        let place = tempfile::tempdir().unwrap();
-        pack(&sample, place.path(), archive);
-        let path = |name: &str| place.path().join(name);
+    // Each sample is tested with one archive format, round robin.
+    for (sample, archive) in state_dirs().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle()) {
+        let temp = tempfile::tempdir().unwrap();
+        pack(&sample, temp.path(), archive);
+        let path = |name: &str| temp.path().join(name);
         for command in COMMANDS {
-            let ask = |name: &str| {
+            let run_on = |name: &str| {
                 let path = path(name);
                 let (first, rest) = command.split_first().unwrap();
                 let args = [&[*first, arg(&path)], rest].concat();
-                answer(&args, name)
+                run_normalized(&args, name)
             };
-            let expected = ask(DIR);
+            let expected = run_on(DIR);
             assert!(expected.0 < 2, "{command:?} of {}: {}", sample.display(), expected.2);
             let what = || format!("{command:?} of {archive} of {}", sample.display());
-            assert!(ask(archive) == expected, "{}", what());
+            assert!(run_on(archive) == expected, "{}", what());
         }
         let dir = path(DIR);
-        let same = answer(&["diff", arg(&sample), arg(&dir)], DIR);
-        let with = answer(&["diff", arg(&sample), arg(&path(archive))], archive);
-        assert!(with == same, "{archive} of {}: {with:?}", sample.display());
+        let dir_diff = run_normalized(&["diff", arg(&sample), arg(&dir)], DIR);
+        let archive_diff = run_normalized(&["diff", arg(&sample), arg(&path(archive))], archive);
+        assert!(archive_diff == dir_diff, "{archive} of {}: {archive_diff:?}", sample.display());
     }
 }
 
-/// A tar may end between two members, or in what fills up the last one.
+/// A tar may be truncated between two members, or in the padding of the last one.
 #[test]
 fn truncated_tar_is_not_reported_as_missing_log() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,18 +1,18 @@
-//! Several copies below one path: what is read of them, what they are to each other, and what to do.
+//! Several copies of the log under one path: which one is read, how they compare, and the resulting plan.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
 use crate::support::{case, copy_dir, samples};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// A log directory with the log of another one, and an identity of its own.
+/// Creates a log directory with a copy of the metadata log in `from` and its own meta.properties.
 fn node(from: &Path, to: &Path, node: i32, directory: &str) {
     copy_dir(&from.join("__cluster_metadata-0"), &to.join("__cluster_metadata-0"));
     let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\ndirectory.id={directory}\n");
     std::fs::write(to.join("meta.properties"), text).unwrap();
 }
 
-/// Of 4.4.0 dynamic node 3001 goes furthest.
+/// In the 4.4.0 dynamic sample, node 3001 has the newest log.
 #[test]
 fn single_state_commands_read_newest_copy() {
     let all = samples().join("kafka-4.4.0-dynamic");
@@ -29,9 +29,18 @@ fn single_state_commands_read_newest_copy() {
             let more = more.split_whitespace();
             kraftlens(command.split(' ').chain([arg(path)]).chain(more))
         };
-        let (of_all, of_one) = (run(&all), run(&newest));
-        assert_eq!((of_all.status, &of_all.out), (of_one.status, &of_one.out), "{command}: {}", of_all.err);
-        assert!(of_all.err.contains("node 3001") && of_all.err.contains(arg(&newest)), "{command}: {}", of_all.err);
+        let (from_all, from_newest) = (run(&all), run(&newest));
+        assert_eq!(
+            (from_all.status, &from_all.out),
+            (from_newest.status, &from_newest.out),
+            "{command}: {}",
+            from_all.err
+        );
+        assert!(
+            from_all.err.contains("node 3001") && from_all.err.contains(arg(&newest)),
+            "{command}: {}",
+            from_all.err
+        );
     }
     for args in
         [&["whatif"][..], &["preflight", "4.4"], &["growth"], &["info", "--at", "100"], &["diff", "--from", "100"]]
@@ -41,7 +50,7 @@ fn single_state_commands_read_newest_copy() {
     }
 }
 
-/// Two quorums with one past and a third log; then two clusters.
+/// First two logs that diverged from a common history, then two different clusters.
 #[test]
 fn diverged_copies_are_listed_as_choices() {
     let split = tempfile::tempdir().unwrap();
@@ -62,7 +71,7 @@ fn diverged_copies_are_listed_as_choices() {
     }
 }
 
-/// Each copy is sound, and the cluster is not safe.
+/// Each copy is intact, but together they show that records are at risk.
 #[test]
 fn diagnosis_uses_all_copies() {
     let path = case("quorum/empty-disk-beside-a-lagging-one");
@@ -75,20 +84,20 @@ fn diagnosis_uses_all_copies() {
         assert_eq!(failed.status, 1, "{command}: {}", failed.out);
         assert!(failed.out.contains("640 to 899"), "{command}: {}", failed.out);
     }
-    // A copy that ends earlier says nothing of the cluster as it is: broker 2 was down then.
+    // For comparison, a single copy from a cluster that was shut down cleanly passes the audit.
     let dir = tempfile::tempdir().unwrap();
-    let sound = case("brokers/cluster-stopped/three-nodes-stopped");
-    copy_dir(&sound, &dir.path().join("a"));
+    let healthy = case("brokers/cluster-stopped/three-nodes-stopped");
+    copy_dir(&healthy, &dir.path().join("a"));
     assert_eq!(kraftlens(["audit", arg(dir.path())]).status, 0);
 }
 
-/// Twenty copies of a cluster that is well, and behind them one that is not.
+/// Twenty copies of a healthy cluster, followed by one of an unhealthy cluster.
 #[test]
 fn last_of_many_copies_is_checked() {
     let dir = tempfile::tempdir().unwrap();
-    let sound = case("brokers/cluster-stopped/one-node-stopped");
+    let healthy = case("brokers/cluster-stopped/one-node-stopped");
     for n in 10..30 {
-        copy_dir(&sound, &dir.path().join(format!("c{n}")));
+        copy_dir(&healthy, &dir.path().join(format!("c{n}")));
     }
     copy_dir(&case("partitions/offline"), &dir.path().join("c30"));
     let ran = kraftlens(["info", arg(dir.path()), "--fail-on", "error"]);
@@ -118,7 +127,7 @@ fn same_dir_under_two_names_counts_once() {
     }
 }
 
-/// Nothing that is advised may depend on which copy is named first.
+/// The advice must not depend on the order of the paths.
 #[test]
 fn path_order_does_not_change_answer() {
     for (parent, copies) in [
@@ -129,16 +138,16 @@ fn path_order_does_not_change_answer() {
         ("copies/unrelated-with-one-cluster-id/one-quorum-torn", ["n1", "n2"]),
     ] {
         let [one, other] = copies.map(|copy| case(parent).join(copy));
-        let forth = kraftlens(["compare", arg(&one), arg(&other)]);
-        let back = kraftlens(["compare", arg(&other), arg(&one)]);
-        assert_eq!((forth.status, forth.out), (back.status, back.out), "{parent}");
+        let forward = kraftlens(["compare", arg(&one), arg(&other)]);
+        let backward = kraftlens(["compare", arg(&other), arg(&one)]);
+        assert_eq!((forward.status, forward.out), (backward.status, backward.out), "{parent}");
     }
 }
 
-/// The voters of the dynamic quorum, and their disks.
+/// The directory ids of the dynamic quorum's voters.
 const DISKS: [&str; 3] = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
 
-/// Only brokers are left: new disks take the places of two voters, with their ids and those of their disks.
+/// Only brokers are left. The plan replaces two voters with new disks that reuse their node ids and directory ids.
 #[test]
 fn lost_voters_are_restored_from_surviving_copy() {
     let from = case("quorum/static-or-dynamic/dynamic/data");
@@ -154,7 +163,7 @@ fn lost_voters_are_restored_from_surviving_copy() {
     }
 }
 
-/// The third disk was formatted again: it has no vote until it is a voter once more. The command needs a leader.
+/// The third disk was reformatted, so it has no vote until it is added as a voter again. The command needs a leader.
 #[test]
 fn voter_on_new_disk_is_removed_and_added() {
     let from = case("quorum/static-or-dynamic/dynamic/data");
@@ -234,7 +243,7 @@ fn damaged_offset_or_epoch_does_not_make_log_newer() {
             assert_eq!(edit["to"], arg(file.parent().unwrap()));
         }
     }
-    // Near misses: a batch is really missing; the records are damaged as well.
+    // These are not damaged-header: a batch that is really missing, and a batch whose records are damaged too.
     std::fs::write(&file, [&intact[..17578], &intact[17691..]].concat()).unwrap();
     assert!(!codes(&compare()).contains(&"damaged-header"));
     std::fs::write(&file, &intact).unwrap();
@@ -276,5 +285,5 @@ fn disk_in_wrong_machine_is_not_absent() {
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
     let absent = |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();
     assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
-    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([6]), "the machine that was not looked at");
+    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([6]), "the machine that was not given as input");
 }

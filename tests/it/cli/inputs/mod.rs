@@ -1,4 +1,4 @@
-//! The ways in which files arrive: archives, stdin, several copies, missing permissions.
+//! Kinds of input: archives, stdin, several copies, files without read permission.
 
 pub(crate) mod archives;
 pub(crate) mod copies;

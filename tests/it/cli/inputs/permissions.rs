@@ -1,5 +1,5 @@
-//! What the user who asks may not read. Modes do not bind root: where the tests run as root, the program runs as
-//! another user, and else as the one that runs them, to whom a mode of 0 is as closed.
+//! Files that the user may not read. File modes do not apply to root, so if the tests run as root, the program runs as
+//! another user. Otherwise it runs as the current user, who cannot read a file with mode 0 either.
 
 use crate::cli::{RunOutput, arg};
 use crate::support::{copy_dir, samples};
@@ -10,7 +10,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// A directory that others may look into. What is closed in it is opened again, so that it can be removed.
+/// A temporary directory that other users can read. Dropping it restores the denied paths, so that it can be removed.
 struct PublicDir {
     temp: tempfile::TempDir,
     denied: Vec<PathBuf>,
@@ -24,7 +24,7 @@ impl PublicDir {
         Self { temp, denied }
     }
 
-    /// Copies a log dir of a sample, which has a metadata log.
+    /// Copies a sample's log directory, including its metadata log.
     fn node(&self, name: &str, sample: &str) -> PathBuf {
         copy_dir(&samples().join(sample), &self.temp.path().join(name));
         self.temp.path().join(name)
@@ -44,29 +44,29 @@ impl Drop for PublicDir {
     }
 }
 
-/// Runs the program as a user whom modes bind.
+/// Runs the program as a user who is subject to file modes.
 fn run_unprivileged(args: &[&str]) -> RunOutput {
     let shared = tempfile::tempdir().unwrap();
     let probe = shared.path().join("probe");
     fs::write(&probe, "").unwrap();
     fs::set_permissions(&probe, Permissions::from_mode(0o0)).unwrap();
-    let is_free = fs::read(&probe).is_ok();
+    let is_privileged = fs::read(&probe).is_ok();
     let run = |program: &Path| {
         let mut command = Command::new(program);
         command.env_clear().current_dir("/").args(args);
-        if is_free {
+        if is_privileged {
             command.uid(65534).gid(65534);
         }
         command.output()
     };
     let program = Path::new(env!("CARGO_BIN_EXE_kraftlens"));
     let Output { status, stdout, stderr } = match run(program) {
-        // The other user may not look into the directory where it was built.
+        // The other user has no access to the build directory, so run a copy of the binary.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => {
             fs::set_permissions(shared.path(), Permissions::from_mode(0o755)).unwrap();
-            let own = shared.path().join("kraftlens");
-            fs::copy(program, &own).unwrap();
-            run(&own).unwrap()
+            let copied_binary = shared.path().join("kraftlens");
+            fs::copy(program, &copied_binary).unwrap();
+            run(&copied_binary).unwrap()
         }
         ran => ran.unwrap(),
     };
@@ -74,7 +74,7 @@ fn run_unprivileged(args: &[&str]) -> RunOutput {
     RunOutput { status: status.code().unwrap(), out: text(stdout), err: text(stderr) }
 }
 
-/// Words with one blank between them, for lines that are wrapped.
+/// Collapses whitespace, so that wrapped lines can be searched.
 fn unwrap_lines(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -82,7 +82,7 @@ fn unwrap_lines(text: &str) -> String {
 const CONTROLLER: &str = "kafka-4.4.0-dynamic/controller-3001";
 const METADATA: &str = "__cluster_metadata-0";
 
-/// Kafka makes snapshots that their owner alone may read, beside segments that all may.
+/// Kafka creates snapshots that only their owner can read, while segments are world-readable.
 #[test]
 fn unreadable_required_file_fails() {
     for file in ["00000000000000000158-0000000001.checkpoint", "00000000000000000000.log", ""] {
@@ -120,7 +120,7 @@ fn unreadable_older_snapshot_is_info() {
     let after = run_unprivileged(&["list", "topics", arg(&node)]);
     assert_eq!((after.status, after.out), (0, before.out), "{}", after.err);
     assert_eq!(after.err, before.err);
-    // Of the bytes it is a check that was not made.
+    // `verify` reports that it could not check the snapshot.
     let verified = unwrap_lines(&run_unprivileged(&["verify", "-v", arg(&node)]).out);
     let message = format!("{older} is not read: permission denied");
     assert!(verified.contains(&message), "{verified}");
@@ -163,7 +163,7 @@ fn denied_nodes_are_named_and_no_best_copy_is_chosen() {
     assert!(!text.contains("copies agree") && !text.contains("start all"), "{text}");
     let info = unwrap_lines(&run_unprivileged(&["info", arg(&path)]).out);
     assert!(info.contains("node-3: permission denied"), "{info}");
-    // One that is left alone is not taken for the only one.
+    // If only one node is readable, it is not treated as the only node: the denied ones are still reported.
     shared.deny(path.join("node-2"));
     let listed = run_unprivileged(&["list", "topics", arg(&path)]);
     assert!(listed.err.contains("node-3"), "{}", listed.err);

@@ -1,4 +1,4 @@
-//! Standard input as PATH: the answers are those of what it was made of.
+//! Standard input as PATH gives the same output as the original directory or file.
 
 use super::archives::write_tar;
 use crate::cli::{RunOutput, arg, command, kraftlens};
@@ -9,19 +9,23 @@ use std::io::{Read, Write as _};
 use std::path::Path;
 use std::process::{Output, Stdio};
 
-/// Runs a command that gets so much on standard input.
+/// Runs a command with `input` on stdin.
 pub(crate) fn run_with_stdin(args: &[&str], mut input: impl Read + Send) -> RunOutput {
     let mut command = command();
     command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let mut stdin = child.stdin.take().unwrap();
     let Output { status, stdout, stderr } = std::thread::scope(|scope| {
-        // It may end before it took everything.
+        // The command may exit before it has read everything, so errors are ignored.
         scope.spawn(move || std::io::copy(&mut input, &mut stdin));
         child.wait_with_output().unwrap()
     });
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    RunOutput { status: status.code().expect("it ends by itself"), out: text(stdout), err: text(stderr) }
+    RunOutput {
+        status: status.code().expect("the process was killed by a signal"),
+        out: text(stdout),
+        err: text(stderr),
+    }
 }
 
 fn tar(dir: &Path) -> Vec<u8> {
@@ -86,7 +90,7 @@ fn topic_data_is_skipped() {
     let dir = kraftlens(["list", "brokers", arg(&node), "--columns", "id,rack,epoch"]);
     let stream = run_with_stdin(&["list", "brokers", "-", "--columns", "id,rack,epoch"], tar.as_slice());
     assert_eq!((stream.status, stream.out), (0, dir.out), "{}", stream.err);
-    // What was kept would be read, and told by its content.
+    // The segment was skipped. Had it been kept, it would be read and identified by its content.
     let skipped = run_with_stdin(&["records", "--", &format!("-/{segment}")], tar.as_slice());
     assert!(skipped.status == 2 && skipped.err.contains("it holds a topic's data"), "{}", skipped.err);
 }
@@ -106,12 +110,12 @@ fn non_metadata_input_is_refused() {
     // Streams that never end.
     refused(&mut std::io::repeat(b'y'), "a text file");
     refused(&mut std::io::repeat(0), "without a metadata directory");
-    let ended = run_with_stdin(&["info", "-"], tar.chain(std::io::repeat(b'y')));
-    assert_eq!(ended.status, 0, "{}", ended.err);
-    let cut = run_with_stdin(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
-    assert!(cut.status == 1 && cut.out.contains("bad-archive"), "{}{}", cut.out, cut.err);
-    // The files of the node may be whole.
-    let cut = run_with_stdin(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
-    let cut: serde_json::Value = serde_json::from_str(&cut.out).unwrap();
-    assert_eq!(crate::cli::codes(&cut["clusters"][0])[0], "bad-archive", "{cut}");
+    let with_endless_tail = run_with_stdin(&["info", "-"], tar.chain(std::io::repeat(b'y')));
+    assert_eq!(with_endless_tail.status, 0, "{}", with_endless_tail.err);
+    let truncated = run_with_stdin(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
+    assert!(truncated.status == 1 && truncated.out.contains("bad-archive"), "{}{}", truncated.out, truncated.err);
+    // `info` reports the truncated archive first, even though the node's own files may be intact.
+    let truncated = run_with_stdin(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
+    let truncated: serde_json::Value = serde_json::from_str(&truncated.out).unwrap();
+    assert_eq!(crate::cli::codes(&truncated["clusters"][0])[0], "bad-archive", "{truncated}");
 }

@@ -1,4 +1,4 @@
-//! An input that is cut while it is mapped.
+//! An input file that is truncated while it is memory-mapped.
 
 use crate::cli::{arg, write_raw_segment};
 use kraftlens::internal::base::ids::Uuid;
@@ -7,7 +7,7 @@ use std::io::Read as _;
 use std::path::Path;
 use std::process::{Child, Stdio};
 
-/// Many topics, so that the segment is above what is mapped and the answer above what a pipe holds.
+/// Writes so many topics that the segment is large enough to be mapped and the output exceeds the pipe buffer.
 pub(crate) fn write_large_log(dir: &Path) {
     let topic = record("TopicRecord", 0).set("Name", "x".repeat(204)).set("TopicId", Uuid([1; 16])).to_bytes().unwrap();
     // The number goes at the start of the name and the end of the id.
@@ -17,8 +17,8 @@ pub(crate) fn write_large_log(dir: &Path) {
     write_raw_segment(dir, &values);
 }
 
-/// Starts an answer that reads the mapped bytes while it is written, and cuts the file once the first
-/// of it has come: the rest waits for room in the pipe.
+/// Starts a command that reads the mapped file while it prints, and truncates the file after the first output arrives.
+/// The rest of the output is blocked by the full pipe until then.
 fn start_and_truncate(dir: &Path, more: &[&str]) -> (Child, Vec<u8>) {
     let mut child = crate::cli::command()
         .args(["tree", arg(dir), "/image/topics", "--format", "jsonl"])
@@ -46,9 +46,9 @@ fn truncation_is_reported() {
     let temp = tempfile::tempdir().unwrap();
     write_large_log(temp.path());
     let (child, _) = start_and_truncate(temp.path(), &[]);
-    let ended = child.wait_with_output().unwrap();
-    assert_eq!(ended.status.code(), Some(2), "{:?}", ended.status);
-    let stderr = String::from_utf8_lossy(&ended.stderr);
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(2), "{:?}", output.status);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(stderr.lines().count() == 2 && EXPECTED_TERMS.iter().all(|word| stderr.contains(word)), "{stderr}");
 }
 
@@ -57,15 +57,15 @@ fn no_mmap_survives_truncation() {
     let temp = tempfile::tempdir().unwrap();
     write_large_log(temp.path());
     let (child, first) = start_and_truncate(temp.path(), &["--no-mmap"]);
-    let ended = child.wait_with_output().unwrap();
-    let stderr = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(0), "{stderr}");
-    let all = [first, ended.stdout].concat();
+    let output = child.wait_with_output().unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{stderr}");
+    let all = [first, output.stdout].concat();
     // Each topic by name and by id, with its name and id, and the three directories above.
     assert_eq!(std::str::from_utf8(&all).unwrap().lines().count(), 2 * 3 * 6000 + 3);
 }
 
-/// `records` reads while it prints, so what is cut is met in the middle of a line of it.
+/// `records` reads while it prints, so it reaches the truncated part in the middle of an output line.
 #[test]
 fn records_reports_truncation() {
     let temp = tempfile::tempdir().unwrap();
@@ -80,9 +80,9 @@ fn records_reports_truncation() {
     let out = child.stdout.as_mut().unwrap();
     out.read_exact(&mut first).unwrap();
     truncate_files(temp.path());
-    let ended = child.wait_with_output().unwrap();
-    let stderr = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(2), "{stderr}");
+    let output = child.wait_with_output().unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
     let last: Vec<_> = stderr.lines().rev().take(2).collect();
     assert!(last[1].contains(EXPECTED_TERMS[0]) && last[0].contains(EXPECTED_TERMS[1]), "{stderr}");
 }

@@ -1,5 +1,5 @@
-//! Directories with which a node does not come up, or not with all of its state. What Kafka does with each was
-//! seen with the classes of 4.4.0: `KafkaRaftLog.createLog`, `RecordsSnapshotReader`, `FileQuorumStateStore`.
+//! Directories with which a node fails to start, or starts with only part of its state. Kafka's behavior on each was
+//! observed with the classes of 4.4.0: `KafkaRaftLog.createLog`, `RecordsSnapshotReader`, `FileQuorumStateStore`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, shows, steps};
 use crate::support::{case, has_facts, project};
@@ -16,9 +16,9 @@ fn startup_blocker_comes_first_with_repair() {
     for (name, code, file, effect, moved) in [
         // NoSuchElementException: there is no lastContainedLogTimestamp.
         ("checkpoint-empty", "no-footer", SNAPSHOT, "fails-loading", Some(SNAPSHOT)),
-        // Opened: start 20, end 40, latest 20-1, and 5 records of the snapshot.
+        // Kafka opens it: log start 20, log end 40, latest snapshot 20-1, and 5 records read from the snapshot.
         ("checkpoint-without-footer", "no-footer", SNAPSHOT, "loads-partial-snapshot", Some(LOG)),
-        // The same, and 3 of the 5 records.
+        // The same, but only 3 of the 5 records are read.
         ("checkpoint-cut", "no-footer", SNAPSHOT, "loads-partial-snapshot", Some(LOG)),
         // IllegalArgumentException: Split operation is only permitted for segments with overflow.
         ("segment-named-too-high", "name-mismatch", "10.log", "refuses", Some("00000000000000000008.log")),
@@ -51,7 +51,7 @@ fn startup_blocker_comes_first_with_repair() {
             };
             let edit = &step["action"]["edit"];
             assert!(edit.get("to").unwrap_or(&edit["paths"][0]).as_str().unwrap().ends_with(moved), "{step}");
-            // A node gives up its whole log only if a leader has all of it.
+            // The whole log may be discarded only if a leader has all of it.
             assert!(moved != LOG || step["onlyIf"]["kind"] == "leader-has" && step["onlyIf"]["offset"] == 39, "{step}");
         }
     }
@@ -78,9 +78,9 @@ fn log_replaced_by_snapshot_is_readable() {
 fn lost_log_differs_from_unwritten_log() {
     for (name, situation, expected, facts) in [
         ("log-deleted", "log-gone", &["missing-end"][..], &[][..]),
-        // Until 4.3 format wrote the same for static voters and for a node that joins others.
+        // Until 4.3, `format` wrote the same files for static voters and for a node that joins an existing quorum.
         ("never-started", "never-started", &[], &["node-1", "node-2", "node-3", "quorum unknown"]),
-        // The first leader is elected, and has not written what format left for it.
+        // The first leader is elected, but has not written the bootstrap records yet.
         ("nothing-written-yet", "awaiting-leader", &[], &["from bootstrap.checkpoint"]),
     ] {
         let (cluster, text) =
@@ -105,7 +105,7 @@ fn nodes_without_log_are_listed() {
     assert!(!text.contains("1970"), "{text}");
 }
 
-/// Brokers of the samples have their log in one of two log dirs, three levels down.
+/// The sample brokers have their metadata log in one of two log directories, three levels down.
 #[test]
 fn unsearched_log_is_not_reported_lost() {
     let samples = project().join("sample-snapshots");
@@ -118,7 +118,7 @@ fn unsearched_log_is_not_reported_lost() {
     }
 }
 
-/// KafkaRaftLog.createLog drops a log whose newest snapshot, by its name, ends behind it.
+/// KafkaRaftLog.createLog drops the log if the newest snapshot's file name has an offset after the end of the log.
 #[test]
 fn renamed_snapshot_reports_its_effect() {
     let sample = project().join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");

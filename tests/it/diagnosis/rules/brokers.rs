@@ -66,7 +66,7 @@ pub(super) fn examples() -> Vec<Example> {
                 voters(&[(3000, 1, "c0"), (3001, 2, "C0"), (3002, 3, "c2")]),
             ],
             expected: &["broker 4: host.example:9092 1 2023-11-14 22:13:22", "voter 3001: C0:9093 voter 3000"],
-            // On one host, each with a port of its own.
+            // Same host, different ports.
             near_miss: vec![registration(4, 1).set("EndPoints", vec![endpoint(9099)])],
         },
         Example {
@@ -149,20 +149,20 @@ pub(super) fn examples() -> Vec<Example> {
     ]
 }
 
-/// Kafka repeats what is so already: the controller fences a broker that is fenced, a new process registers fenced,
-/// and a reassignment names the leader again, also when there is none.
+/// Kafka writes records that change nothing: the controller fences a fenced broker, a new process registers as fenced,
+/// and a reassignment repeats the leader, even if there is none.
 #[test]
 fn repeated_fencing_keeps_first_timestamp() {
-    let fence = |way: i8| {
-        record("BrokerRegistrationChangeRecord", 1).set("BrokerId", 2).set("BrokerEpoch", 10i64).set("Fenced", way)
+    let fence = |fenced: i8| {
+        record("BrokerRegistrationChangeRecord", 1).set("BrokerId", 2).set("BrokerEpoch", 10i64).set("Fenced", fenced)
     };
-    let nobody = |id| partition_change(id).set("Leader", -1);
+    let no_leader = |id| partition_change(id).set("Leader", -1);
     let mut records: Vec<_> = (0..).zip(cluster()).collect();
     records.extend([
         (100, fence(1)),
-        (101, nobody(0)),
+        (101, no_leader(0)),
         (200, fence(1)),
-        (201, nobody(0).set("Replicas", vec![1, 2, 3])),
+        (201, no_leader(0).set("Replicas", vec![1, 2, 3])),
         (300, broker(2, 3, 33, "b", &[]).set("Fenced", true)),
         (301, fence(1)),
         (2000, record("NoOpRecord", 0)),
@@ -175,13 +175,13 @@ fn repeated_fencing_keeps_first_timestamp() {
     let first = &offline.unwrap().affected.as_ref().unwrap().first_objects[0];
     let after = cluster().len() as i64;
     assert_eq!(first.location.offset, Some(Offset(after + 1)));
-    // Once it was unfenced, it counts anew.
+    // After an unfencing, the downtime counts from the next fencing.
     records.extend([(2100, fence(-1)), (2200, fence(1)), (4000, record("NoOpRecord", 0))]);
     let found = reported_objects("broker-down", &audit_records(&records, &AuditOptions::default()));
     assert!(found[0].detail.contains("down since 2023-11-14 22:50:00 UTC"), "{found:?}");
 }
 
-/// A broker is gone when it has been down for a day while others went on, and no partition waits for it.
+/// A broker is stale if it has been down for a day while others kept running, and no partition waits for it.
 #[test]
 fn broker_down_for_one_day_is_gone() {
     let found = |rule, after: i64| {
@@ -211,25 +211,25 @@ fn shutdown_is_stuck_after_ten_minutes() {
     assert_eq!(found("stopping-broker", 600), [""; 0]);
 }
 
-/// What helps against a problem of a rule.
+/// The fixes of a rule's problem: the command if there is one, otherwise the description.
 fn fix_texts(rule: &str, records: Vec<(i64, RecordBuilder)>) -> Vec<String> {
     let audit = audit_records(&records, &AuditOptions::default());
     let found = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule).unwrap();
     found.fixes.iter().map(|fix| fix.command.as_ref().map_or_else(|| fix.action.clone(), ToString::to_string)).collect()
 }
 
-/// No broker starts with such a value, so the controllers have to take the change.
+/// No broker starts with such a value, so the change must be sent to the controllers.
 #[test]
 fn refused_topic_config_is_fixed_through_controllers() {
     let mut records: Vec<_> = (0..).zip(cluster()).collect();
     records.push((100, config(2, "t", "segment.bytes", Some("16384"))));
     let fix_texts = fix_texts("refused-topic-config", records);
-    let right =
+    let expected =
         "--bootstrap-controller c0:9093 --alter --entity-type topics --entity-name t --delete-config segment.bytes";
-    assert!(fix_texts.iter().any(|step| step.ends_with(right)), "{fix_texts:?}");
+    assert!(fix_texts.iter().any(|step| step.ends_with(expected)), "{fix_texts:?}");
 }
 
-/// The only replica is on a disk that failed: its broker is up, and no controller elects it.
+/// The only replica is on a failed disk. Its broker is up, but the controller does not elect it.
 #[test]
 fn lost_directory_causes_offline_partition() {
     let on = |directory: Uuid| {

@@ -1,5 +1,4 @@
-//! The answers of rules on the cases and samples that say what is right (`expect.md` beside the cases, the
-//! README of the samples).
+//! What the rules report for the cases and samples. Their READMEs describe the inputs.
 
 use super::reported_objects;
 use kraftlens::internal::diagnosis::rule_runner::{AuditOptions, audit};
@@ -7,7 +6,7 @@ use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Of a directory, rules with the objects that each names. Rules with none find nothing there.
+/// A directory, and the objects that each rule reports there. An empty list means that the rule reports nothing.
 type Expectation = (&'static str, &'static [(&'static str, &'static [&'static str])]);
 
 const EXPECTED: &[Expectation] = &[
@@ -113,7 +112,7 @@ fn rules_match_expectations_of_cases_and_samples() {
         for (rule, expected) in *rules {
             let found = reported_objects(rule, &audit);
             if found != *expected {
-                wrong += &format!("{}: {rule} tells {found:#?}\n", dir.display());
+                wrong += &format!("{}: {rule} reports {found:#?}\n", dir.display());
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Names from the log in commands that people paste.
+//! Quoting of names from the log in suggested commands.
 
 use super::audit_records;
 use crate::support::builder::{U, broker, cluster, config, feature, partition, topic};
@@ -68,7 +68,7 @@ fn start_fix_lists_brokers() {
     assert_eq!(down.fixes[0].brokers_to_start, [NodeId(2)]);
 }
 
-/// Whatever becomes of a broker, the partitions that miss it can be found by the code of their own rule.
+/// Whether a broker is down, stale or unregistered, the affected partitions can be found by their own rule's code.
 #[test]
 fn symptoms_are_found_under_every_cause() {
     let fenced = || broker(4, 3, 33, "a", &[]).set("Fenced", true);

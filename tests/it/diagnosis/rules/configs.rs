@@ -1,4 +1,4 @@
-//! Rules on configs, of files and dynamic ones.
+//! Rules on static and dynamic configs.
 
 use super::Example;
 use crate::support::builder::*;
@@ -6,14 +6,14 @@ use kraftlens::internal::record::RecordBuilder;
 
 type Configs<'a> = &'a [(&'a str, Option<&'a str>)];
 
-/// Three brokers that report these configs, the last of a release that supports this level.
+/// Three brokers that report these configs. The third supports metadata.version up to `level`, the others up to 33.
 fn brokers(level: i16, configs: [Configs<'_>; 3]) -> Vec<RecordBuilder> {
     let levels = [33, 33, level];
     let all = (1..).zip(levels).zip(configs);
     all.map(|((id, level), configs)| broker(id, 3, level, "a", configs)).collect()
 }
 
-fn and(mut records: Vec<RecordBuilder>, more: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
+fn concat(mut records: Vec<RecordBuilder>, more: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
     records.extend(more);
     records
 }
@@ -33,7 +33,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "static-config-drift",
             violating: brokers(33, [eight, four, eight]),
             expected: &["static config num.io.threads of broker 2: 4 2 8"],
-            // node.id differs by nature, the threads with the release.
+            // node.id always differs, and the thread count differs only between releases.
             near_miss: brokers(30, [eight, eight, four]),
         },
         Example {
@@ -43,12 +43,12 @@ pub(super) fn examples() -> Vec<Example> {
                 [&[("a", None), ("b", Some("x"))], &[("a", Some("")), ("b", Some("x"))], &[("a", None)]],
             ),
             expected: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 x"],
-            // A dynamic config is in force on the one that differs.
-            near_miss: and(brokers(33, [eight, four, eight]), vec![config(4, "2", THREADS, Some("8"))]),
+            // A dynamic config overrides the value on the broker that differs.
+            near_miss: concat(brokers(33, [eight, four, eight]), vec![config(4, "2", THREADS, Some("8"))]),
         },
         Example {
             rule: "static-config-drift",
-            // Secrets are not compared, so that not even their equality shows.
+            // Secrets are not compared, so the output does not reveal whether they are equal.
             violating: brokers(33, [secret, other_secret, &[("node.id", Some("3"))]]),
             expected: &["static config my.password of broker 3: 2 [redacted]"],
             near_miss: brokers(33, [secret, secret, other_secret]),
@@ -57,7 +57,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "static-config-drift",
             violating: brokers(33, [eight, eight, four]),
             expected: &["static config num.io.threads of broker 3: 4 2 8"],
-            near_miss: and(brokers(33, [eight, four, eight]), vec![config(4, "", THREADS, Some("8"))]),
+            near_miss: concat(brokers(33, [eight, four, eight]), vec![config(4, "", THREADS, Some("8"))]),
         },
         Example {
             rule: "static-config-by-release",
@@ -68,20 +68,20 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "shadowed-static-config",
-            violating: and(
+            violating: concat(
                 brokers(33, [eight, four, eight]),
                 vec![config(4, "2", THREADS, Some("16")), config(4, "", THREADS, Some("9"))],
             ),
             expected: &["static config num.io.threads of broker 2: 4 16 dynamic"],
-            // 8 is Kafka's default, and broker 2 has in its file what is in force.
-            near_miss: and(
+            // 8 is Kafka's default, and the static value of broker 2 equals its dynamic one.
+            near_miss: concat(
                 brokers(33, [eight, four, eight]),
                 vec![config(4, "2", THREADS, Some("4")), config(4, "", THREADS, Some("9"))],
             ),
         },
         Example {
             rule: "shadowed-static-config",
-            violating: and(brokers(33, [secret, &[], &[]]), vec![config(4, "", "my.password", Some("hunter3"))]),
+            violating: concat(brokers(33, [secret, &[], &[]]), vec![config(4, "", "my.password", Some("hunter3"))]),
             expected: &["static config my.password of broker 1: [redacted] [redacted] dynamic default"],
             near_miss: brokers(33, [secret, &[], &[]]),
         },
@@ -96,7 +96,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "no-static-configs",
             violating: brokers(30, [eight, eight, &[]]),
             expected: &["broker 3: metadata.version 4.3-IV0 30"],
-            // Nobody does.
+            // No broker reports static configs.
             near_miss: brokers(33, [&[], &[], &[]]),
         },
         Example {
@@ -112,7 +112,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "client-push-size",
             violating: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(Some("P"), "8")]),
             expected: &["broker 3: 8 2 9"],
-            // Without a policy a broker takes nothing, whatever the size.
+            // A broker without a policy accepts no configs, so its size limit does not matter.
             near_miss: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(None, "8")]),
         },
         Example {
@@ -142,7 +142,7 @@ pub(super) fn examples() -> Vec<Example> {
                 "config retention.ms of topic t: forever 64",
                 "config segment.bytes of topic t: 16384 4.1 1048576 14",
             ],
-            // Nobody reads the configs of a topic that is gone.
+            // The configs of a deleted topic are never read.
             near_miss: vec![
                 config(2, "t", "segment.bytes", Some("1048576")),
                 config(2, "gone", "segment.bytes", Some("16384")),
@@ -178,7 +178,7 @@ pub(super) fn examples() -> Vec<Example> {
                 "config retention.msec of topic t:",
                 "config kafka.server of broker logger 1:",
             ],
-            // Of brokers every key is kept.
+            // For brokers, Kafka keeps every key.
             near_miss: vec![config(4, "1", "retention.msec", Some("1"))],
         },
         Example {

@@ -1,5 +1,5 @@
-//! Rules on marks of controllers that left for good. The cluster that the examples begin with is at
-//! metadata.version 29, and has controller 3001 marked.
+//! Rules on decommissioned controllers. The base cluster of the examples is at metadata.version 29, and its controller
+//! 3001 is marked as decommissioned.
 
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
@@ -36,7 +36,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "decommissioned-controller",
             violating: vec![leader_change(3000, &[]), controller(3003, 3, true)],
             expected: &["controller 3003: decommissioned 2023-11-14 22:13:46 3000 1"],
-            // 3001 is a voter: that is an error of its own.
+            // 3001 is a voter, which is reported as a separate error.
             near_miss: vec![controller(3003, 3, true), controller(3003, 3, false)],
         },
         Example {
@@ -49,7 +49,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "returned-controller",
             violating: vec![controller(3001, 3, false)],
             expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 cleared 2023-11-14 22:13:45"],
-            // A removal is no return.
+            // An unregistered controller has not returned.
             near_miss: vec![
                 feature("metadata.version", 33),
                 record("UnregisterControllerRecord", 0).set("ControllerId", 3001),
@@ -109,7 +109,7 @@ pub(super) fn examples() -> Vec<Example> {
     ]
 }
 
-/// The rules that hold a log against the voters of a file.
+/// The rules that compare a log with the configured static voters.
 #[test]
 fn static_voters_are_compared_with_log() {
     let parameters = |ids: &[i32]| AuditOptions {

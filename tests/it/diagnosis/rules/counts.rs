@@ -1,4 +1,4 @@
-//! The audit's counts of partitions against those of the state, on random histories.
+//! Compares the audit's partition counts with those of the state, on random histories.
 
 use crate::support::count_leaders_not_live;
 use crate::support::random_history::History;
@@ -21,7 +21,7 @@ fn every_offline_partition_is_reported() {
     }
 }
 
-/// The audit reports every offline partition, under one cause or several, and invents none of any kind.
+/// Asserts that the audit reports every offline partition, under one or more causes, and that no count is too high.
 fn assert_matches_counts(audit: &Audit, path: &Path) {
     let found = |rule: &str| {
         let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);

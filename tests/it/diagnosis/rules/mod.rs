@@ -1,4 +1,4 @@
-//! Each rule of an audit by what breaks it and by what nearly does.
+//! Tests each audit rule with a violation and a near miss.
 
 mod brokers;
 mod cases;
@@ -23,14 +23,13 @@ use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;
 use std::sync::Arc;
 
-/// What a rule is to find, and what it is to leave alone. Records are appended to those of
-/// [`cluster`], one a second.
+/// Records that a rule must report, and records that it must not. They follow those of [`cluster`], one per second.
 struct Example {
     rule: &'static str,
     violating: Vec<RecordBuilder>,
-    /// The objects that it names, as an [`ReportedObject`] is compared.
+    /// The objects that the rule must report, in the format that [`ReportedObject`] is compared with.
     expected: &'static [&'static str],
-    /// Does not break it, by little.
+    /// Similar records that do not violate the rule.
     near_miss: Vec<RecordBuilder>,
 }
 
@@ -41,7 +40,7 @@ struct ReportedObject {
     detail: String,
 }
 
-/// Compares with `OBJECT: FACT FACT ...`. The facts must appear in order and include every number, whatever the wording.
+/// Compares with `OBJECT: FACT FACT ...`. Facts must appear in order and include every number, whatever the wording.
 impl PartialEq<&str> for ReportedObject {
     fn eq(&self, expected: &&str) -> bool {
         fn tokens(text: &str) -> impl Iterator<Item = &str> {
@@ -112,7 +111,7 @@ fn fixes(problem: &Problem) -> String {
     problem.fixes.iter().map(|fix| format!("{}\n", fix.action)).collect()
 }
 
-/// What a rule says of the cluster with more records, one a second.
+/// What a rule reports for the base cluster followed by `more`, one record per second.
 fn reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
     let records: Vec<_> = (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
     reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
@@ -124,7 +123,7 @@ fn reported_objects(rule: &str, audit: &Audit) -> Vec<ReportedObject> {
     objects.map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() }).collect()
 }
 
-/// The same, without what it says of the cluster as it is.
+/// Like [`reported`], without what the rule already reports for the base cluster.
 fn newly_reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
     let before = reported(rule, &[]);
     let mut reported = reported(rule, more);
@@ -140,17 +139,17 @@ fn rules_report_violations_and_ignore_near_misses() {
         let reported = newly_reported(rule, &example.violating);
         let near_miss = newly_reported(rule, &example.near_miss);
         if reported != example.expected {
-            wrong += &format!("{rule} tells {reported:#?}\nand not {:#?}\n", example.expected);
+            wrong += &format!("{rule} reports {reported:#?}\ninstead of {:#?}\n", example.expected);
         }
         if !near_miss.is_empty() {
-            wrong += &format!("{rule} tells of a near miss {near_miss:#?}\n");
+            wrong += &format!("{rule} reports a near miss: {near_miss:#?}\n");
         }
     }
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// Rules that need more than records one a second: their tests stand beside the examples, or their cases in
-/// tests/it/diagnosis.rs.
+/// Rules that an [`Example`] cannot cover. They have their own tests beside the examples, or cases elsewhere in
+/// tests/it/diagnosis.
 const TESTED_ELSEWHERE: &[&str] = &[
     "old-metadata-version",
     "server-properties",
@@ -205,7 +204,7 @@ fn replaced_voter_directory_is_reported() {
     assert_eq!(reported(9), ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]);
 }
 
-/// Each core passes some of the topics, and what all of them find is put together in the order of names.
+/// Each thread checks some of the topics, and the results are merged in name order.
 #[test]
 fn result_is_independent_of_thread_count() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Logs that end like a shutdown or a fresh cluster, but are neither; and the near misses that are.
+//! Logs whose end looks like a shutdown or a new cluster but is neither, and near misses that really are one.
 
 use super::{alarms, assert_alarms, audit_case, fixes, open, problem, reported_objects};
 use crate::support::{case, copy_dir, has_facts, numbers};
@@ -169,7 +169,7 @@ fn starts_are_counted_by_epochs_and_processes() {
         reported_objects("flapping-node", &audit_case("brokers/several-registrations-per-start/two-starts")),
         [""; 0]
     );
-    // A controller without a broker may be restarted at will.
+    // A node that is only a controller may be restarted any number of times.
     let remove = |node: &Path| {
         for name in [".kafka_cleanshutdown", "recovery-point-offset-checkpoint"] {
             fs::remove_file(node.join(name)).unwrap();

@@ -6,7 +6,7 @@ use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::{RecordBuilder, record};
 
-/// Puts partition 0 on these, in these directories.
+/// Moves partition 0 to these replicas and directories.
 fn moved(replicas: [i32; 3], directories: [Uuid; 3]) -> RecordBuilder {
     partition_change(0).set("Replicas", replicas.to_vec()).set("Directories", directories.to_vec())
 }
@@ -58,7 +58,7 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "under-replicated-partition",
             violating: vec![partition_change(0).set("Isr", vec![1, 2])],
             expected: &["t-0: 2 3 3"],
-            // What a reassignment adds is not missed yet.
+            // A replica that a reassignment is still adding does not count as out of sync.
             near_miss: vec![moved([1, 2, 3], [D1; 3]).set("Isr", vec![1, 2]).set("AddingReplicas", vec![3])],
         },
         Example {
@@ -90,7 +90,7 @@ pub(super) fn examples() -> Vec<Example> {
     all
 }
 
-/// Broker 4 has a directory of its own.
+/// Examples on directory ids. Broker 4 is registered with its own directory.
 fn directories() -> Vec<Example> {
     const D4: Uuid = Uuid([0x34; 16]);
     let with =
@@ -102,7 +102,7 @@ fn directories() -> Vec<Example> {
             expected: &["t-0: lost 4"],
             near_miss: with(D4),
         },
-        // A reserved id is no directory that could be missing.
+        // A reserved id is not a removed directory.
         Example {
             rule: "removed-directory",
             violating: with(Uuid([0x99; 16])),
@@ -124,7 +124,7 @@ fn directories() -> Vec<Example> {
     ]
 }
 
-/// Each differs in one thing from the usual partition, which is not examined any further.
+/// Each record differs in one detail from a healthy partition, for which the detailed checks are skipped.
 #[test]
 fn invalid_partition_is_reported_despite_full_isr() {
     let on = |replicas: &[i32]| partition(T, 7, replicas);

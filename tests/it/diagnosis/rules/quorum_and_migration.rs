@@ -1,4 +1,4 @@
-//! Rules on the quorum over time, on how the log grows, and on the way from ZooKeeper.
+//! Rules on the quorum's history, log growth and ZooKeeper migration.
 
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
@@ -69,7 +69,7 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "zk-broker-after-migration",
-            // No migration: another rule tells what is to be done then, and it is the opposite.
+            // The near miss had no migration. Another rule reports that, with the opposite advice.
             violating: vec![migrating(3), migration(3)],
             expected: &["broker 3: 2023-11-14 22:13:45 2023-11-14 22:13:46 2"],
             near_miss: vec![migrating(3), migration(0)],
@@ -89,7 +89,7 @@ pub(super) fn examples() -> Vec<Example> {
                 "voter 3005: 2023-11-14 22:13:45 BQUFBQUFBQUFBQUFBQUFBQ",
                 "voter 3006: 2023-11-14 22:13:45 BgYGBgYGBgYGBgYGBgYGBg",
             ],
-            // Kafka tolerates that one went and one came.
+            // Kafka tolerates one removed and one added voter.
             near_miss: vec![voters(&[(3005, 5, "c5"), (3001, 2, "c1"), (3002, 3, "c2")])],
         },
         Example {
@@ -101,7 +101,7 @@ pub(super) fn examples() -> Vec<Example> {
     ]
 }
 
-/// What a rule says of records that come at a pace, in seconds, from a level that has snapshots by time.
+/// What a rule reports for a log that repeats `record` every `pace` seconds, at a level with time-based snapshots.
 fn audit_paced(rule: &str, count: i64, pace: i64, record: &RecordBuilder) -> Vec<super::ReportedObject> {
     let level = (0, feature("metadata.version", 33));
     let rest = (1..count).map(|n| (n * pace, record.clone()));
@@ -114,7 +114,7 @@ fn overdue_snapshot_is_reported() {
     let rule = "missing-snapshot";
     let idle = record("NoOpRecord", 0);
     assert_eq!(audit_paced(rule, 242, 30, &idle), ["file 00000000000000000000.log: 17.0 KiB 2h"]);
-    // Two hours are not more than twice an hour; and nobody writes to the other.
+    // Exactly two hours is not more than twice the one-hour interval, and the second log is almost never written to.
     assert_eq!(audit_paced(rule, 241, 30, &idle), [""; 0]);
     assert_eq!(audit_paced(rule, 10, 3000, &idle), [""; 0]);
 }
@@ -129,8 +129,8 @@ fn fast_growth_is_reported() {
 
 #[test]
 fn minute_without_records_is_reported() {
-    let find = |silence: i64| {
-        let idle = (0..200).map(|n| (if n < 100 { n } else { n + silence }, record("NoOpRecord", 0)));
+    let find = |gap_seconds: i64| {
+        let idle = (0..200).map(|n| (if n < 100 { n } else { n + gap_seconds }, record("NoOpRecord", 0)));
         let records: Vec<_> = idle.collect();
         reported_objects("no-controller-activity", &audit_records(&records, &AuditOptions::default()))
     };
@@ -138,7 +138,7 @@ fn minute_without_records_is_reported() {
     assert_eq!(find(58), [""; 0]);
 }
 
-/// Elections at a pace of ten minutes, and not those beside a start of a controller.
+/// One election every ten minutes. Elections that coincide with a controller start do not count.
 #[test]
 fn frequent_elections_are_reported_unless_restarts_explain_them() {
     let find = |count: i64, restarts: bool| {

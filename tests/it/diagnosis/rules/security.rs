@@ -1,5 +1,5 @@
-//! Rules on ACLs, credentials and tokens. The cluster that the examples begin with lets alice read topic t,
-//! and forbids bob to write to what begins with pay.
+//! Rules on ACLs, credentials and tokens. The base cluster of the examples allows alice to read topic t, and denies bob
+//! writes to topics with the prefix `pay`.
 
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
@@ -43,7 +43,7 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "shadowed-acl",
-            // By every topic, by a prefix of a prefix, by what implies it, by what denies it.
+            // Shadowed by a wildcard, by a shorter prefix, by an operation that implies it, and by a DENY.
             violating: vec![
                 acl(id(1), ANY, everyone, READ, ALLOWS),
                 acl(id(2), ("pa", 4), ("User:bob", "*"), ALL, DENIES),
@@ -59,7 +59,7 @@ pub(super) fn examples() -> Vec<Example> {
                 "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
                  every",
             ],
-            // Each is narrower than what is there, or about something else.
+            // None of these is covered by another ACL, or covers one.
             near_miss: vec![
                 acl(id(1), ("t", 3), ("User:alice", "10.0.0.1"), WRITE, ALLOWS),
                 acl(id(2), ("paid", 4), ("User:bob", "*"), WRITE, DENIES),
@@ -79,7 +79,7 @@ pub(super) fn examples() -> Vec<Example> {
                 "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ gone",
                 "ACL AgICAgICAgICAgICAgICAg: allows User:alice DESCRIBE gone",
             ],
-            // Groups leave no trace here, and a prefix is there for what is to come.
+            // The metadata does not list groups, and a prefix may be meant for future topics.
             near_miss: vec![
                 acl(id(1), ("gone", 4), alice, READ, ALLOWS),
                 acl(id(2), ("gone", 3), alice, READ, ALLOWS).set("ResourceType", 3i8),
@@ -202,7 +202,7 @@ pub(super) fn examples() -> Vec<Example> {
     ]
 }
 
-/// ACLs are held against those that may cover them, and not against all: each prefix covers the next.
+/// Each ACL is compared only with those that could cover it, not with all others.
 #[test]
 fn acl_rules_scale_to_thousands_of_prefixes() {
     let all = (0..20_000u32).map(|n| {

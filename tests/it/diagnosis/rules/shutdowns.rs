@@ -1,4 +1,5 @@
-//! What a shutdown does is no problem, what was wrong before it is one, and what else changed meanwhile counts.
+//! The effects of a shutdown are not problems. Earlier problems are reported, and other changes made during the
+//! shutdown are applied.
 
 use super::audit_records;
 use crate::assessed::{alarms, assess_log};
@@ -48,7 +49,8 @@ fn leader_change(id: i32, leader: i32, isr: &[i32]) -> RecordBuilder {
     change.set("Leader", leader).set("Isr", isr.to_vec())
 }
 
-/// Brokers 1, 2 and 3; orders-0 is on all of them, and orders-1 on 3 alone. What follows comes at these seconds.
+/// Audits a cluster of brokers 1, 2 and 3, with orders-0 on all of them and orders-1 only on 3. `events` follow at the
+/// given seconds.
 fn audit_after(events: &[(i64, RecordBuilder)]) -> Audit {
     let begin = [
         voters(&[(10, 10, "c10"), (11, 11, "c11"), (12, 12, "c12")]),
@@ -68,7 +70,7 @@ fn assess(audit: &Audit) -> Assessment {
     assess_log(audit.state.image().log().clone())
 }
 
-/// The seconds of the last stop and whether all was in order, none when something was up; and what was wrong.
+/// The second of the last stop and whether it was clean (`None` unless the cluster is stopped), and the alarms.
 type StopAndProblems = (Option<(i64, bool)>, Vec<(Severity, &'static str)>);
 
 fn summarize(events: &[(i64, RecordBuilder)]) -> StopAndProblems {
@@ -104,7 +106,7 @@ fn sequential_shutdown_is_no_problem() {
     ];
     let all = [&third[..], &others_stop(960)].concat();
     assert_eq!(summarize(&all), (Some((963, true)), vec![]));
-    // Ten minutes before the others: it was down.
+    // Broker 3 stops ten minutes earlier, so it counts as down.
     let early = third.map(|(second, record)| (second - 600, record));
     let all = [&early[..], &others_stop(960)].concat();
     assert_eq!(summarize(&all), (Some((963, true)), vec![(Error, "broker-down")]));
@@ -117,7 +119,7 @@ fn crash_before_shutdown_is_reported() {
         let all = [&crash[..], &others_stop(900 + gap)].concat();
         assert_eq!(summarize(&all), (Some((903 + gap, true)), vec![(Error, "broker-down")]), "{gap}");
     }
-    // All are killed at once: an outage from its first second.
+    // All brokers are killed at once, which is an outage from the first second.
     let killed = [&crash[..], &[(901, fenced(2)), (903, leader_change(0, -1, &[1])), (903, fenced(1))]].concat();
     assert_eq!(summarize(&killed), (None, vec![(Error, "broker-down")]));
     let outage = [&killed[..], &[(1500, feature("group.version", 1))]].concat();
@@ -136,7 +138,7 @@ fn unregistration_during_shutdown_is_reported() {
     let (stopped, problems) = summarize(&[&third[..], &others_stop(910)].concat());
     assert_eq!(stopped, Some((913, true)));
     assert_eq!(problems.first(), Some(&(Error, "unregistered-broker")));
-    // One that nobody needs.
+    // Unregistering a broker without replicas is not a problem.
     let fourth = [(0, up(4)), (900, begins_shutdown(4)), (902, fenced(4)), (905, unregistered(4))];
     let third = [
         (907, begins_shutdown(3)),
@@ -169,7 +171,7 @@ fn changes_during_shutdown_are_applied() {
     assert_eq!(late.partition(0).unwrap().leader(), NodeId(2));
     assert!(image.cluster().brokers().values().all(|broker| !broker.fenced && !broker.in_controlled_shutdown));
     assert_eq!(alarms(&assess(&audit)), []);
-    // The state that the log ends with is as it was written.
+    // The state at the end of the log still includes the shutdown.
     assert_eq!(audit.state.image().topics().partition_counts().offline, 3);
     assert_eq!(audit.shutdown_and_prior_state.unwrap().0.last_event_time, Timestamp(1_700_000_913_000));
 }
@@ -190,7 +192,7 @@ fn never_unfenced_broker_is_not_called_down() {
     assert!(has_facts(&never, &["broker 4", "registered"]) && !never.contains("down"), "{never}");
     let (_, down) = first_problem(&[(0, up(4)), (100, fenced(4)), later(1000)]).unwrap();
     assert!(has_facts(&down, &["broker 4", "down"]), "{down}");
-    // It may still come.
+    // A broker that registered recently may still be starting.
     assert_eq!(first_problem(&[registers(900), later(1000)]), None);
 }
 

@@ -1,5 +1,5 @@
-//! What follows from what: records that cannot apply because of damage before them, what a start does not
-//! come to, and whether the rest would load.
+//! Causes and effects: records that cannot be applied because of earlier damage, records that Kafka never reaches at
+//! startup, and whether the rest of the log would load.
 
 use super::inputs::{MetadataDir, assert_codes, level, topic};
 use super::{Report, describe, report, serious_problems};
@@ -27,7 +27,7 @@ fn find_problem(report: &Report, code: Code) -> &Defect {
     all.find(|f| f.code == code).unwrap_or_else(|| panic!("{code}:\n{}", describe(report)))
 }
 
-/// The topic stands in a batch with a wrong CRC: the batch is named as the cause, and weighs most.
+/// The TopicRecord is in a batch with a wrong CRC. That batch is reported as the cause, with the highest severity.
 #[test]
 fn symptoms_of_skipped_batch_point_to_it() {
     let mut dir = MetadataDir::new();
@@ -39,7 +39,7 @@ fn symptoms_of_skipped_batch_point_to_it() {
     dir.data(1, &[partition(9)]);
     dir.segment[flipped] ^= 1;
     let report = dir.report();
-    // The last byte of the id was hit, so the first partition finds nothing that was meant for it either.
+    // The flipped bit is in the last byte of the topic id, so neither partition matches the damaged record.
     assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic), (WARNING, Code::UnknownTopic)]);
     let mut dir = MetadataDir::new();
     dir.data(1, &[level()]);
@@ -48,14 +48,14 @@ fn symptoms_of_skipped_batch_point_to_it() {
     dir.data(1, &[partition(7)]);
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic)]);
-    let follow = find_problem(&report, Code::UnknownTopic);
-    let (location, why) = follow.caused_by.as_ref().unwrap();
+    let symptom = find_problem(&report, Code::UnknownTopic);
+    let (location, why) = symptom.caused_by.as_ref().unwrap();
     assert_eq!(location.position.map(|p| p.0), Some(bad as u64));
     assert_eq!(location.offset, Some(Offset(2)));
     assert!(why.contains("TopicRecord"), "{why}");
-    // A start cuts the log at the bad batch, so a controller does not come to the partition.
-    assert_eq!(follow.loads_if_record_skipped, None);
-    let message = follow.kafka_behavior.as_deref().unwrap();
+    // At startup Kafka truncates the log at the bad batch, so a controller never reaches the partition.
+    assert_eq!(symptom.loads_if_record_skipped, None);
+    let message = symptom.kafka_behavior.as_deref().unwrap();
     assert!(message.contains("never reaches"), "{message}");
     let effects = report.effects();
     assert_eq!(effects, [StartupEffect::Truncates]);
@@ -75,7 +75,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     let (_, why) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
     assert!(why.contains("of offset 2"), "{why}");
 
-    // The topic is there in a version that nobody knows.
+    // The TopicRecord has an unknown version.
     let mut later = topic("orders", 7);
     later[2] = 9;
     let mut dir = MetadataDir::new();
@@ -85,7 +85,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     let (location, _) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
     assert_eq!(location.offset, Some(Offset(2)));
 
-    // Another type that is not known explains nothing.
+    // An unknown version of another record type does not explain the missing topic.
     let mut dir = MetadataDir::new();
     let broker = vec![1, 0, 9, 0];
     dir.data(1, &[level(), broker, partition(7)]);
@@ -93,7 +93,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (ERROR, Code::UnknownTopic)]);
     assert_eq!(find_problem(&report, Code::UnknownTopic).caused_by, None);
 
-    // Damage behind a record does not explain it.
+    // Damage after a record does not explain it.
     let mut dir = MetadataDir::new();
     dir.data(1, &[level(), partition(7)]);
     dir.data(1, &[topic("orders", 7)]);
@@ -104,7 +104,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     assert_eq!(find_problem(&report, Code::UnknownTopic).caused_by, None);
 }
 
-/// By the inputs of the cases: without each record, does all after it load?
+/// For each bad record of these cases: would all later records load if it were skipped?
 #[test]
 fn each_bad_record_reports_whether_rest_loads() {
     for (case, expected) in [
@@ -137,10 +137,10 @@ fn each_bad_record_reports_whether_rest_loads() {
     }
 }
 
-/// What KafkaRaftLog of 4.4.0 did with logs damaged in these ways, and its Raft reader after it.
+/// The expected effects are what KafkaRaftLog of 4.4.0, and then its Raft reader, did with logs damaged in these ways.
 #[test]
 fn damaged_log_predicts_startup_effect() {
-    let made = |damage: &dyn Fn(&mut MetadataDir, usize)| {
+    let build_log = |damage: &dyn Fn(&mut MetadataDir, usize)| {
         let mut dir = MetadataDir::new();
         dir.data(1, &[level()]);
         let position = dir.segment.len();
@@ -160,17 +160,17 @@ fn damaged_log_predicts_startup_effect() {
         }
     };
     let rows: [(&str, MetadataDir, &[StartupEffect]); 9] = [
-        ("sound", made(&|_, _| {}), &[]),
-        ("an epoch that falls", made(&patched(12, &[0, 0, 0, 0])), &[]),
-        ("more offsets than records", made(&patched(23, &[0, 0, 0, 5])), &[]),
-        ("fewer records than counted", made(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsAtBatch]),
-        ("more records than counted", made(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsAtBatch]),
-        ("gzip that is none", made(&patched(21, &[0, 1])), &[StartupEffect::FailsAtBatch]),
-        ("codec 7", made(&patched(21, &[0, 7])), &[StartupEffect::FailsAtBatch]),
-        ("a flipped bit", made(&|dir, position| dir.segment[position + 65] ^= 1), &[StartupEffect::Truncates]),
+        ("sound", build_log(&|_, _| {}), &[]),
+        ("a decreasing epoch", build_log(&patched(12, &[0, 0, 0, 0])), &[]),
+        ("more offsets than records", build_log(&patched(23, &[0, 0, 0, 5])), &[]),
+        ("fewer records than counted", build_log(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsAtBatch]),
+        ("more records than counted", build_log(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsAtBatch]),
+        ("invalid gzip data", build_log(&patched(21, &[0, 1])), &[StartupEffect::FailsAtBatch]),
+        ("codec 7", build_log(&patched(21, &[0, 7])), &[StartupEffect::FailsAtBatch]),
+        ("a flipped bit", build_log(&|dir, position| dir.segment[position + 65] ^= 1), &[StartupEffect::Truncates]),
         (
-            "a cut",
-            made(&|dir, _| {
+            "a truncated batch",
+            build_log(&|dir, _| {
                 let end = dir.segment.len() - 1;
                 dir.segment.truncate(end);
             }),
@@ -183,18 +183,18 @@ fn damaged_log_predicts_startup_effect() {
         assert_eq!(effects, expected, "{what}: {}", describe(&report));
         assert_eq!(serious_problems(&report).is_empty(), what == "sound", "{what}: {}", describe(&report));
     }
-    // Magic 3 has no part in the CRC: recovery keeps the batch, and the reader stops at it.
-    let dir = made(&|dir, position| dir.segment[position + 16] = 3);
+    // The CRC does not cover the magic byte: recovery keeps a batch with magic 3, and the reader stops at it.
+    let dir = build_log(&|dir, position| dir.segment[position + 16] = 3);
     let effects = dir.report().effects();
     assert_eq!(effects, [StartupEffect::FailsAtBatch]);
-    // Small files that do not read.
+    // Invalid side files.
     for (name, text) in [
         ("quorum-state", "{\"leaderId\":"),
         ("leader-epoch-checkpoint", "0\n3\n1 0\n"),
         ("partition.metadata", "garbage"),
         ("partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg"),
     ] {
-        let dir = made(&|_, _| {});
+        let dir = build_log(&|_, _| {});
         dir.write_file(name, text);
         let report = dir.report();
         let effects = report.effects();
@@ -202,8 +202,8 @@ fn damaged_log_predicts_startup_effect() {
     }
 }
 
-/// What KafkaRaftLog of 4.4.0 kept of three segments, the first of which is damaged: with the index that
-/// it has on a node, and without, as in many a copy.
+/// What KafkaRaftLog of 4.4.0 kept of three segments when the first was damaged: with its index, as on a node, and
+/// without, as in many copies.
 #[test]
 fn truncation_deletes_later_segments() {
     let mut damaged = MetadataDir::new();
@@ -230,10 +230,10 @@ fn truncation_deletes_later_segments() {
     let mut flipped = intact.clone();
     flipped[position + 65] ^= 1;
     let zeros = [&intact[..], &[0; 40]].concat();
-    for (bytes, gone) in [(intact[..intact.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))] {
+    for (bytes, lost_offsets) in [(intact[..intact.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))] {
         damaged.segment = bytes;
         let (offsets, message) = lost(&damaged.report());
-        assert_eq!(offsets, Some(gone), "{message}");
+        assert_eq!(offsets, Some(lost_offsets), "{message}");
         assert!(has_facts(&message, &["deletes", "later"]), "{message}");
         assert!(has_facts(&message, &["00000000000000000000.index", "as here"]), "{message}");
     }
@@ -242,7 +242,7 @@ fn truncation_deletes_later_segments() {
     assert!(!message.contains("as here"), "{message}");
 }
 
-/// Batches that only a search finds are cut off like others.
+/// Intact batches that can only be found by scanning past the damage are truncated too.
 #[test]
 fn truncation_loses_salvageable_batches() {
     let mut dir = MetadataDir::new();
@@ -254,7 +254,7 @@ fn truncation_loses_salvageable_batches() {
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::NotABatch)]);
     let lost = report.at_start[0].lost.as_ref().unwrap();
-    // Both topics: the log ends before the damaged batch.
+    // Both topics are lost, because the log is truncated before the damaged batch.
     assert_eq!(lost.first_and_last_offset, Some((Offset(2), Offset(3))));
 }
 

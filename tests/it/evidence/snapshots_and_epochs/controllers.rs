@@ -1,5 +1,5 @@
-//! Records that read well and at which a controller of 4.4.0 stops. It was started on such folders: what
-//! it said stands beside each.
+//! Records that decode correctly but stop a 4.4.0 controller. The quoted messages are from a controller that was
+//! started on such directories.
 
 use super::inputs::{MetadataDir, level, topic};
 use super::{describe, report};
@@ -83,7 +83,7 @@ fn records_that_controller_accepts_are_not_reported() {
     for record in [
         level(),
         level_of("group.version", 1),
-        // Off is in the range of what is not known.
+        // Level 0 (disabled) is accepted even for an unknown feature.
         level_of("vendor.version", 0),
         ids(4000),
         ids(5000),
@@ -98,19 +98,19 @@ fn records_that_controller_accepts_are_not_reported() {
     assert!(report.at_start.is_empty(), "{}", describe(&report));
 }
 
-/// What stopped a controller after it had read all.
+/// States that stopped a controller after it had read the whole log.
 #[test]
 fn unloadable_state_is_reported() {
-    let of = |n| feature("metadata.version", n).to_bytes().unwrap();
+    let version_record = |n| feature("metadata.version", n).to_bytes().unwrap();
     let controller = record("RegisterControllerRecord", 0).set("ControllerId", 9);
     let begin = record("BeginTransactionRecord", 0).set("Name", "x");
     for (code, records) in [
         // "the following could not be represented in metadata.version 3.6-IV2: controller registration data".
-        (Code::UnrepresentableState, vec![of(14), controller.to_bytes().unwrap()]),
+        (Code::UnrepresentableState, vec![version_record(14), controller.to_bytes().unwrap()]),
         // "the online log directories of one or more brokers".
-        (Code::UnrepresentableState, vec![of(25), broker(1, 3, 7), of(14)]),
+        (Code::UnrepresentableState, vec![version_record(25), broker(1, 3, 7), version_record(14)]),
         // "the metadata.version 3.6-IV0 does not support transactions. Cannot continue."
-        (Code::OpenTransaction, vec![of(12), begin.to_bytes().unwrap(), topic("orders", 7)]),
+        (Code::OpenTransaction, vec![version_record(12), begin.to_bytes().unwrap(), topic("orders", 7)]),
     ] {
         let mut dir = MetadataDir::new();
         dir.data(1, &records);
@@ -148,8 +148,8 @@ fn new_log_needs_no_metadata_version() {
     assert!(report.at_start.is_empty(), "{}", describe(&report));
 }
 
-/// "Unable to delete topic ... no such topic found" at 103: the batch from 100 on is applied again from its
-/// beginning, although the snapshot holds all before 105.
+/// "Unable to delete topic ... no such topic found" at 103: the batch that begins at 100 is applied again in full,
+/// although the snapshot contains everything before 105.
 #[test]
 fn batch_applied_twice_stops_controller() {
     let report = report(&project().join("tests/cases/snapshots/ends-inside-a-batch"));
@@ -159,7 +159,7 @@ fn batch_applied_twice_stops_controller() {
     assert_eq!((step.effect, step.location.offset), (StartupEffect::FailsAtRecord, Some(Offset(103))));
 }
 
-/// A change that comes after the removal of its topic names the topic and the record that removed it.
+/// The problem for a change to a removed topic names the topic and the record that removed it.
 #[test]
 fn change_after_removal_names_removal() {
     let id = Uuid([7; 16]);
@@ -180,7 +180,7 @@ fn change_after_removal_names_removal() {
     assert_eq!(location.offset, Some(Offset(3)));
 }
 
-/// "Unable to apply BrokerRegistrationChangeRecord record at offset 4", not that of the registration.
+/// "Unable to apply BrokerRegistrationChangeRecord record at offset 4": the change, not the registration.
 #[test]
 fn shared_directory_is_reported_at_registering_record() {
     let mut dir = MetadataDir::new();

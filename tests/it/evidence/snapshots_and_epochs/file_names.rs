@@ -1,5 +1,5 @@
-//! What lies in a metadata directory under a name, or with words, that a node stumbles over. A controller of 4.4.0
-//! was started on each.
+//! File names and side file contents in a metadata directory that can prevent a start. A controller of 4.4.0 was
+//! started on each.
 
 use super::inputs::{MetadataDir, level};
 use super::{Report, describe};
@@ -47,7 +47,7 @@ fn file_name_without_offset_prevents_start() {
     }
 }
 
-/// It made an empty segment beside `2.log`.
+/// Kafka created an empty segment beside `2.log`.
 #[test]
 fn segment_with_short_name_is_not_loaded() {
     let report = report_with_file("2.log", b"");
@@ -62,7 +62,7 @@ fn segment_with_short_name_is_not_loaded() {
 fn side_files_are_accepted_and_refused_as_in_kafka() {
     let identity = |rest: &str| format!("version=1\nnode.id=1\n{rest}");
     for (name, text, refuses) in [
-        // "New epoch entry ... caused truncation of conflicting entries", and it started.
+        // "New epoch entry ... caused truncation of conflicting entries", and Kafka started.
         ("leader-epoch-checkpoint", "0\n2\n5 0\n1 2\n".to_owned(), false),
         ("leader-epoch-checkpoint", "0\n2\n1 0\n1 2\n".to_owned(), false),
         // "Received invalid partition leader epoch entry".
@@ -79,7 +79,7 @@ fn side_files_are_accepted_and_refused_as_in_kafka() {
     }
 }
 
-/// Kafka cut the segment at byte 0 and began as a new node.
+/// Kafka truncated the segment at byte 0 and started as a new node.
 #[test]
 fn zeroed_segment_is_a_loss() {
     let mut dir = MetadataDir::new();
@@ -89,14 +89,14 @@ fn zeroed_segment_is_a_loss() {
         panic!("{}", describe(&report));
     };
     assert_eq!((problem.code, problem.severity), (Code::ZeroTail, Severity::Error));
-    let [cut] = &report.at_start[..] else {
+    let [truncation] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };
-    assert_eq!(cut.effect, StartupEffect::Truncates);
-    assert!(cut.description.contains("new node"), "{}", cut.description);
+    assert_eq!(truncation.effect, StartupEffect::Truncates);
+    assert!(truncation.description.contains("new node"), "{}", truncation.description);
 }
 
-/// "Batch must contain at least one record"; one that counts fewer than it has is read as far as it counts.
+/// "Batch must contain at least one record". If a batch's count is too low, Kafka reads only that many records.
 #[test]
 fn batch_without_records_stops_reader() {
     let mut dir = MetadataDir::new();

@@ -1,4 +1,4 @@
-//! Directories made for one check each: what is wrong, and the nearest thing that is not.
+//! Generated directories for one check each: a fault, and its near miss.
 
 use super::{Report, describe, report, serious_problems};
 use crate::support::has_facts;
@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 pub(super) const TIME: Timestamp = Timestamp(1_700_000_000_000);
 
-/// A metadata directory that is filled piece by piece.
+/// Builds a metadata directory batch by batch.
 pub(super) struct MetadataDir {
     temp: tempfile::TempDir,
     pub(super) segment: Vec<u8>,
@@ -19,7 +19,7 @@ pub(super) struct MetadataDir {
 }
 
 impl MetadataDir {
-    /// With the leader change that begins epoch 1.
+    /// Starts with the leader change that begins epoch 1.
     pub(super) fn new() -> Self {
         let mut dir = Self { temp: tempfile::tempdir().unwrap(), segment: Vec::new(), next: 0 };
         dir.leader(1, 1);
@@ -77,7 +77,7 @@ pub(super) fn topic(name: &str, id: u8) -> Vec<u8> {
     record("TopicRecord", 0).set("Name", name).set("TopicId", Uuid([id; 16])).to_bytes().unwrap()
 }
 
-/// Codes of what weighs more than a remark.
+/// Asserts the severities and codes of all warnings and errors.
 #[track_caller]
 pub(super) fn assert_codes(report: &Report, expected: &[(Severity, Code)]) {
     let found: Vec<_> = serious_problems(report).into_iter().map(|f| (f.0, f.1)).collect();
@@ -90,7 +90,8 @@ pub(super) fn info_count(report: &Report, code: Code) -> u64 {
     counts.filter(|c| c.0 == code).map(|c| c.2).sum()
 }
 
-/// A leader change at 0, a level at 1, two topics at 2 and 3 in one batch; where the batches begin.
+/// A log with a leader change at offset 0, a level at 1, and two topics at 2 and 3 in one batch. Also returns the byte
+/// positions of the batches.
 fn sample_log() -> (MetadataDir, [i32; 3]) {
     let mut dir = MetadataDir::new();
     let second = i32::try_from(dir.segment.len()).unwrap();
@@ -106,7 +107,7 @@ fn only_index_past_log_end_shows_missing_segment() {
     let (dir, _) = sample_log();
     dir.write_file("00000000000000000001.index", [0, 0, 0, 1, 0, 0, 0, 1]);
     assert_codes(&dir.report(), &[]);
-    // One at the end of the log had a segment when the node ran.
+    // An index at the end of the log shows that its segment existed when the node ran.
     let (dir, _) = sample_log();
     dir.write_file("00000000000000000004.index", [0, 0, 0, 1, 0, 0, 0, 1]);
     assert_codes(&dir.report(), &[(Severity::Warning, Code::MissingLogEnd)]);
@@ -115,13 +116,13 @@ fn only_index_past_log_end_shows_missing_segment() {
 #[test]
 fn epochs_agree_with_leader_epoch_checkpoint() {
     // Epoch 1 from 0, epoch 3 from 4; the log ends at 6.
-    let made = || {
+    let build_log = || {
         let (mut dir, _) = sample_log();
         dir.leader(3, 2);
         dir.data(3, &[topic("late", 9)]);
         dir
     };
-    for (entries, wrong, noted) in [
+    for (entries, wrong, note_count) in [
         ("0\n2\n1 0\n3 4\n", false, 0),
         // A leader that has not written yet.
         ("0\n3\n1 0\n3 4\n4 6\n", false, 0),
@@ -130,16 +131,16 @@ fn epochs_agree_with_leader_epoch_checkpoint() {
         ("", false, 1),
         ("0\n2\n1 0\n3 5\n", true, 0),
         ("0\n2\n1 0\n2 4\n", true, 1),
-        // Entries before the start of the log go with it.
+        // Kafka removes entries that are before the log start.
         ("0\n1\n3 4\n", false, 0),
     ] {
-        let dir = made();
+        let dir = build_log();
         dir.write_file("leader-epoch-checkpoint", entries);
         let report = dir.report();
         let expected: &[_] = if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
         assert_codes(&report, expected);
         let all = info_count(&report, Code::SideFileMismatch);
-        assert_eq!(all, u64::from(wrong) + noted, "{entries:?}: {}", describe(&report));
+        assert_eq!(all, u64::from(wrong) + note_count, "{entries:?}: {}", describe(&report));
     }
 }
 
@@ -179,7 +180,8 @@ fn metadata_dir_needs_metadata_topic_id() {
 
 #[test]
 fn epoch_begins_with_one_leader_change() {
-    // The next leader: none, one, another one in the same epoch, the same one again.
+    // A new epoch with a leader change and without one, then a second leader change in one epoch: to the same leader,
+    // and to another.
     let (mut dir, _) = sample_log();
     dir.leader(2, 2);
     dir.data(2, &[topic("late", 9)]);
@@ -198,7 +200,7 @@ fn epoch_begins_with_one_leader_change() {
     dir.leader(1, 2);
     assert_codes(&dir.report(), &[(Severity::Error, Code::LeaderChangeMismatch)]);
 
-    // Whether the next epoch began behind the damage is not known.
+    // It is unknown whether the next epoch began after the damage.
     let (mut dir, [_, second, _]) = sample_log();
     dir.leader(2, 2);
     dir.data(2, &[level()]);
@@ -214,7 +216,7 @@ fn invalid_utf8_is_reported() {
     let mut value = topic("caf\u{e9}", 9);
     dir.data(1, &[value.clone()]);
     assert_codes(&dir.report(), &[]);
-    // The two bytes of the letter become one that stands for nothing.
+    // Replaces the first byte of the two-byte letter, which makes the second invalid.
     let position = value.windows(2).position(|w| w == [0xc3, 0xa9]).unwrap();
     value[position] = b'f';
     let (mut dir, _) = sample_log();

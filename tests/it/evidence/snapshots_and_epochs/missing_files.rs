@@ -1,6 +1,6 @@
-//! Files that are gone, and a newest snapshot that is damaged: what others in the directory make up for, and
-//! what they tell of what is missing. The directory is that of a real node of 4.4.0: snapshots up to offset
-//! 157, and a log up to 235, as the name of its producer state snapshot says.
+//! Missing files and a damaged newest snapshot: what the other files can replace, and what they show about the loss.
+//! The directory is from a real 4.4.0 node, with snapshots up to offset 157 and a log up to 235, as the name of its
+//! producer state snapshot shows.
 
 use super::{Report, describe, report, serious_problems};
 use crate::support::{has_facts, project, samples};
@@ -63,7 +63,7 @@ impl NodeCopy {
         Arc::new(Log::open(&self.path(""), &options).unwrap())
     }
 
-    /// Kafka's text of the tree.
+    /// The tree as Kafka's metadata shell prints it.
     fn tree(&self) -> Vec<String> {
         let state = State::read(self.log(TrustMode::VerifiedOnly));
         let tree = Tree::new(&state, Secrets::Revealed);
@@ -94,12 +94,12 @@ fn deleted_log_is_reported() {
     assert!(gone.is_damaged());
     assert_eq!(gone.effects(), [StartupEffect::StartsEmpty]);
 
-    // Without the snapshot nothing tells how far it went; that there was one, quorum-state does.
+    // Without the producer snapshot the log's end is unknown, but quorum-state shows that a log existed.
     let less = NodeCopy::node().without(&[LOG, PRODUCER_SNAPSHOT]).report();
     let problem = missing(&less);
     assert_eq!((problem.severity, &problem.lost), (Severity::Warning, &None));
 
-    // Snapshots alone are a copy of them.
+    // A directory with only snapshots is treated as a copy of the snapshots.
     let rest = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
     let alone = NodeCopy::node().without(&[LOG, PRODUCER_SNAPSHOT]).without(&rest).report();
     assert!(alone.is_sound(), "{}", describe(&alone));
@@ -130,21 +130,21 @@ fn deleted_middle_segment_is_reported() {
     let [_, middle, last] = &sorted[..] else { panic!("{sorted:?}") };
     let report = NodeCopy::from_dir(&case).without(&[middle]).report();
     assert!(report.is_damaged(), "{}", describe(&report));
-    // The last one is missed when its index is there.
+    // A missing last segment is detected by its index.
     let copy = NodeCopy::from_dir(&case).without(&[last]);
     fs::write(copy.path(&last.replace("log", "index")), []).unwrap();
     let report = copy.report();
     assert!(missing(&report).location.file.as_ref().unwrap().ends_with(last.replace("log", "index")));
 }
 
-/// The older snapshot and the log have all that the damaged one held.
+/// The older snapshot and the log together contain everything that the damaged snapshot had.
 #[test]
 fn damaged_snapshot_is_skipped_for_older_one() {
     let intact = NodeCopy::node().tree();
     assert!(intact.len() > 50, "{intact:?}");
     for (copy, from) in [
         (NodeCopy::node().flipped(NEWEST, 300), Some(OLDER)),
-        // From offset 0 the log needs none.
+        // A log that starts at offset 0 needs no snapshot.
         (NodeCopy::node().flipped(NEWEST, 300).flipped(OLDER, 300), None),
         (NodeCopy::node().flipped(NEWEST, 300).without(&[OLDER]), None),
     ] {
@@ -155,7 +155,7 @@ fn damaged_snapshot_is_skipped_for_older_one() {
         assert_eq!(copy.tree(), intact);
         let message = log.damage_handling_note().unwrap();
         assert!(has_facts(&message, &[NEWEST, "damaged"]), "{message}");
-        // It is told all the same, once, and so is that a start stops at it.
+        // The damage is still reported, once, and Kafka is predicted to fail in that snapshot.
         let report = copy.report();
         let newest =
             report.problems.stored().iter().filter(|f| {
@@ -169,16 +169,16 @@ fn damaged_snapshot_is_skipped_for_older_one() {
 #[test]
 fn damaged_snapshot_is_used_without_alternative() {
     // Without the log, and with one that ends before the snapshot does.
-    let cut = NodeCopy::node().flipped(NEWEST, 300);
-    let log = fs::read(cut.path(LOG)).unwrap();
-    fs::write(cut.path(LOG), &log[..6000]).unwrap();
-    for copy in [NodeCopy::node().flipped(NEWEST, 300).without(&[LOG]), cut] {
+    let truncated = NodeCopy::node().flipped(NEWEST, 300);
+    let log = fs::read(truncated.path(LOG)).unwrap();
+    fs::write(truncated.path(LOG), &log[..6000]).unwrap();
+    for copy in [NodeCopy::node().flipped(NEWEST, 300).without(&[LOG]), truncated] {
         let log = copy.log(TrustMode::VerifiedOnly);
         assert!(log.snapshot().unwrap().path.ends_with(NEWEST));
         let message = log.damage_handling_note().unwrap();
         assert!(message.contains("--untrusted"), "{message}");
     }
-    // Whoever asks for what cannot be trusted gets it.
+    // With `TrustMode::AllReadable`, the damaged snapshot is used even if there is an alternative.
     let untrusted = NodeCopy::node().flipped(NEWEST, 300).log(TrustMode::AllReadable);
     assert!(untrusted.snapshot().unwrap().path.ends_with(NEWEST));
 }

@@ -1,4 +1,4 @@
-//! The checks of a node's metadata files: every kind of damage at its place, and nothing on what is sound.
+//! The checks of a node's metadata files report each kind of damage at its location, and nothing for intact files.
 
 mod consequences;
 mod controllers;
@@ -49,7 +49,7 @@ fn report(path: &Path) -> Report {
     Report { problems, at_start: StartupPrediction::predict(&node).events, batches: node.log.batch_count() }
 }
 
-/// What was found, with byte and offset; -1 where there is none.
+/// The severity, code, byte position and offset of each problem, with -1 for a missing position or offset.
 fn all_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
     let all = report.problems.stored().iter();
     let location = |f: &Defect| {
@@ -59,7 +59,7 @@ fn all_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
     all.map(|f| (f.severity, f.code, location(f).0, location(f).1)).collect()
 }
 
-/// What weighs more than a remark.
+/// The warnings and errors.
 fn serious_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
     let mut all = all_problems(report);
     all.retain(|f| f.0 > Severity::Info);
@@ -72,7 +72,7 @@ fn describe(report: &Report) -> String {
     lines.join("\n")
 }
 
-/// Files of running and stopped nodes of 3.3.2 to 4.4.0, read by Kafka without a word.
+/// Files of running and stopped nodes of 3.3.2 to 4.4.0, which Kafka reads without complaint.
 #[test]
 fn files_written_by_kafka_have_no_serious_problem() {
     let mut paths: Vec<_> = trees().into_iter().map(|tree| tree.sample).collect();
@@ -84,7 +84,7 @@ fn files_written_by_kafka_have_no_serious_problem() {
     }
     let mut checked = 0;
     for path in paths {
-        // A mark on a live voter breaks a rule, and its bytes are sound.
+        // A decommission mark on a live voter violates a rule, although the bytes are intact.
         if path.ends_with("marked-live-voter") {
             continue;
         }
@@ -96,10 +96,10 @@ fn files_written_by_kafka_have_no_serious_problem() {
     assert!(checked > 15, "{checked} samples");
 }
 
-/// The metadata directory of a case, and what is found in it: weight, code, byte, offset.
+/// A case, and the problems in its metadata directory: severity, code, byte position, offset.
 type Expected = (&'static str, &'static [(Severity, Code, i64, i64)]);
 
-/// Bytes and offsets are those at which the inputs were damaged. In other cases nothing is found.
+/// The byte positions and offsets are those at which the inputs were damaged.
 const CASES: &[Expected] = &[
     (
         "segments/log-starts-above-zero/a",
@@ -215,15 +215,15 @@ fn cases_have_exactly_their_listed_defects() {
     };
     let logs = files.iter().filter(is_log).map(|file| file.parent().unwrap());
     let dirs: BTreeSet<_> = logs.filter(|f| f.ends_with("__cluster_metadata-0")).collect();
-    let mut met = 0;
+    let mut matched_rows = 0;
     for dir in &dirs {
         let case = dir.parent().unwrap().strip_prefix(&cases).unwrap();
         let row = CASES.iter().find(|row| Path::new(row.0) == case);
-        met += usize::from(row.is_some());
+        matched_rows += usize::from(row.is_some());
         let expected = row.map_or(&[][..], |row| row.1);
         let report = report(dir);
         assert_eq!(all_problems(&report), expected, "{}:\n{}", case.display(), describe(&report));
     }
-    assert_eq!(met, CASES.len(), "every row is a case");
-    assert!(dirs.len() > 55, "{} folders", dirs.len());
+    assert_eq!(matched_rows, CASES.len(), "every row is a case");
+    assert!(dirs.len() > 55, "{} directories", dirs.len());
 }

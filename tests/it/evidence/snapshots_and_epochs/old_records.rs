@@ -9,7 +9,7 @@ use kraftlens::internal::record::record;
 
 const WARNING: Severity = Severity::Warning;
 
-/// Checks a directory with one record between two topics; gives what is told.
+/// Checks a log with this record between two topics, and returns a description of the problems.
 #[track_caller]
 fn check_record(value: &[u8], expected: &[(Severity, Code)]) -> String {
     let mut dir = MetadataDir::new();
@@ -19,7 +19,7 @@ fn check_record(value: &[u8], expected: &[(Severity, Code)]) -> String {
     let log = kraftlens::internal::log::Log::open(&dir.path(), &Default::default()).unwrap();
     let state = kraftlens::internal::image::State::read(log.into());
     let names: Vec<_> = state.image().topics().reachable_by_name().map(|(n, _)| n.to_string()).collect();
-    assert_eq!(names.len(), 2, "the others apply: {names:?}");
+    assert_eq!(names.len(), 2, "the other records are applied: {names:?}");
     assert_eq!(state.image().features().metadata_version().map(|l| l.0), Some(25), "the level is what was recorded");
     describe(&report)
 }
@@ -37,7 +37,7 @@ fn feature_levels_had_two_layouts_under_one_version() {
     let description = check_record(&old, &[(WARNING, Code::LeftoverBytes)]);
     assert!(description.contains("2.8 to 3.2"), "{description}");
     assert!(description.contains("from level 1 to 5"), "{description}");
-    // Other bytes left over are no old layout.
+    // Other leftover bytes are not mistaken for the old layout.
     let mut left = level();
     left.push(9);
     let description = check_record(&left, &[(WARNING, Code::LeftoverBytes)]);
@@ -89,7 +89,7 @@ fn unreleased_layouts_are_reported_not_guessed() {
         0, 0, 16, 0, // iterations
         0, 0, // no tags, twice
     ];
-    // Today's fields fit into these bytes by chance, and one byte is left.
+    // The current fields happen to fit these bytes, with one byte left over.
     let description = check_record(&scram, &[(WARNING, Code::LeftoverBytes)]);
     assert!(description.contains("UserScramCredentialRecord"), "{description}");
     // Without Requester between owner and renewers.
@@ -113,7 +113,7 @@ fn frames_of_2_8_among_others_are_reported() {
     assert!(description.contains("a record without a value"), "{description}");
 }
 
-/// A schema of 3.9 and later has it, and no release writes it.
+/// The schema has version 1 since 3.9, but no release writes it.
 #[test]
 fn leader_change_version_1_is_read() {
     let voter = |id: i32| {
@@ -133,7 +133,7 @@ fn leader_change_version_1_is_read() {
     assert_codes(&report, &[]);
 }
 
-/// What Raft does not write stops its reader: the ends of producers' transactions, unknown types.
+/// Control records that Raft never writes stop its reader: producer transaction markers and unknown types.
 #[test]
 fn foreign_control_records_are_reported() {
     let bad = (Severity::Error, Code::BadControlRecord);
@@ -153,7 +153,7 @@ fn foreign_control_records_are_reported() {
         (key(5), &[0, 0, 0], &[bad]),
         (key(5), &[0, 0, 0, 1, 0, 7], &[(WARNING, Code::LeftoverBytes)]),
         (key(5), &[0, 0, 0, 1, 0], &[]),
-        // a later version of the key and a byte after it are read as they are not there
+        // a later key version and an extra byte in the key are ignored
         (vec![0, 1, 0, 5, 9], &[0, 0, 0, 1, 0], &[]),
     ] {
         let mut dir = MetadataDir::new();

@@ -1,4 +1,4 @@
-//! Snapshots held against the log that they stand for.
+//! Compares each snapshot with the log that it was taken from.
 
 use super::inputs::{MetadataDir, TIME, level, topic};
 use super::{describe, report};
@@ -15,14 +15,14 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-/// What the diagnosis finds between a directory's newest snapshot and its log.
+/// The differences that the diagnosis finds between a directory's newest snapshot and its log.
 fn differences(path: &Path) -> Vec<Problem> {
     let answer = assess_path(path);
     let all = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
     all.filter(|problem| problem.code == Code::SnapshotDiffersFromLog).cloned().collect()
 }
 
-/// Snapshots of 3.3.2, 3.9.2, 4.3.1 and 4.4.0 beside the log that their nodes wrote them from.
+/// Snapshots of 3.3.2, 3.9.2, 4.3.1 and 4.4.0, each with the log that it was taken from.
 #[test]
 fn real_snapshots_match_their_logs() {
     for (node, unproven) in [
@@ -32,7 +32,7 @@ fn real_snapshots_match_their_logs() {
         ("kafka-3.9.2-static/broker-1/d1", 0),
         ("kafka-3.9.2-static/controller-3001", 0),
         ("kafka-3.9.2-static/controller-3002", 0),
-        // The log before the first of its three is gone.
+        // The log before the first of its three snapshots was deleted.
         ("kafka-4.3.1-dynamic/controller-3001", 1),
         ("kafka-4.4.0-dynamic/broker-1", 0),
         ("kafka-4.4.0-dynamic/controller-3001", 0),
@@ -40,7 +40,7 @@ fn real_snapshots_match_their_logs() {
         ("kafka-4.4.0-dynamic/controller-3003", 0),
     ] {
         let log = Log::open(&samples().join(node), &LogOptions::default()).unwrap();
-        // Every snapshot of the directory but those that `format` wrote.
+        // Every snapshot in the directory except those that `format` wrote.
         let ends =
             log.snapshot_paths().filter_map(|path| path.file_name()?.to_str()?.get(..20)?.parse().ok().map(Offset));
         let ends: Vec<_> = ends.filter(|end| end.0 > 0).collect();
@@ -59,7 +59,7 @@ fn real_snapshots_match_their_logs() {
 
 #[test]
 fn controllers_missing_from_snapshot_are_named() {
-    // A snapshot of level 14 cannot hold them.
+    // A snapshot at level 14 cannot contain controller registrations.
     for (dir, severity) in [("level-16", Severity::Warning), ("level-14", Severity::Info)] {
         let path = case("snapshots/controllers-missing").join(dir);
         let found = differences(&path);
@@ -70,7 +70,7 @@ fn controllers_missing_from_snapshot_are_named() {
             let (location, _) = found.conflict.as_ref().unwrap();
             assert_eq!(location.offset.unwrap().0, 4 + controller);
         }
-        // Nothing says that the log is damaged.
+        // The log itself is not reported as damaged.
         assert!(report(&path).is_sound());
     }
 }
@@ -106,7 +106,7 @@ fn partition(isr: Vec<i32>, elr: Option<Vec<i32>>) -> Vec<u8> {
     record.to_bytes().unwrap()
 }
 
-/// A log of these values after its level, and a snapshot of those.
+/// A directory whose log has a level and the records `log`, and whose snapshot has that level and `snapshot`.
 fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
     let mut dir = MetadataDir::new();
     dir.data(1, &[level()]);
@@ -124,8 +124,8 @@ fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
     dir
 }
 
-/// What differs, and whether that has a cause: `PartitionRegistration.toRecord` leaves ELR out while the
-/// feature is off, and Kafka since 4.2 keeps no config keys that it does not know.
+/// Some differences are expected: `PartitionRegistration.toRecord` omits the ELR while the feature is off, and since
+/// 4.2 Kafka drops config keys that it does not know.
 #[test]
 fn expected_snapshot_omissions_are_only_info() {
     let orders = || topic("orders", 7);
@@ -141,7 +141,7 @@ fn expected_snapshot_omissions_are_only_info() {
             vec![elr_on(), orders(), without()],
             Some((Severity::Error, object, "elr 2", "elr none")),
         ),
-        // The other way round nothing explains it.
+        // Nothing explains a different ISR.
         (
             vec![orders(), without()],
             vec![orders(), partition(vec![1, 2], None)],
@@ -181,7 +181,7 @@ fn expected_snapshot_omissions_are_only_info() {
 #[test]
 fn incomparable_snapshot_reports_no_difference() {
     let log = [topic("orders", 7)];
-    // The snapshot by itself, and beyond the end of its log.
+    // The snapshot file alone, then a snapshot that ends after its log.
     let intact = dir(&log, &log);
     let name = format!("{:020}-0000000001.checkpoint", 3);
     let file = intact.path().join(&name);

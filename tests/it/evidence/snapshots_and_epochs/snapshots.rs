@@ -1,4 +1,4 @@
-//! Snapshots, those that the state rests on and the others: by themselves, by their names, by the log.
+//! Checks of the base snapshot and older ones: their contents, their names, and whether they match the log.
 
 use super::inputs::{MetadataDir, TIME, assert_codes, info_count, leader_change, level, topic};
 use super::{describe, report};
@@ -6,12 +6,11 @@ use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::base::problem::{Code, Severity, StartupEffect};
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name};
 
-/// The name of a snapshot.
 fn snapshot_name(end: i64, epoch: i32) -> String {
     format!("{end:020}-{epoch:010}.checkpoint")
 }
 
-/// A snapshot of the first two topics.
+/// A snapshot of these records.
 fn snapshot_bytes(epoch: i32, time: Timestamp, values: &[Vec<u8>]) -> Vec<u8> {
     let mut writer = SnapshotWriter::new(Epoch(epoch), time, TIME, &[]);
     for value in values {
@@ -24,7 +23,7 @@ fn state() -> Vec<Vec<u8>> {
     vec![level(), topic("orders", 7), topic("audit", 8)]
 }
 
-/// A log of offsets 0 to 5 in one epoch, with batches from 0, 1, 2 and 4.
+/// A log of offsets 0 to 5 in one epoch, with batches that begin at 0, 1, 2 and 4.
 fn log() -> MetadataDir {
     let mut dir = MetadataDir::new();
     dir.data(1, &[level()]);
@@ -50,20 +49,20 @@ const WARNING: Severity = Severity::Warning;
 
 #[test]
 fn snapshot_is_checked_against_name_and_log() {
-    let (right, late) = (TIME, Timestamp(TIME.0 + 60_001));
+    let (log_time, late) = (TIME, Timestamp(TIME.0 + 60_001));
     for (file, bytes, expected) in [
-        (snapshot_name(4, 1), snapshot_bytes(1, right, &state()), &[][..]),
-        // It may be older than the log, and its time is then not to be had.
-        (snapshot_name(2, 1), snapshot_bytes(1, right, &[level()]), &[]),
-        (snapshot_name(4, 1), snapshot_bytes(2, right, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
+        (snapshot_name(4, 1), snapshot_bytes(1, log_time, &state()), &[][..]),
+        // A snapshot that ends at an earlier offset.
+        (snapshot_name(2, 1), snapshot_bytes(1, log_time, &[level()]), &[]),
+        (snapshot_name(4, 1), snapshot_bytes(2, log_time, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
         // Seen on a real leader of 3.5.2.
         (snapshot_name(4, 1), snapshot_bytes(1, Timestamp(TIME.0 + 41), &state()), &[]),
         (snapshot_name(4, 1), snapshot_bytes(1, late, &state()), &[(WARNING, Code::SnapshotIdMismatch)]),
         // The log has epoch 1 at offset 3.
-        (snapshot_name(4, 0), snapshot_bytes(0, right, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
+        (snapshot_name(4, 0), snapshot_bytes(0, log_time, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
         (
             snapshot_name(4, 1),
-            snapshot_bytes(1, right, &[]),
+            snapshot_bytes(1, log_time, &[]),
             &[(ERROR, Code::EmptySnapshot), (WARNING, Code::NoMetadataVersion)],
         ),
     ] {
@@ -79,13 +78,13 @@ fn snapshot_is_checked_against_name_and_log() {
     let dir = log();
     let mut values = state();
     values.push(topic("late", 9));
-    dir.write_file(&snapshot_name(5, 1), snapshot_bytes(1, right, &values));
+    dir.write_file(&snapshot_name(5, 1), snapshot_bytes(1, log_time, &values));
     let report = dir.report();
     assert_codes(&report, &[]);
     assert_eq!(info_count(&report, Code::SnapshotInsideBatch), 1);
-    // What format leaves holds no data before 4.4, and is no state of a log that has begun.
+    // Before 4.4, the snapshot that `format` writes has no data. It is not the state of a log that has records.
     let dir = log();
-    dir.write_file(&snapshot_name(0, 0), snapshot_bytes(0, right, &[]));
+    dir.write_file(&snapshot_name(0, 0), snapshot_bytes(0, log_time, &[]));
     assert!(dir.report().problems.is_empty());
 }
 
@@ -150,18 +149,18 @@ fn change_records_in_snapshot_are_misplaced() {
     }
 }
 
-/// Both ends of every snapshot are looked at whenever a directory is opened, all bytes by `verify`.
+/// The header and footer of every snapshot are checked when a directory is opened. `verify` checks all bytes.
 #[test]
 fn older_snapshots_are_checked() {
     let older = snapshot_bytes(1, TIME, &[level()]);
-    let cut = older[..older.len() - 3].to_vec();
+    let truncated = older[..older.len() - 3].to_vec();
     let mut flipped = older.clone();
     flipped[140] ^= 1;
     let mut no_header = batches(&older);
     no_header.remove(0);
     for (bytes, opened, verified) in [
         (older.clone(), None, None),
-        (cut, Some(Code::NoFooter), None),
+        (truncated, Some(Code::NoFooter), None),
         (vec![], Some(Code::NoFooter), None),
         (vec![0; 300], Some(Code::NoHeader), None),
         (b"words, and no batch at all, no, none".to_vec(), Some(Code::NoHeader), None),
@@ -181,7 +180,7 @@ fn older_snapshots_are_checked() {
     }
 }
 
-/// `.part` and `.deleted` are left by every node, and say nothing.
+/// Every node leaves `.part` and `.deleted` files, so they are not problems.
 #[test]
 fn unfinished_and_deleted_files_are_not_read() {
     let dir = log();
@@ -193,8 +192,8 @@ fn unfinished_and_deleted_files_are_not_read() {
     assert!(report.problems.is_empty(), "{}", describe(&report));
 }
 
-/// What Kafka 4.4.0 made of the newest snapshot when it was damaged in these ways: KafkaRaftLog opened
-/// the directory each time, and RecordsSnapshotReader loaded it, or threw.
+/// What Kafka 4.4.0 did with a newest snapshot damaged in these ways: KafkaRaftLog always opened the directory, and
+/// RecordsSnapshotReader either loaded the snapshot or threw.
 #[test]
 fn damaged_newest_snapshot_predicts_startup_effect() {
     let intact = snapshot_bytes(1, TIME, &state());
@@ -205,7 +204,7 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
     for (bytes, effect, detail) in [
         (flipped, StartupEffect::FailsInSnapshot, None),
         (intact[..intact.len() / 2].to_vec(), StartupEffect::FailsInSnapshot, Some("4.x")),
-        // Without a batch there is no lastContainedLogTimestamp, and whoever loads it asks for that.
+        // Without a complete batch there is no lastContainedLogTimestamp, which loading needs.
         (intact[..40].to_vec(), StartupEffect::FailsInSnapshot, None),
         (vec![], StartupEffect::FailsInSnapshot, None),
         (zeros, StartupEffect::FailsInSnapshot, None),
@@ -220,7 +219,7 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
         assert!(!report.is_sound());
         assert!(report.is_damaged(), "{}", describe(&report));
         let steps: Vec<_> = report.at_start.iter().map(|s| (s.effect, &*s.description)).collect();
-        // A controller stops later at an empty state that the log adds to.
+        // After an empty snapshot, a controller may also stop at a later log record.
         let (found, message) = match steps[..] {
             [only] => only,
             [first, (StartupEffect::FailsAtRecord, _)] if detail == Some("empty") => first,
@@ -231,7 +230,7 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
     }
 }
 
-/// "Unknown metadata version for FeaturesImage": what is left is loaded without a word, and then it shows.
+/// "Unknown metadata version for FeaturesImage": the rest of the snapshot loads silently, and the error comes later.
 #[test]
 fn snapshot_without_metadata_version_stops_controller() {
     let [header, data, ..] = &batches(&snapshot_bytes(1, TIME, &state()))[..] else {
@@ -248,8 +247,8 @@ fn snapshot_without_metadata_version_stops_controller() {
     assert_eq!(effects, expected, "{}", describe(&report));
 }
 
-/// "Can't create a new in-memory snapshot at epoch 7 because there is already a snapshot with epoch 50": the
-/// controller became active, and stood down at once.
+/// "Can't create a new in-memory snapshot at epoch 7 because there is already a snapshot with epoch 50": the controller
+/// became active, and resigned at once.
 #[test]
 fn snapshot_ahead_of_newer_log_is_another_history() {
     let mut dir = log();
@@ -261,7 +260,7 @@ fn snapshot_ahead_of_newer_log_is_another_history() {
     assert!(found, "{}", describe(&report));
 }
 
-/// A snapshot that is ahead of what a cut leaves of the log makes Kafka drop all of the log.
+/// If the snapshot ends after the truncated log, Kafka drops the whole log.
 #[test]
 fn truncation_before_snapshot_end_drops_log() {
     let mut dir = log();
@@ -271,15 +270,15 @@ fn truncation_before_snapshot_end_drops_log() {
     dir.write_file(&snapshot_name(4, 1), snapshot_bytes(1, TIME, &state()));
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::CrcMismatch)]);
-    // Offsets 4 and 5 are in the bad batch, 6 is behind it; the snapshot ends at 4, where the cut is.
-    let [cut] = &report.at_start[..] else {
+    // Offsets 4 and 5 are in the bad batch, and 6 follows it. The snapshot ends at 4, where the log is truncated.
+    let [truncation] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };
-    assert_eq!(cut.effect, StartupEffect::Truncates);
-    let lost = cut.lost.as_ref().unwrap();
+    assert_eq!(truncation.effect, StartupEffect::Truncates);
+    let lost = truncation.lost.as_ref().unwrap();
     assert_eq!(lost.first_and_last_offset, Some((Offset(4), Offset(6))));
 
-    // One batch earlier, the snapshot is ahead of what is left.
+    // With the damage one batch earlier, the snapshot ends after the truncated log.
     let mut dir = log();
     let flipped = dir.segment.len() - 200;
     dir.segment[flipped] ^= 1;

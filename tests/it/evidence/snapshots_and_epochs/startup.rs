@@ -1,5 +1,5 @@
-//! Directories of three segments and two snapshots, damaged in many ways. What is expected is what a controller of
-//! 4.4.0 did with each: whether it came up, and where its log went on.
+//! Directories of three segments and two snapshots, damaged in many ways. The expected values are what a 4.4.0
+//! controller did with each: whether it started, and at which offset its log continued.
 
 use super::inputs::{TIME, leader_change, level, topic};
 use super::{Report, describe, report};
@@ -71,7 +71,7 @@ impl Node {
         fs::rename(self.path(from), self.path(to)).unwrap();
     }
 
-    /// The offset at which the log goes on after a start.
+    /// The offset at which the log continues after a start.
     fn log_end(&self) -> i64 {
         let options = LogOptions { trust: TrustMode::AsKafka, ..LogOptions::default() };
         let log = Log::open(&self.path(""), &options).unwrap();
@@ -79,8 +79,8 @@ impl Node {
     }
 }
 
-/// How long the batch is that begins a file, or follows that many bytes.
-fn length(bytes: &[u8], position: usize) -> usize {
+/// The size of the batch that begins at `position`.
+fn batch_size(bytes: &[u8], position: usize) -> usize {
     let size = &bytes[position + 8..position + 12];
     12 + usize::try_from(i32::from_be_bytes(size.try_into().unwrap())).unwrap()
 }
@@ -101,36 +101,37 @@ fn intact_dir_starts() {
     assert!(report.problems.is_empty(), "{}", describe(&report));
 }
 
-/// "Unknown metadata version for FeaturesImage": the newest snapshot is loaded although the log would do.
+/// "Unknown metadata version for FeaturesImage": Kafka loads the newest snapshot, although the log is complete.
 #[test]
 fn snapshot_without_first_data_batch_stops_node() {
     for keep in [0, 30] {
-        let cut = |node: &Node| {
+        let truncate = |node: &Node| {
             node.edit(NEWEST, |bytes| {
-                let header = length(bytes, 0);
+                let header = batch_size(bytes, 0);
                 bytes.truncate(header + keep);
             });
         };
-        expect(cut, &[StartupEffect::FailsInSnapshot], 6);
+        expect(truncate, &[StartupEffect::FailsInSnapshot], 6);
     }
-    // Without its footer alone it has all of the state.
-    let cut = |node: &Node| {
+    // If only the footer is missing, the snapshot still has the whole state.
+    let truncate = |node: &Node| {
         node.edit(NEWEST, |bytes| {
-            let header = length(bytes, 0);
-            bytes.truncate(header + length(bytes, header));
+            let header = batch_size(bytes, 0);
+            bytes.truncate(header + batch_size(bytes, header));
         });
     };
-    expect(cut, &[StartupEffect::LoadsPartialSnapshot], 6);
+    expect(truncate, &[StartupEffect::LoadsPartialSnapshot], 6);
 }
 
-/// Fewer bytes than the offset and the size of a batch, or than a batch announces, are the end of a snapshot.
+/// Kafka treats a tail as the end of the snapshot if it is shorter than a batch's offset and size fields, or shorter
+/// than the size that it declares.
 #[test]
 fn short_tail_after_snapshot_is_ignored() {
     for (tail, expected) in [
         (vec![0; 11], &[][..]),
         (vec![0; 12], &[StartupEffect::FailsInSnapshot]),
         (vec![1; 17], &[]),
-        // A magic that is none.
+        // An invalid magic byte.
         (vec![3; 17], &[StartupEffect::FailsInSnapshot]),
         (vec![0xff; 17], &[StartupEffect::FailsInSnapshot]),
     ] {
@@ -162,19 +163,19 @@ fn segment_named_as_snapshot_is_rejected() {
 #[test]
 fn invalid_segment_ends_log() {
     let damage = |node: &Node| node.write(SEGMENTS[1], "1\n0\n1 0\n");
-    // Without an index the segment is recovered by itself, and the later one stays.
+    // Without an index, the segment is recovered on its own, and the later segment is kept.
     expect(damage, &[StartupEffect::Truncates], 5);
     let with_index = |node: &Node| {
         damage(node);
         node.write("00000000000000000002.index", "");
     };
     let report = expect(with_index, &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
-    // The snapshot has what was before.
+    // The snapshot covers the earlier offsets.
     let lost = report.at_start[0].lost.as_ref().unwrap();
     assert_eq!(lost.first_and_last_offset, Some((Offset(5), Offset(5))));
 }
 
-/// Offsets of batches are not under their CRC. Kafka reads the log from the segment on that the snapshot leads to.
+/// The CRC does not cover a batch's base offset. Kafka starts reading at the segment that contains the snapshot's end.
 #[test]
 fn misnumbered_batch_before_snapshot_is_not_read() {
     let damage = |node: &Node| {
@@ -187,14 +188,14 @@ fn misnumbered_batch_before_snapshot_is_not_read() {
     assert!(all.any(|f| f.code == Code::MisnumberedBatch));
 }
 
-/// `KRaftControlRecordStateMachine` asked for offset 4 for ever.
+/// `KRaftControlRecordStateMachine` requested offset 4 in an endless loop.
 #[test]
 fn segment_with_lower_last_offset_is_read_in_loop() {
     let damage = |node: &Node| {
         fs::remove_file(node.path(OLDER)).unwrap();
         fs::remove_file(node.path(NEWEST)).unwrap();
         node.edit(SEGMENTS[1], |bytes| {
-            let first = length(bytes, 0);
+            let first = batch_size(bytes, 0);
             bytes.rotate_left(first);
         });
     };
@@ -224,14 +225,14 @@ fn log_without_beginning_stops_node() {
     expect(damage, &[StartupEffect::FailsAtRecord], 6);
 }
 
-/// Epochs of batches are not under their CRC. The log kept its latest one, and was not dropped.
+/// The CRC does not cover a batch's epoch. The log kept its latest epoch, and was not dropped.
 #[test]
 fn batch_with_earlier_epoch_keeps_log() {
     let damage = |node: &Node| node.write(SEGMENTS[2], batch(5, 0, &[topic("d", 4)]));
     expect(damage, &[], 6);
 }
 
-/// The index of a segment takes the last offsets of batches.
+/// A segment's index stores the last offset of each batch.
 #[test]
 fn segment_name_may_be_any_offset_of_first_batch() {
     for (to, expected) in [(3, &[][..]), (4, &[StartupEffect::Refuses])] {
@@ -239,7 +240,7 @@ fn segment_name_may_be_any_offset_of_first_batch() {
     }
 }
 
-/// The swap file was there instead of the segment afterwards, unless one was being cleaned before it.
+/// Kafka replaced the segment with the `.swap` file, unless a `.cleaned` file began at or before it.
 #[test]
 fn swap_segment_replaces_others() {
     let swap = |node: &Node| node.write("00000000000000000002.log.swap", batch(2, 1, &[topic("e", 5)]));
@@ -251,7 +252,8 @@ fn swap_segment_replaces_others() {
     expect(cleaned, &[], 6);
 }
 
-/// "No readable meta.properties files found". Copies often lack it, so other files have to tell of a whole log dir.
+/// "No readable meta.properties files found". Copies often lack the file, so it only counts as missing if other files
+/// show that this is a complete log directory.
 #[test]
 fn log_dir_without_meta_properties_does_not_start() {
     let beside = |node: &Node, name: &str| fs::write(node.0.path().join(name), "").unwrap();
@@ -266,12 +268,12 @@ fn log_dir_without_meta_properties_does_not_start() {
 
 #[test]
 fn truncated_bad_record_does_not_stop_node() {
-    for is_cut_off in [true, false] {
+    for is_truncated in [true, false] {
         let node = Node::new();
         node.edit(SEGMENTS[2], |bytes| {
-            *bytes.last_mut().unwrap() ^= u8::from(is_cut_off);
+            *bytes.last_mut().unwrap() ^= u8::from(is_truncated);
             bytes.extend(batch(6, 1, &[vec![1, 99, 0, 0]]));
         });
-        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsAtBatch), !is_cut_off);
+        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsAtBatch), !is_truncated);
     }
 }

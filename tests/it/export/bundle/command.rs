@@ -1,4 +1,4 @@
-//! The `bundle` command, and bundles that were cut or altered.
+//! The `bundle` command, and bundles that were truncated or altered.
 
 use super::{decompress, pack, unpack};
 use crate::cli::{arg, command, kraftlens, only_cluster};
@@ -99,7 +99,7 @@ fn altered_bundle_fails_and_names_the_file() {
         ("data/added-0", |path| fs::create_dir(path).unwrap()),
         ("data/empty", |path| fs::remove_dir(path).unwrap()),
         ("kraftlens-manifest.json", |path| fs::write(path, "{").unwrap()),
-        // This is what is left of a bundle that was cut short.
+        // A truncated bundle has no manifest.
         ("kraftlens-manifest.json", |path| fs::remove_file(path).unwrap()),
     ];
     for (name, change) in changes {
@@ -143,7 +143,7 @@ fn intact_bundle_with_odd_directories_matches_its_manifest_in_every_form() {
     use std::os::unix::ffi::OsStrExt as _;
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());
-    // Docker makes a directory of a mounted file that is missing.
+    // Docker creates a directory in place of a mounted file that does not exist.
     for name in ["empty", "cleaner-offset-checkpoint"] {
         fs::create_dir(data.join(name)).unwrap();
     }
@@ -193,7 +193,7 @@ fn cut_bundle_never_passes() {
     }
 }
 
-/// As from a loop over `ssh` with one redirection.
+/// This happens when the output of a loop over `ssh` is redirected to one file.
 #[test]
 fn concatenated_bundles_are_refused() {
     let temp = tempfile::tempdir().unwrap();
@@ -244,7 +244,7 @@ fn hostile_names_stay_inside_the_bundle() {
     assert_eq!((answer.status, answer.out.contains('\x1b')), (1, false), "{}", answer.err);
 }
 
-/// Kafka's user can make links, and the bundle may be made by root.
+/// The Kafka user can create symlinks, and root may be the one who creates the bundle.
 #[test]
 fn link_is_copied_only_if_it_leads_to_metadata() {
     let temp = tempfile::tempdir().unwrap();
@@ -290,7 +290,7 @@ fn files_may_vanish_while_a_node_is_packed() {
     });
 }
 
-/// Thousands of equal lines are what a decompression bomb looks like too.
+/// Thousands of identical lines compress so well that they could be mistaken for a decompression bomb.
 #[test]
 fn bundle_of_many_partitions_fits_the_memory_budget() {
     let temp = tempfile::tempdir().unwrap();
@@ -305,7 +305,7 @@ fn bundle_of_many_partitions_fits_the_memory_budget() {
     assert_eq!((node.log_dirs[0].partitions.len(), node.defects().has_damage_errors()), (14_000, false));
 }
 
-/// The bytes that this thread reads, as the kernel counts them, do not grow with a partition's log.
+/// Summarizing a partition reads less than 1% of its log, according to the kernel's I/O counter for this thread.
 #[cfg(target_os = "linux")]
 #[test]
 fn summary_reads_only_the_end_of_a_large_log() {

@@ -44,7 +44,8 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     valid.iter().for_each(|batch| batch.write(&mut log));
     let mut batch =
         |place| batch_bytes(Offset(101), Epoch(1), WRITE_TIME, &[config(4, "1", "a.password", Some(&plant(place)))]);
-    let (mut bad_crc, mut bad_frame, salvaged, cut) = (batch("crc"), batch("frame"), batch("salvaged"), batch("cut"));
+    let (mut bad_crc, mut bad_frame, salvaged, truncated) =
+        (batch("crc"), batch("frame"), batch("salvaged"), batch("cut"));
     bad_crc[70] ^= 1;
     bad_frame[61] = 0x7f;
     update_crc(&mut bad_frame);
@@ -70,7 +71,7 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     );
     let files = [
         (dir.join(segment_name(Offset(100))), log),
-        (dir.join(segment_name(Offset(200))), cut[..cut.len() - 1].to_vec()),
+        (dir.join(segment_name(Offset(200))), truncated[..truncated.len() - 1].to_vec()),
         (dir.join(segment_name(Offset(300))), plant("text").into_bytes()),
         (dir.join("00000000000000000000.index"), plant("index").into_bytes()),
         (dir.join("quorum-state"), plant("quorum").into_bytes()),
@@ -104,10 +105,11 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
     let (original, packed) = (assess_path(&node), assess_path(&masked));
     let (masked, shared) = (decompress(&masked), report_and_export(&node, &temp.path().join("tables")).concat());
     for word in &planted {
-        // A file that Kafka did not write is in no bundle.
+        // Files that Kafka did not write are never bundled.
         assert_eq!(contains(&exact, word), !word.contains("notes"), "{word}");
         assert!(!contains(&masked, word) && !contains(printed.as_bytes(), word), "{word} leaks");
-        // Like a terminal, these show a dynamic config unless its key or its value looks secret (SECURITY.md).
+        // Like terminal output, the report and export show a dynamic config unless its key or value looks secret
+        // (SECURITY.md).
         assert_eq!(contains(shared.as_bytes(), word), word.contains("unknown-key"), "{word}");
     }
     let codes = |answer: &kraftlens::Assessment| {
@@ -133,7 +135,7 @@ fn bundle_does_not_depend_on_the_secrets() {
     assert!(bundles[0] == bundles[1]);
 }
 
-/// Wrong lengths make the reader take the password or the CRC for a length, an offset or a time.
+/// With a wrong length, the reader interprets the password or the CRC as a length, an offset or a timestamp.
 #[test]
 fn report_and_export_do_not_depend_on_the_secrets() {
     fn shorten(batch: &mut [u8], by: usize) {
@@ -148,7 +150,7 @@ fn report_and_export_do_not_depend_on_the_secrets() {
         ("cut-batch", |batch| shorten(batch, 14)),
         ("unsupported-magic", |batch| batch[16] = 1),
         ("not-a-batch", |batch| drop(batch.splice(..0, [0, 0, 0, 0, 0, 0, 0, 1, 0x7f]))),
-        // The key swallows the length of the value, whose first letter is then read as a length.
+        // The longer key includes the value's length byte, so the value's first letter is read as its length.
         ("bad-record", |batch| {
             let key = memchr::memmem::find(batch, b"ssl.key").unwrap();
             batch[key - 1] += 1;

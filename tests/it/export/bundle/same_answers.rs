@@ -13,7 +13,7 @@ fn assess(path: &Path) -> Vec<Assessment> {
     assess_all(collect(&[path.to_owned()], &[], &LogOptions::default()), &DiagnoseOptions::default())
 }
 
-/// The code, severity, nodes and place of every problem, and the summary of every partition.
+/// The code, severity, nodes and location of every problem, and the summary of every partition.
 fn facts(answers: &[Assessment]) -> Vec<String> {
     let mut facts = Vec::new();
     for Assessment { cluster, diagnosis, .. } in answers {

@@ -1,4 +1,4 @@
-//! The directory of `--schema`: which files are taken, which skipped, and how a bad one is told.
+//! The directory of `--schema`: which files are loaded or skipped, and how an invalid one is reported.
 
 use super::{Fixture, LEVEL, TOPIC_SCHEMA, VAULT_SCHEMA};
 use crate::support::has_facts;

@@ -1,4 +1,4 @@
-//! Record schemas given at run time: what they read, what of it is applied, and what is refused.
+//! Record schemas supplied at run time: what they decode, what is applied, and what is rejected.
 
 mod files;
 mod newer;
@@ -20,7 +20,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The built-in schema of a record as a file of Kafka's notation. `more` is put behind its fields.
+/// The built-in schema of a record as a file in Kafka's notation. `more` is appended to its fields.
 fn schema_file(record: &RecordSchema, more: &str) -> String {
     let mut out = String::from("// Written for a test.\n{\n");
     let (key, name, versions) = (record.type_id, record.name(), record.versions);
@@ -95,7 +95,7 @@ fn supplied(more: impl Fn(&RecordSchema) -> String) -> Arc<Schemas> {
     SuppliedSchemas::load(dir.path()).unwrap().schemas
 }
 
-/// One more tagged field, so that no version of any record is what is built in.
+/// An extra tagged field, so that no version of any record equals the built-in one.
 fn one_more_tag(record: &RecordSchema) -> String {
     let tags = record.layout.fields.iter().filter(|f| f.tag.is_some());
     let tag = tags.count();
@@ -144,7 +144,7 @@ fn samples_decode_identically_with_schema_files() {
     assert!(compared > 10_000, "{compared} records");
 }
 
-/// No record is read by the typed readers here: each is read by a given schema, and applied by name.
+/// The typed decoders are not used here: each record is decoded with a supplied schema and applied by field name.
 #[test]
 fn samples_match_kafka_tree_with_supplied_schemas() {
     let schemas = supplied(one_more_tag);
@@ -162,8 +162,8 @@ fn samples_match_kafka_tree_with_supplied_schemas() {
                 Ok::<_, Infallible>(())
             })
             .unwrap();
-        let kafkas: BTreeSet<String> = golden.text().lines().map(str::to_owned).collect();
-        assert!(ours == kafkas, "{}", golden.name());
+        let expected: BTreeSet<String> = golden.text().lines().map(str::to_owned).collect();
+        assert!(ours == expected, "{}", golden.name());
     }
 }
 
@@ -286,7 +286,7 @@ fn fork_record_is_decoded_counted_and_found_by_name() {
     assert_eq!(strict.status, 0, "{}", strict.err);
     let state = fixture.state(true, false);
     assert_eq!(codes(&state), []);
-    // Nobody here knows what it does to the state.
+    // The record's effect on the state is unknown.
     assert_eq!(state.newer_kafka_records().count, 1);
 
     let text = fixture.with_schemas(&["records", "--type", "VAULT_RECORD"]).out;
@@ -345,7 +345,7 @@ fn secrets_of_supplied_records_are_masked() {
         1,    // a tagged field
         3, 7, 7, b's', b'3', b'c', b'r', b'3', b't', // tag 3: ClientSecret "s3cr3t"
     ];
-    // A record of another name by the number of ConfigRecord, at a version of its own.
+    // A different record that uses the apiKey of ConfigRecord.
     let config = [
         1, 4, 0, // frame: type 4, version 0
         3, b'h', b'i', // Text "hi"
@@ -406,23 +406,23 @@ fn supplied_version_of_known_record_is_applied_by_name() {
     assert_eq!(codes(&state), []);
     let topic = state.image().topics().by_name("orders").unwrap();
     assert_eq!(topic.partitions().len(), 1);
-    // Its origin is the record itself.
+    // The topic is traced back to the record as it was written.
     let cat = fixture.with_schemas(&["cat", "/image/topics/byName/orders"]);
     assert!(cat.out.contains("orders"), "{}", cat.out);
     let out = fixture.with_schemas(&["records", "--object", "topic:orders"]).out;
     assert!(out.contains("region=eu"), "{out}");
-    // Version 0 is still known, although the file knows version 1 alone.
+    // Version 0 is still known, although the file declares only version 1.
     let schemas = SuppliedSchemas::load(&fixture.temp.path().join("schemas")).unwrap().schemas;
     assert!(schemas.metadata_for_version(2, 0).is_some() && schemas.uses_builtin_layout(2, 0));
 
-    // The topic id stands where the built-in layout has it, but a field is before it: no byte may be
-    // left, and the id is cut short.
+    // Region comes before the topic id, so the built-in layout misreads the id and leaves bytes over. The record is not
+    // applied, even if it is assumed to be compatible.
     for assume in [false, true] {
         let state = fixture.state(false, assume);
         assert!(state.image().topics().by_name("orders").is_none());
         assert_eq!(codes(&state), [Code::UnknownRecordVersion, Code::UnknownTopic]);
-        let follows = &state.defects().stored()[1];
-        let (cause, _) = follows.caused_by.as_ref().unwrap();
+        let consequence = &state.defects().stored()[1];
+        let (cause, _) = consequence.caused_by.as_ref().unwrap();
         assert_eq!(cause.offset.map(|o| o.0), Some(1));
     }
 }
@@ -508,8 +508,8 @@ fn leftover_bytes_and_unknown_tags_of_supplied_records_are_reported() {
     let cut = vault()[..20].to_vec();
     let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA)], &[LEVEL.to_vec(), left, tagged, cut]);
     let state = fixture.state(true, false);
-    let wanted = [Code::LeftoverBytes, Code::UnknownTag, Code::BadRecord];
-    assert_eq!(codes(&state), wanted);
+    let expected = [Code::LeftoverBytes, Code::UnknownTag, Code::BadRecord];
+    assert_eq!(codes(&state), expected);
     let out = fixture.with_schemas(&["records"]).out;
     assert!(out.contains("1 bytes left over: aa"), "{out}");
     assert!(out.contains("unknown tag 9 in doors[0]: 07"), "{out}");

@@ -1,4 +1,4 @@
-//! Records of a Kafka that is newer than this program: what is said of the state, and the jar that cures it.
+//! Records of a newer Kafka: the state is reported as incomplete until that release's jar is supplied.
 
 use super::{Fixture, PARTITION, schema_file};
 use crate::cli::{RunOutput, arg, kraftlens};
@@ -10,7 +10,7 @@ use kraftlens::internal::record::schema::Schemas;
 use std::fs;
 use std::path::Path;
 
-/// A change of partition 0 of topic 9, of a version that no release has: the leader is broker 2.
+/// A PartitionChangeRecord of a version that no release has. It makes broker 2 the leader of partition 0 of topic 9.
 const CHANGE_4: &[u8] = &[
     1, 5, 4, // frame: partition change, version 4
     0, 0, 0, 0, // PartitionId 0
@@ -18,7 +18,7 @@ const CHANGE_4: &[u8] = &[
     1, 1, 4, 0, 0, 0, 2, // a tagged field: Leader 2
 ];
 
-/// The schemas of the next release but one: as those that are built in, with one more version of changes.
+/// The schemas of a future release: the built-in ones, plus version 4 of PartitionChangeRecord.
 fn future_schemas() -> Vec<(String, String)> {
     let change = |text: String| text.replace("\"validVersions\": \"0-3\"", "\"validVersions\": \"0-4\"");
     let all = Schemas::builtin().all_builtin_metadata().iter();
@@ -58,23 +58,23 @@ fn incomplete_state_is_reported_until_jar_is_supplied() {
         assert!(has_facts(&ran.err, &["1 unknown"]), "{command:?}: {}", ran.err);
     }
     let info: serde_json::Value = serde_json::from_str(&fixture.run(&["info", "--format", "json"]).out).unwrap();
-    let lacks = &info["clusters"][0]["nodes"][0]["incomplete"];
-    assert_eq!(lacks["records"], 1);
-    assert_eq!(lacks["firstOffset"], 3);
-    assert_eq!(lacks["metadataVersion"], 33);
-    assert_eq!(lacks["objects"], serde_json::json!(["partition orders-0"]));
+    let incomplete = &info["clusters"][0]["nodes"][0]["incomplete"];
+    assert_eq!(incomplete["records"], 1);
+    assert_eq!(incomplete["firstOffset"], 3);
+    assert_eq!(incomplete["metadataVersion"], 33);
+    assert_eq!(incomplete["objects"], serde_json::json!(["partition orders-0"]));
 
-    // Neither equal nor accepted.
+    // With an incomplete state, `diff` and `preflight` give no verdict.
     assert_eq!(kraftlens(["diff", arg(&log), arg(&log)]).status, 2);
     let diff = kraftlens(["diff", arg(&log), arg(&log), "--format", "json"]);
     let diff: serde_json::Value = serde_json::from_str(&diff.out).unwrap();
     assert_eq!(diff["differs"], serde_json::Value::Null);
     let same_level = ["preflight", arg(&log), "metadata.version=33", "--format", "json"];
-    let asked = kraftlens(same_level);
-    let answer: serde_json::Value = serde_json::from_str(&asked.out).unwrap();
-    assert_eq!((asked.status, &answer["accepted"]), (2, &serde_json::Value::Null), "{}", asked.out);
+    let preflight_run = kraftlens(same_level);
+    let answer: serde_json::Value = serde_json::from_str(&preflight_run.out).unwrap();
+    assert_eq!((preflight_run.status, &answer["accepted"]), (2, &serde_json::Value::Null), "{}", preflight_run.out);
 
-    // The jar itself, and an installation with it.
+    // `--schema` accepts the jar, its directory, or the Kafka installation.
     let libs = fixture.temp.path().join("kafka/libs");
     fs::create_dir_all(&libs).unwrap();
     let path = libs.join("kafka-metadata-4.6.0.jar");
@@ -99,7 +99,7 @@ fn conflict_cause_is_found_with_supplied_schemas() {
         let values: Vec<_> = before.iter().map(|one| one.to_bytes().unwrap()).chain([CHANGE_4.to_vec()]).collect();
         let state = Fixture::new(&schemas, &values).state(true, false);
         let conflict = state.defects().stored().iter().find(|problem| problem.code == Code::UnknownTopic).unwrap();
-        conflict.conflict.as_ref().and_then(|(place, _)| place.offset)
+        conflict.conflict.as_ref().and_then(|(location, _)| location.offset)
     };
     assert_eq!([Uuid([9; 16]), builder::T].map(removed_at), [Some(Offset(2)), None]);
 }

@@ -1,4 +1,4 @@
-//! The notation as Kafka's message generator takes it, and its bounds.
+//! The schema notation that Kafka's message generator accepts, and our limits on it.
 
 use crate::support::has_facts;
 use kraftlens::internal::record::schema::{DefaultValue, RecordSchema, SchemaFile, Type, load};
@@ -19,7 +19,7 @@ fn with_fields(fields: &str) -> String {
 }
 
 fn load_error(text: &str) -> String {
-    load(text).expect_err("it is refused").to_string()
+    load(text).expect_err("the schema must be rejected").to_string()
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn all_generator_keys_and_types_are_accepted() {
     assert!(matches!(field("Id").default, DefaultValue::Uuid(id) if id.0[15] == 1));
     assert_eq!(field("R").kind, Type::Bytes);
     assert_eq!(field("One").default, DefaultValue::Null);
-    assert!(all.layout.field("Gone").is_none(), "in no version");
+    assert!(all.layout.field("Gone").is_none(), "the field is in no valid version");
     let later = field("LaterTagged");
     assert!(!later.is_tagged(1) && later.is_tagged(2));
 }
@@ -77,7 +77,7 @@ fn field_tagged_in_later_version_decodes_both_ways() {
     )
     .replace(r#", "nullableVersions": "0""#, "");
     let schemas = Schemas::builtin().with_supplied(vec![record(&text)]);
-    for (value, wanted) in [
+    for (value, expected) in [
         // frame of type 1000 and version 0, A 7, B 8, no tags
         (vec![1, 0xe8, 7, 0, 7, 8, 0], r#"{"a":7,"b":8}"#),
         // version 1, B 8, tag 0 of one byte
@@ -85,9 +85,9 @@ fn field_tagged_in_later_version_decodes_both_ways() {
         (vec![1, 0xe8, 7, 1, 8, 0], r#"{"b":8}"#),
     ] {
         let decoded = dynamic::decode(&schemas, &value).unwrap();
-        assert_eq!(json::struct_json(&decoded.data), wanted);
+        assert_eq!(json::struct_json(&decoded.data), expected);
     }
-    // At version 0 the tag is none of this record's.
+    // At version 0 the tag is unknown.
     assert!(dynamic::decode(&schemas, &[1, 0xe8, 7, 0, 7, 8, 1, 0, 1, 7]).is_err());
 }
 
@@ -113,7 +113,7 @@ fn recursive_and_oversized_structs_are_rejected() {
     let itself = r#"{ "name": "S0", "versions": "0+",
       "fields": [{ "name": "A", "type": "[]S0", "versions": "0+" }] }"#;
     assert!(has_facts(&load_error(&text(itself)), &["nested", "8"]));
-    // Seven structs, each with ten fields of the next: ten million fields when written out.
+    // Eight nested structs with ten fields each: a hundred million fields when expanded.
     let mut many = Vec::new();
     for n in 0..8 {
         let kind = if n == 7 { "int8".to_owned() } else { format!("S{}", n + 1) };
@@ -144,11 +144,11 @@ fn hostile_schema_text_is_rejected() {
     ] {
         assert!(load(&text).is_err(), "{}", &text[..60.min(text.len())]);
     }
-    // The widest range that is closed costs nothing.
+    // The widest closed range is accepted.
     assert!(load(&with_fields("").replace("0-2", "0-32766")).is_ok());
-    // Of no version any more: nothing is made of it.
+    // A schema without valid versions yields no record.
     let Ok(SchemaFile::Records(none)) = load(&with_fields("").replace("0-2", "none")) else {
-        panic!("it is a record schema");
+        panic!("expected a record schema");
     };
     assert!(none.is_empty());
 }
