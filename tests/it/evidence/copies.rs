@@ -600,13 +600,13 @@ fn newest_of_two_metadata_dirs_is_best() {
     );
 }
 
-/// With two voters, no leader can be elected without the damaged one. It keeps its log, or gets a copy of the other's.
+/// With two voters, no leader can be elected without the damaged one. So it keeps its log.
 #[test]
 fn needed_damaged_voter_is_not_emptied() {
     let node = |id| long(id, &[1, 2]).level(1, 22).noops(1, 2);
     let answer = assess([node(1), node(2).damaged(160)]);
     assert_eq!((answer.plan.safety, starts(&answer)), (Safety::Safe, vec![vec![1, 2]]), "{}", describe(&answer));
-    assert!(edits(&answer).iter().all(|edit| matches!(edit, (2, FileEdit::CopyLog { .. }))), "{}", describe(&answer));
+    assert!(edits(&answer).is_empty(), "{}", describe(&answer));
 }
 
 /// Three logs, each damaged at a different place. Kafka keeps the longest intact prefix, but the copies contain more.

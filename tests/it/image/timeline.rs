@@ -145,14 +145,16 @@ fn followed_log_reports_new_changes() {
         }
     }
     assert_eq!(current, Offset(235));
-    let mut all = 0;
-    while let Some(next) = timeline.step(current, StepSize::Record, false, &()) {
-        current = next;
-        all += visit(&mut timeline, current.0).last_step_changes.total;
+    let (mut all, mut appended) = (0, 0);
+    let mut next = Some(current);
+    while let Some(offset) = next {
+        let changes = visit(&mut timeline, offset.0).last_step_changes.total;
+        all += changes;
+        appended += if offset > initial.offset { changes } else { 0 };
+        next = timeline.step(offset, StepSize::Record, false, &());
     }
-    let after = |offset: Offset| offset > initial.offset;
     assert!(reported > 0 && reported < all, "{reported} of {all}");
-    assert!(!after(current));
+    assert_eq!(reported, appended);
     let fresh = fresh(dir.path(), Offset(100)).unwrap();
     assert_eq!(differences(&fresh, &visit(&mut timeline, 100).state), [""; 0]);
 }

@@ -145,12 +145,16 @@ fn diagnosis_agrees_with_kafka() {
 /// One node's files never show that another node has its records.
 #[test]
 fn lone_node_drops_log_only_conditionally() {
+    let mut drop_count = 0;
     for (start, answer) in ASSESSED.iter() {
         let drops_log = |step: &&Step| {
             matches!(&step.action, Action::Edit { edit: FileEdit::MoveAway { paths }, .. }
                 if paths.iter().any(|path| path.ends_with(METADATA)))
         };
-        let mut steps = answer.plan.steps.iter().filter(drops_log);
-        assert!(steps.all(|step| step.only_if.is_some()), "{}{}", start.name, describe(answer));
+        for step in answer.plan.steps.iter().filter(drops_log) {
+            assert!(step.only_if.is_some(), "{}{}", start.name, describe(answer));
+            drop_count += 1;
+        }
     }
+    assert!(drop_count > 0);
 }

@@ -102,7 +102,7 @@ fn unreadable_required_file_fails() {
         ] {
             let ran = run_unprivileged(args);
             assert_eq!((ran.status, &*ran.out), (2, ""), "{args:?} {}", ran.err);
-            assert!(ran.err.contains(file), "{args:?} {}", ran.err);
+            assert!(ran.err.contains(if file.is_empty() { METADATA } else { file }), "{args:?} {}", ran.err);
             assert!(ran.err.contains("permission denied"), "{args:?} {}", ran.err);
             assert!(ran.err.contains("mode 0000"), "{args:?} {}", ran.err);
             assert!(ran.err.contains("hint: run kraftlens as"), "{}", ran.err);

@@ -160,7 +160,7 @@ fn damaged_log_predicts_startup_effect() {
         }
     };
     let rows: [(&str, MetadataDir, &[StartupEffect]); 9] = [
-        ("sound", build_log(&|_, _| {}), &[]),
+        ("intact", build_log(&|_, _| {}), &[]),
         ("a decreasing epoch", build_log(&patched(12, &[0, 0, 0, 0])), &[]),
         ("more offsets than records", build_log(&patched(23, &[0, 0, 0, 5])), &[]),
         ("fewer records than counted", build_log(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsAtBatch]),
@@ -181,7 +181,7 @@ fn damaged_log_predicts_startup_effect() {
         let report = dir.report();
         let effects = report.effects();
         assert_eq!(effects, expected, "{what}: {}", describe(&report));
-        assert_eq!(serious_problems(&report).is_empty(), what == "sound", "{what}: {}", describe(&report));
+        assert_eq!(serious_problems(&report).is_empty(), what == "intact", "{what}: {}", describe(&report));
     }
     // The CRC does not cover the magic byte: recovery keeps a batch with magic 3, and the reader stops at it.
     let dir = build_log(&|dir, position| dir.segment[position + 16] = 3);

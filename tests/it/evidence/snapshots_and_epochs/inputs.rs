@@ -200,14 +200,15 @@ fn epoch_begins_with_one_leader_change() {
     dir.leader(1, 2);
     assert_codes(&dir.report(), &[(Severity::Error, Code::LeaderChangeMismatch)]);
 
-    // It is unknown whether the next epoch began after the damage.
-    let (mut dir, [_, second, _]) = sample_log();
-    dir.leader(2, 2);
-    dir.data(2, &[level()]);
-    let flipped = usize::try_from(second).unwrap() + 62;
-    dir.segment[flipped] ^= 1;
-    let report = dir.report();
-    assert_codes(&report, &[(Severity::Error, Code::CrcMismatch)]);
+    // Damage before the leader change or in it does not make the leader change count as missing.
+    for is_leader_change_damaged in [false, true] {
+        let (mut dir, [_, second, _]) = sample_log();
+        let damaged = if is_leader_change_damaged { dir.segment.len() } else { usize::try_from(second).unwrap() };
+        dir.leader(2, 2);
+        dir.data(2, &[level()]);
+        dir.segment[damaged + 62] ^= 1;
+        assert_codes(&dir.report(), &[(Severity::Error, Code::CrcMismatch)]);
+    }
 }
 
 #[test]

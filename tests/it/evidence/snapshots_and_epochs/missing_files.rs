@@ -102,7 +102,7 @@ fn deleted_log_is_reported() {
     // A directory with only snapshots is treated as a copy of the snapshots.
     let rest = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
     let alone = NodeCopy::node().without(&[LOG, PRODUCER_SNAPSHOT]).without(&rest).report();
-    assert!(alone.is_sound(), "{}", describe(&alone));
+    assert!(alone.is_healthy(), "{}", describe(&alone));
 }
 
 #[test]

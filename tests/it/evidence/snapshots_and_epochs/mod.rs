@@ -28,7 +28,7 @@ struct Report {
 }
 
 impl Report {
-    fn is_sound(&self) -> bool {
+    fn is_healthy(&self) -> bool {
         self.problems.max_severity() <= Some(Severity::Info)
     }
 
@@ -89,7 +89,7 @@ fn files_written_by_kafka_have_no_serious_problem() {
             continue;
         }
         let report = report(&path);
-        assert!(report.is_sound(), "{}:\n{}", path.display(), describe(&report));
+        assert!(report.is_healthy(), "{}:\n{}", path.display(), describe(&report));
         assert!(report.batches > 0, "{}", path.display());
         checked += 1;
     }

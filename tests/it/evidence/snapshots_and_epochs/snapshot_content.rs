@@ -71,7 +71,7 @@ fn controllers_missing_from_snapshot_are_named() {
             assert_eq!(location.offset.unwrap().0, 4 + controller);
         }
         // The log itself is not reported as damaged.
-        assert!(report(&path).is_sound());
+        assert!(report(&path).is_healthy());
     }
 }
 
@@ -120,7 +120,7 @@ fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
     }
     dir.write_file(&format!("{end:020}-0000000001.checkpoint"), writer.finish());
     let all = dir.report();
-    assert!(all.is_sound(), "{}", describe(&all));
+    assert!(all.is_healthy(), "{}", describe(&all));
     dir
 }
 

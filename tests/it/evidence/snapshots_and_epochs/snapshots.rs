@@ -216,7 +216,7 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
         let dir = log();
         dir.write_file(&snapshot_name(4, 1), &bytes);
         let report = dir.report();
-        assert!(!report.is_sound());
+        assert!(!report.is_healthy());
         assert!(report.is_damaged(), "{}", describe(&report));
         let steps: Vec<_> = report.at_start.iter().map(|s| (s.effect, &*s.description)).collect();
         // After an empty snapshot, a controller may also stop at a later log record.

@@ -35,7 +35,7 @@ fn all_generator_keys_and_types_are_accepted() {
       ],
       "fields": [
         { "name": "B", "type": "bool", "versions": "0+", "default": true },
-        { "name": "I8", "type": "int8", "versions": "0+", "default": "-0x1" },
+        { "name": "I8", "type": "int8", "versions": "0+", "default": "-1" },
         { "name": "I16", "type": "int16", "versions": "0+", "ignorable": true },
         { "name": "U16", "type": "uint16", "versions": "0+", "default": 65535 },
         { "name": "I32", "type": "int32", "versions": "0+", "default": "0x7fffffff" },
@@ -52,8 +52,7 @@ fn all_generator_keys_and_types_are_accepted() {
         { "name": "LaterTagged", "type": "int32", "versions": "0+", "taggedVersions": "2+", "tag": "0" }
       ] // behind
     }"#;
-    let text = text.replace("-0x1", "-1");
-    let all = record(&text);
+    let all = record(text);
     assert_eq!((all.type_id, all.name()), (1000, "AllRecord"));
     let field = |name| all.layout.field(name).unwrap().1;
     assert_eq!(field("U32").default, DefaultValue::Int(4_294_967_295));
@@ -73,9 +72,8 @@ fn field_tagged_in_later_version_decodes_both_ways() {
     use kraftlens::internal::record::{dynamic, json};
     let text = with_fields(
         r#"{ "name": "A", "type": "int8", "versions": "0+", "taggedVersions": "1+", "tag": 0 },
-           { "name": "B", "type": "int8", "versions": "0+", "nullableVersions": "0" }"#,
-    )
-    .replace(r#", "nullableVersions": "0""#, "");
+           { "name": "B", "type": "int8", "versions": "0+" }"#,
+    );
     let schemas = Schemas::builtin().with_supplied(vec![record(&text)]);
     for (value, expected) in [
         // frame of type 1000 and version 0, A 7, B 8, no tags
