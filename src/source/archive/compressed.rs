@@ -1,6 +1,6 @@
 //! Streaming gzip and zstd decompression.
 
-use super::tar::{CountingReader, TarInput, is_header};
+use super::tar::{CountingReader, TarInput, count_bytes, is_header};
 use crate::source::fill;
 use flate2::bufread::GzDecoder;
 use std::io::{self, BufRead, Read};
@@ -49,7 +49,7 @@ enum FrameDecoder<R> {
 
 impl<R: BufRead> Decompressor<R> {
     pub(super) fn new(compression: Compression, input: R) -> Self {
-        let input_between_frames = Some(CountingReader::new(input));
+        let input_between_frames = Some(count_bytes(input));
         Self { compression, input_between_frames, frame: None, compressed_position: 0 }
     }
 }

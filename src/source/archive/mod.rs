@@ -27,7 +27,7 @@ use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
-use tar::{CountingReader, TarReader};
+use tar::{TarReader, count_bytes};
 
 /// The comment in the gzip header of a bundle.
 pub(crate) const BUNDLE_COMMENT: &[u8] = b"kraftlens bundle";
@@ -175,9 +175,7 @@ impl Archive {
         let input: &mut dyn BufRead = &mut { bytes };
         match format {
             ArchiveFormat::Zip => archive.index_zip(&contents),
-            ArchiveFormat::Tar => {
-                archive.index_tar(TarReader::new(CountingReader::new(input), u64::MAX), Some(&contents))
-            }
+            ArchiveFormat::Tar => archive.index_tar(TarReader::new(count_bytes(input), u64::MAX), Some(&contents)),
             _ => archive.index_stream(input, Path::new(name), u64::MAX),
         }
         Ok(archive)
@@ -207,10 +205,10 @@ impl Archive {
     fn index_stream(&mut self, input: &mut dyn BufRead, name: &Path, max_bytes: u64) {
         use ArchiveFormat::{CompressedFile, CompressedTar, PipedFile, Tar, Zip};
         match self.format {
-            Tar => self.index_tar(TarReader::new(CountingReader::new(input), max_bytes), None),
+            Tar => self.index_tar(TarReader::new(count_bytes(input), max_bytes), None),
             CompressedTar(codec) => self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None),
             CompressedFile(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
-            Zip | PipedFile => self.index_single_file(name, CountingReader::new(input)),
+            Zip | PipedFile => self.index_single_file(name, count_bytes(input)),
         }
     }
 

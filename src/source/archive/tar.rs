@@ -447,35 +447,11 @@ fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64
     }
 }
 
-/// A pass-through reader that counts bytes.
-pub(super) struct CountingReader<R> {
-    inner: R,
-    count: u64,
-}
+/// A reader that counts its bytes: its limit starts at `u64::MAX`, and falls by each byte that is read.
+pub(super) type CountingReader<R> = io::Take<R>;
 
-impl<R> CountingReader<R> {
-    pub(super) fn new(inner: R) -> Self {
-        Self { inner, count: 0 }
-    }
-}
-
-impl<R: BufRead> BufRead for CountingReader<R> {
-    fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        self.inner.fill_buf()
-    }
-
-    fn consume(&mut self, bytes: usize) {
-        self.inner.consume(bytes);
-        self.count = self.count.saturating_add(bytes as u64);
-    }
-}
-
-impl<R: BufRead> Read for CountingReader<R> {
-    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let read = self.inner.read(out)?;
-        self.count = self.count.saturating_add(read as u64);
-        Ok(read)
-    }
+pub(super) fn count_bytes<R: Read>(input: R) -> CountingReader<R> {
+    input.take(u64::MAX)
 }
 
 impl<R: BufRead> TarInput for CountingReader<R> {
@@ -494,7 +470,7 @@ impl<R: BufRead> TarInput for CountingReader<R> {
     }
 
     fn archive_position(&self) -> u64 {
-        self.count
+        u64::MAX.saturating_sub(self.limit())
     }
 
     fn finish(&mut self, padding: u64) -> io::Result<()> {
