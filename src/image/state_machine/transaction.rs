@@ -30,3 +30,21 @@ pub enum TransactionEnd {
     /// It has no end in the log: its records are pending.
     Open,
 }
+
+impl TransactionEnd {
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::Committed(_) => "committed",
+            Self::Aborted { .. } => "aborted",
+            Self::Open => "open",
+        }
+    }
+
+    /// The record that ends the transaction.
+    pub(crate) fn record(&self) -> Option<RecordRef> {
+        match self {
+            Self::Committed(record) | Self::Aborted { record, .. } => Some(*record),
+            Self::Open => None,
+        }
+    }
+}

@@ -64,13 +64,7 @@ pub(super) static TRANSACTION: &[Field] = &[
     Field::text("state", "committed, aborted or open")
         .one_of(|| vec!["committed", "aborted", "open"])
         .default_column()
-        .read(|o, to| {
-            to.put(transaction(o).map(|t| match t.end {
-                TransactionEnd::Committed(_) => "committed",
-                TransactionEnd::Aborted { .. } => "aborted",
-                TransactionEnd::Open => "open",
-            }));
-        }),
+        .read(|o, to| to.put(transaction(o).map(|t| t.end.name()))),
     Field::number("records", "records", "records in it")
         .default_column()
         .read(|o, to| to.put(transaction(o).map(|t| t.record_count))),
@@ -101,8 +95,5 @@ fn transaction<'a>(object: &Object<'a>) -> Option<&'a Transaction> {
 }
 
 fn end_origin(object: &Object<'_>) -> Option<Origin> {
-    match &transaction(object)?.end {
-        TransactionEnd::Committed(record) | TransactionEnd::Aborted { record, .. } => object.log().origin(*record),
-        TransactionEnd::Open => None,
-    }
+    object.log().origin(transaction(object)?.end.record()?)
 }

@@ -166,10 +166,11 @@ impl Tree<'_> {
             },
             ObjectData::Transaction(transaction) => {
                 let name = transaction.name.as_deref().unwrap_or("without a name");
-                match transaction.end {
-                    TransactionEnd::Committed(_) => Annotation::plain(format!("{name}, committed")),
-                    TransactionEnd::Aborted { .. } => Annotation::plain(format!("{name}, aborted")),
-                    TransactionEnd::Open => StatusMark::Warning.with_text(format!("{name}, open")),
+                let text = format!("{name}, {}", transaction.end.name());
+                if transaction.end == TransactionEnd::Open {
+                    StatusMark::Warning.with_text(text)
+                } else {
+                    Annotation::plain(text)
                 }
             }
             ObjectData::FeatureLevel(level, _) => match (object.id(), level) {

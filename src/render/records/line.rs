@@ -3,10 +3,10 @@
 use super::decoded_record::{RecordContent, RecordContext};
 use super::fields::{QuotedIfNeeded, RecordFields};
 use super::redaction::{self, REDACTED};
-use super::transactions::{TransactionOutcome, TransactionSpan};
+use super::transactions::TransactionSpan;
 use crate::base::ids::Timestamp;
 use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
-use crate::image::DecodedRecord;
+use crate::image::{DecodedRecord, TransactionEnd};
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType};
 use crate::kafka::{decommission_marker, levels, secrets};
 use crate::model::{Kind, RecordSubject};
@@ -40,14 +40,15 @@ impl Display for RecordLine<'_, '_, '_> {
             RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
         }
         self.write_unusual_fields(f)?;
-        let Some(TransactionSpan { name, begin, outcome, .. }) = self.context.transaction else { return Ok(()) };
+        let Some(TransactionSpan { name, begin, end }) = self.context.transaction else { return Ok(()) };
         // A committed transaction is labelled only on its first record.
-        let tone = match outcome {
-            TransactionOutcome::Committed if *begin != self.context.record.reference => return Ok(()),
-            TransactionOutcome::Committed => Tone::Dim,
-            TransactionOutcome::Aborted | TransactionOutcome::Open => Tone::Warning,
+        let tone = match end {
+            TransactionEnd::Committed(_) if *begin != self.context.record.reference => return Ok(()),
+            TransactionEnd::Committed(_) => Tone::Dim,
+            TransactionEnd::Aborted { .. } | TransactionEnd::Open => Tone::Warning,
         };
         let name = name.as_ref().map(|name| format!(" \"{}\"", Escaped(name))).unwrap_or_default();
+        let outcome = end.name();
         write!(f, "  {}", self.paint.colorize(tone, format_args!("({outcome} transaction{name})")))
     }
 }

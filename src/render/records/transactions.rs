@@ -1,8 +1,7 @@
 //! Finds the metadata transactions in the segments before printing, because only a later record shows whether a
 //! transaction commits.
 
-use crate::base::text::named;
-use crate::image::DecodedRecord;
+use crate::image::{DecodedRecord, TransactionEnd};
 use crate::log::Batch;
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
@@ -12,19 +11,7 @@ use crate::source::RecordRef;
 pub(crate) struct TransactionSpan {
     pub(crate) name: Option<String>,
     pub(crate) begin: RecordRef,
-    /// The record that ends it.
-    pub(crate) end: Option<RecordRef>,
-    pub(crate) outcome: TransactionOutcome,
-}
-
-named! {
-    /// How a transaction ends.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub(crate) enum TransactionOutcome {
-        Committed = "committed",
-        Aborted = "aborted",
-        Open = "open",
-    }
+    pub(crate) end: TransactionEnd,
 }
 
 /// All transactions, in the order they begin.
@@ -43,7 +30,7 @@ impl Transactions {
     /// Finds the transactions in subsequent batches, carrying over one that is still open. By the controller's rules,
     /// a nested begin and an unmatched end are ignored.
     pub(crate) fn scan_appended<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
-        let carried_over = self.all.last().filter(|last| last.outcome == TransactionOutcome::Open);
+        let carried_over = self.all.last().filter(|last| last.end == TransactionEnd::Open);
         let mut spans = Vec::from_iter(carried_over.cloned());
         let batches =
             batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot() && !batch.header.is_control());
@@ -52,23 +39,18 @@ impl Transactions {
             if !matches!(record.api_key(), Some(23..=25)) {
                 continue;
             }
-            let open = spans.last_mut().filter(|last| last.outcome == TransactionOutcome::Open);
-            let end = Some(record.reference);
+            let open = spans.last_mut().filter(|last| last.end == TransactionEnd::Open);
             match (DecodedRecord::decode(log, &record).parsed().map(|parsed| &parsed.record), open) {
                 (Some(MetadataRecord::BeginTransaction(begin)), None) => {
                     let name = begin.name.value().map(|name| name.to_str().into_owned());
-                    spans.push(TransactionSpan {
-                        name,
-                        begin: record.reference,
-                        end: None,
-                        outcome: TransactionOutcome::Open,
-                    });
+                    spans.push(TransactionSpan { name, begin: record.reference, end: TransactionEnd::Open });
                 }
                 (Some(MetadataRecord::EndTransaction(_)), Some(open)) => {
-                    (open.end, open.outcome) = (end, TransactionOutcome::Committed)
+                    open.end = TransactionEnd::Committed(record.reference)
                 }
-                (Some(MetadataRecord::AbortTransaction(_)), Some(open)) => {
-                    (open.end, open.outcome) = (end, TransactionOutcome::Aborted)
+                (Some(MetadataRecord::AbortTransaction(abort)), Some(open)) => {
+                    let reason = abort.reason.value().map(|reason| reason.to_str().into_owned());
+                    open.end = TransactionEnd::Aborted { record: record.reference, reason };
                 }
                 _ => {}
             }

@@ -180,7 +180,7 @@ impl RecordJson<'_, '_, '_> {
                 Some(name) => add_string(out, name),
                 None => out.push_str("null"),
             }
-            out.add(",\"state\":\"").add(transaction.outcome.name()).add("\"}");
+            out.add(",\"state\":\"").add(transaction.end.name()).add("\"}");
         }
         self.write_key_and_headers(out, is_control);
         if let RecordContent::Metadata(DecodedRecord::Builtin(ParsedRecord { frame, .. })) = content

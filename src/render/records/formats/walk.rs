@@ -232,7 +232,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             self.next_transaction += 1;
         }
         let transaction = self.current_transaction;
-        if transaction.and_then(|n| transactions.get(n)).is_some_and(|t| t.end == Some(record.reference)) {
+        if transaction.and_then(|n| transactions.get(n)).is_some_and(|t| t.end.record() == Some(record.reference)) {
             self.current_transaction = None;
         }
         transaction
