@@ -36,7 +36,7 @@ impl FromStr for SelectionTerm {
             "image" => return Ok(Self::KafkaImage),
             _ => {}
         }
-        match text.parse::<Selector>().map_err(|error| error.to_string())? {
+        match text.parse::<Selector>()? {
             // Elsewhere a bare word is a topic name, but here it is a field name.
             Selector::Named(Kind::Topic, name) if *name == *text => {}
             selector if compared_kinds().any(|kind| selector.can_match(kind)) => return Ok(Self::Objects(selector)),

@@ -135,16 +135,11 @@ fn is_number_or_wildcard(name: &NamePattern) -> bool {
     name.glob.is_some() || name.parse::<i32>().is_ok()
 }
 
-/// The error for an invalid selector.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct SelectorError(String);
-
 /// A bare word that is not a kind is parsed as a topic name or id.
 impl FromStr for Selector {
-    type Err = SelectorError;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Self, SelectorError> {
+    fn from_str(text: &str) -> Result<Self, String> {
         if text.starts_with('/') {
             return Ok(Self::from_path(text));
         }
@@ -164,13 +159,12 @@ impl FromStr for Selector {
             let known = Kind::ALL.iter().filter(|kind| kind.appears_in_diffs()).map(|kind| kind.name());
             let all = known.clone().chain(["user", "client"]);
             let near = all.filter_map(|known| Some((distance_if_similar(kind, known)?, known))).min();
-            return Err(SelectorError(match near {
+            return Err(match near {
                 Some((_, near)) => format!("there is no kind {kind}; did you mean {near}:{name}?"),
                 None => format!("there is no kind {kind}; use one of {}", known.format(", ")),
-            }));
+            });
         };
-        let syntax_error =
-            |example: &str| Err(SelectorError(format!("there is no {kind} {name}; write it as in {example}")));
+        let syntax_error = |example: &str| Err(format!("there is no {kind} {name}; write it as in {example}"));
         let parsed = NamePattern::parse(name);
         match kind {
             _ if name.is_empty() => Ok(Self::Kind(kind)),
