@@ -91,8 +91,8 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
         span: activity.span,
         active_ms: activity.total_uptime_ms(),
         batches: activity.batch_count,
-        records: activity.record_count(),
-        bytes: activity.bytes(),
+        records: activity.total().records,
+        bytes: activity.total().bytes,
         bytes_per_day: activity.bytes_per_day(),
         silences: &activity.controller_gaps,
         elections: &activity.elections,
@@ -222,21 +222,21 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
     const BAR_WIDTH: usize = 30;
     let period = format!("each {} from", HumanDuration(activity.bucket_ms));
     let head = [&period, "records", "size", "█ changes  ░ NoOp"].map(str::to_owned);
-    let max = activity.buckets.iter().map(TimeBucket::bytes).max().unwrap_or(0);
+    let max = activity.buckets.iter().map(|bucket| bucket.total().bytes).max().unwrap_or(0);
     let rows = activity.buckets.iter().map(|bucket| {
-        let bytes = bucket.bytes();
+        let bytes = bucket.total().bytes;
         let changes =
             scale_to_level(bytes - bytes_in(bucket, RecordType::Metadata(NoOpRecord::API_KEY)), max, BAR_WIDTH);
         let bar = "█".repeat(changes) + &"░".repeat(scale_to_level(bytes, max, BAR_WIDTH) - changes);
         let size = format!("{:#}", ByteSize(bytes));
-        vec![Utc(bucket.start).to_string(), Thousands(bucket.record_count()).to_string(), size, bar]
+        vec![Utc(bucket.start).to_string(), Thousands(bucket.total().records).to_string(), size, bar]
     });
     std::iter::once(head.to_vec()).chain(rows).collect()
 }
 
 fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
     let head = ["type", "records", "size", "share", "size over time"].map(str::to_owned);
-    let total = activity.bytes().max(1) as f64;
+    let total = activity.total().bytes.max(1) as f64;
     let rows = types_by_size(log, &activity.tallies_by_type).into_iter().map(|(name, record_type, tally)| {
         let sizes = activity.buckets.iter().map(|bucket| bytes_in(bucket, record_type));
         let max = sizes.clone().max().unwrap_or(0);

@@ -39,14 +39,9 @@ pub struct TimeBucket {
 }
 
 impl TimeBucket {
-    /// The total size of the batches on disk.
-    pub fn bytes(&self) -> u64 {
-        TypeTally::sum_of(&self.tallies_by_type).bytes
-    }
-
-    /// Records of all types.
-    pub fn record_count(&self) -> u64 {
-        TypeTally::sum_of(&self.tallies_by_type).records
+    /// The records of all types, and the size of their batches on disk.
+    pub fn total(&self) -> TypeTally {
+        TypeTally::sum_of(&self.tallies_by_type)
     }
 }
 

@@ -177,14 +177,9 @@ impl LogActivity {
         }
     }
 
-    /// The total size of the batches on disk.
-    pub fn bytes(&self) -> u64 {
-        TypeTally::sum_of(&self.tallies_by_type).bytes
-    }
-
-    /// Records of all types.
-    pub fn record_count(&self) -> u64 {
-        TypeTally::sum_of(&self.tallies_by_type).records
+    /// The records of all types, and the size of their batches on disk.
+    pub fn total(&self) -> TypeTally {
+        TypeTally::sum_of(&self.tallies_by_type)
     }
 
     /// NoOp records: what an active controller writes when nothing happens.
@@ -208,7 +203,7 @@ impl LogActivity {
     /// just a startup.
     pub fn bytes_per_day(&self) -> Option<u64> {
         let active_ms = i128::from(self.total_uptime_ms());
-        let bytes = i128::from(self.bytes().saturating_sub(self.first_batch_bytes));
+        let bytes = i128::from(self.total().bytes.saturating_sub(self.first_batch_bytes));
         (active_ms >= 60_000).then(|| u64::try_from(bytes * i128::from(DAY_MS) / active_ms).ok())?
     }
 

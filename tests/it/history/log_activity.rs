@@ -19,10 +19,10 @@ fn case(name: &str) -> LogActivity {
 #[test]
 fn idle_cluster_growth_per_day() {
     let growth = case("segments/idle-log-of-no-ops");
-    assert_eq!((growth.record_count(), growth.batch_count), (603, 603));
+    assert_eq!((growth.total().records, growth.batch_count), (603, 603));
     let idle = growth.no_op_tally();
     assert_eq!((idle.records, idle.bytes), (600, 600 * 72));
-    assert_eq!(growth.bytes(), 43_487);
+    assert_eq!(growth.total().bytes, 43_487);
     // One day is 172,800 NoOp records of 72 bytes.
     let day = growth.bytes_per_day().unwrap() as f64;
     assert!((day / 12_441_600.0 - 1.0).abs() < 0.05, "{day}");
@@ -119,12 +119,12 @@ fn buckets_and_types_add_up_to_log_size() {
         let log = Log::open(&samples().join(sample), &LogOptions::default()).unwrap();
         let growth = LogActivity::from_log(&log);
         let files = log.segments().iter().map(|file| file.size);
-        assert_eq!(growth.bytes(), files.sum::<u64>(), "{sample}");
+        assert_eq!(growth.total().bytes, files.sum::<u64>(), "{sample}");
         let sum_buckets = |value: fn(&kraftlens::internal::history::log_activity::TimeBucket) -> u64| {
             growth.buckets.iter().map(value).sum::<u64>()
         };
-        assert_eq!(sum_buckets(|step| step.bytes()), growth.bytes(), "{sample}");
-        assert_eq!(sum_buckets(|step| step.record_count()), growth.record_count(), "{sample}");
+        assert_eq!(sum_buckets(|step| step.total().bytes), growth.total().bytes, "{sample}");
+        assert_eq!(sum_buckets(|step| step.total().records), growth.total().records, "{sample}");
         assert_eq!(sum_buckets(|step| step.batch_count), growth.batch_count, "{sample}");
         assert!((1..=21).contains(&growth.buckets.len()), "{sample}");
         assert!(!growth.tallies_by_type.contains_key(&RecordType::Unknown) || sample == "every-record");

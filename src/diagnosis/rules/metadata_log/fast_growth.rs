@@ -30,7 +30,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             RecordType::Metadata(key) => context.log().schemas().metadata(*key).map(|s| s.name()),
             _ => None,
         };
-        let share = tally.bytes as f64 * 100.0 / activity.bytes().max(1) as f64;
+        let share = tally.bytes as f64 * 100.0 / activity.total().bytes.max(1) as f64;
         format!("; {share:.0} % are {}", name.unwrap_or("other records"))
     });
     let span = HumanDuration(activity.total_uptime_ms());
