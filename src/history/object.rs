@@ -307,8 +307,7 @@ pub(crate) fn record_type_name(log: &Log, record_ref: RecordRef) -> Option<&'sta
     let control = log.batch_of_record(record_ref)?.header.is_control();
     let record = log.record(record_ref)?;
     if control {
-        let kind = crate::log::control_type(record.key.unwrap_or_default())?;
-        return Schemas::builtin().control(kind).map(|schema| schema.name());
+        return Schemas::builtin().control(record.control_type()?).map(|schema| schema.name());
     }
     Schemas::builtin().metadata(record.api_key()?).map(|schema| schema.name())
 }

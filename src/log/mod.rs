@@ -26,7 +26,7 @@ pub(crate) use batch::entry::{Batch, BatchEntry, Origin, slice_or_empty};
 pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, TimestampType};
 pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
-pub(crate) use batch::scan::{ScannedFile, control_type};
+pub(crate) use batch::scan::ScannedFile;
 pub(crate) use batch::torn_tail::Tail;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;

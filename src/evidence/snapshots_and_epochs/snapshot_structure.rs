@@ -2,7 +2,7 @@
 
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::Rfc3339;
-use crate::log::{FileKind, Log, LogFile, control_type};
+use crate::log::{FileKind, Log, LogFile};
 use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 
 /// Reports a header that is not first or a footer that is not last. Missing ones are reported when the log is opened.
@@ -12,7 +12,7 @@ pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut D
             let is_first = batch.index == file.batch_indexes.start && index == 0;
             let is_last =
                 batch.index + 1 == file.batch_indexes.end && index + 1 == i64::from(batch.header.record_count);
-            let message = match record.key.and_then(control_type) {
+            let message = match record.control_type() {
                 Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
                 Some(SnapshotFooterRecord::TYPE) if !is_last => "a footer before the end of the snapshot",
                 _ => continue,

@@ -3,7 +3,7 @@
 use super::LogSpan;
 use crate::base::ids::Timestamp;
 use crate::image::TypeTally;
-use crate::log::{Batch, Record, control_type};
+use crate::log::{Batch, Record};
 use std::collections::BTreeMap;
 
 /// The type of a record.
@@ -20,7 +20,7 @@ pub enum RecordType {
 impl RecordType {
     pub(crate) fn from_record(batch: &Batch<'_>, record: &Record<'_>) -> Self {
         if batch.header.is_control() {
-            record.key.and_then(control_type).map_or(Self::Unknown, Self::Control)
+            record.control_type().map_or(Self::Unknown, Self::Control)
         } else {
             record.api_key().map_or(Self::Unknown, Self::Metadata)
         }

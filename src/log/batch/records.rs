@@ -41,6 +41,11 @@ impl<'a> Record<'a> {
         Frame::parse(self.value?).ok().map(|frame| frame.api_key)
     }
 
+    /// The type of a control record; `None` if its key is invalid. Only meaningful in control batches.
+    pub(crate) fn control_type(&self) -> Option<i16> {
+        crate::record::control_type(self.key?).ok()
+    }
+
     /// Whether it is a NoOpRecord. Only meaningful outside control batches.
     #[inline]
     pub(crate) fn is_no_op(&self) -> bool {

@@ -168,14 +168,14 @@ impl ScannedFile {
     fn read_snapshot_time(&self) -> Option<Timestamp> {
         let first = self.entries.first().filter(|entry| entry.has_flag(BatchEntry::CONTROL))?;
         let record = self.records(first)?.next()?.ok()?;
-        let value = record.value.filter(|_| record.key.and_then(control_type) == Some(SnapshotHeaderRecord::TYPE))?;
+        let value = record.value.filter(|_| record.control_type() == Some(SnapshotHeaderRecord::TYPE))?;
         Cursor::at(value, 2).i64().ok().map(Timestamp)
     }
 
     fn ends_with_footer(&self) -> bool {
         let last = self.entries.last().filter(|entry| entry.has_flag(BatchEntry::CONTROL));
         let record = last.and_then(|last| self.records(last)?.flatten().last());
-        record.and_then(|record| control_type(record.key?)) == Some(SnapshotFooterRecord::TYPE)
+        record.and_then(|record| record.control_type()) == Some(SnapshotFooterRecord::TYPE)
     }
 
     pub(crate) fn bytes(&self) -> &[u8] {
@@ -261,9 +261,4 @@ pub(crate) fn scannable_length(bytes: &[u8], from: Position, bad_crc_position: &
     }
     *bad_crc_position = None;
     ready(rest)
-}
-
-/// The type in the key of a control record, if the key is valid.
-pub(crate) fn control_type(key: &[u8]) -> Option<i16> {
-    crate::record::control_type(key).ok()
 }

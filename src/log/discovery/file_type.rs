@@ -6,7 +6,7 @@ use crate::base::error::{Error, Result};
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::header::HEADER_SIZE;
 use crate::log::batch::records::Record;
-use crate::log::batch::scan::{ScannedFile, control_type};
+use crate::log::batch::scan::ScannedFile;
 use crate::log::file::{FileKind, file_name, has_metadata_dir_name};
 use crate::log::side_files::is_data_partition;
 use crate::record::Frame;
@@ -134,7 +134,7 @@ fn has_metadata_records(file: &ScannedFile) -> Option<bool> {
 /// value in the metadata frame without a key.
 fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
     if is_control {
-        matches!(record.key.and_then(control_type), Some(2..=6))
+        matches!(record.control_type(), Some(2..=6))
     } else {
         record.key.is_none() && record.value.is_some_and(|value| Frame::parse(value).is_ok())
     }

@@ -2,10 +2,10 @@
 
 use crate::kafka::secrets;
 use crate::log::{Batch, Record};
+use crate::record::Frame;
 use crate::record::dynamic::{self, DynamicRecord};
 use crate::record::json::RedactFn;
 use crate::record::schema::Schemas;
-use crate::record::{Frame, control_type};
 
 pub(crate) use secrets::{REDACTED, field_value, should_redact_field};
 
@@ -45,7 +45,7 @@ pub(crate) fn redacts_unparsed_bytes(batch: &Batch<'_>, record: &Record<'_>) -> 
     let may_be_secret = if batch.header.is_control() {
         // Kafka's own control types contain no secrets. Abort and commit markers have no schema.
         let is_known = |id| matches!(id, 0 | 1) || Schemas::builtin().control(id).is_some();
-        !control_type(record.key.unwrap_or_default()).is_ok_and(is_known)
+        !record.control_type().is_some_and(is_known)
     } else {
         secrets::should_redact_raw_value(record.api_key())
     };

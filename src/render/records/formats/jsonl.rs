@@ -230,8 +230,7 @@ impl RecordJson<'_, '_, '_> {
                 (schema.map(|schema| schema.upper_snake_name()), ",\"apiKey\":", key)
             }
             RecordContent::Control(read) => {
-                let kind = crate::record::control_type(record.key.unwrap_or_default());
-                (read.as_ref().ok().and_then(control_name), ",\"controlType\":", kind.ok())
+                (read.as_ref().ok().and_then(control_name), ",\"controlType\":", record.control_type())
             }
         };
         match name {
