@@ -9,7 +9,7 @@ use crate::base::ids::{Epoch, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
-use crate::image::{ConfigResource, Image, RecordResolver, ResourceConfigs, Topic};
+use crate::image::{Image, RecordResolver, ResourceConfigs, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Kind, Object, ids};
 use crate::record::MetadataRecord;
@@ -59,10 +59,6 @@ fn read_configs(records: RecordResolver<'_>, configs: Option<&ResourceConfigs>) 
     configs.into_iter().flatten().filter_map(read).collect()
 }
 
-fn topic_configs<'a>(image: &'a Image, name: &str) -> Option<&'a ResourceConfigs> {
-    image.configs().get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.into() }).map(Arc::as_ref)
-}
-
 impl TopicDefinition {
     pub(super) fn new(records: RecordResolver<'_>, topic: &Topic, configs: Option<&ResourceConfigs>) -> Self {
         let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition_view(own))));
@@ -71,7 +67,8 @@ impl TopicDefinition {
     }
 
     fn from_image(image: &Image, id: Uuid) -> Option<Self> {
-        image.topics().by_id(id).map(|topic| Self::new(image.records(), topic, topic_configs(image, topic.name())))
+        let topic = image.topics().by_id(id)?;
+        Some(Self::new(image.records(), topic, image.configs().for_topic(topic.name())))
     }
 
     pub(super) fn may_be_compacted(&self) -> bool {
@@ -235,7 +232,7 @@ fn collect_candidates<'a>(
             let name = dirs.values().flatten().next().map_or("", |replica| replica.dir.topic());
             // Configs that were set after a lost TopicRecord.
             let image = copies.source_image().filter(|image| image.topics().by_name(name).is_none());
-            let configs = image.map(|image| read_configs(image.records(), topic_configs(image, name)));
+            let configs = image.map(|image| read_configs(image.records(), image.configs().for_topic(&name.into())));
             let topic = TopicDefinition {
                 name: name.to_owned(),
                 id,

@@ -5,6 +5,7 @@
 use super::record_map::KeyValuesByOwner;
 use crate::image::Image;
 use crate::image::change::Change;
+use crate::kafka::codes::ConfigResourceType;
 use crate::record::{ConfigRecord, MetadataRecord};
 use crate::source::RecordRef;
 use std::borrow::Cow;
@@ -26,6 +27,10 @@ pub(crate) type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
 pub(crate) type Configs = KeyValuesByOwner<ConfigResource, RecordRef>;
 
 impl Configs {
+    pub(crate) fn for_topic(&self, name: &Arc<str>) -> Option<&ResourceConfigs> {
+        self.get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() }).map(Arc::as_ref)
+    }
+
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value.
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
         let resource = ConfigResource { kind: record.resource_type, name: record.resource_name.to_str().into() };
@@ -41,7 +46,7 @@ impl Configs {
     // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so only for
     // configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
     pub(crate) fn remove_topic(&mut self, name: &Arc<str>) -> Option<Arc<ResourceConfigs>> {
-        self.0.remove(&ConfigResource { kind: 2, name: name.clone() })
+        self.0.remove(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() })
     }
 }
 

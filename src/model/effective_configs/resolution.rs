@@ -168,8 +168,7 @@ impl<'a> EffectiveConfigs<'a> {
 
 /// The value that a topic itself sets for a key.
 pub(crate) fn topic_config_override<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<Cow<'a, str>> {
-    let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
-    image.config_value(*image.configs().get(&resource)?.get(key)?)
+    image.config_value(*image.configs().for_topic(topic.name())?.get(key)?)
 }
 
 /// The factor that converts the unit of the broker key to that of the topic key.

@@ -1,8 +1,8 @@
 //! Fields of topics and partitions.
 
 use super::{Field, FieldType as T};
-use crate::image::{BrokerList, ConfigResource, Partition, Topic};
-use crate::kafka::codes::{ConfigResourceType, MirrorState};
+use crate::image::{BrokerList, Partition, Topic};
+use crate::kafka::codes::MirrorState;
 use crate::model::effective_configs::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
@@ -38,8 +38,7 @@ pub(super) static TOPIC: &[Field] = &[
         .default_column()
         .derive(|o, to| write_partition_count(o, to, Partition::is_reassigning)),
     Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(|o, d, to| {
-        let resource = o.topic().map(|t| ConfigResource { kind: ConfigResourceType::TOPIC.0, name: t.name().clone() });
-        to.put(resource.map(|resource| d.state().image().configs().get(&resource).map_or(0, |configs| configs.len())));
+        to.put(o.topic().map(|t| d.state().image().configs().for_topic(t.name()).map_or(0, |configs| configs.len())));
     }),
     Field::flag("nameTaken", "another topic has its name, and this one is only found by id").derive_from_state(
         |o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic))),

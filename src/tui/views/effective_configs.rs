@@ -12,7 +12,6 @@ use super::broker_configs::{ConfigLayerRenderer, setting_node};
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_with_noun;
-use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
@@ -132,8 +131,7 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
 }
 
 fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
-    let own =
-        ctx.state.image().configs().get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() });
+    let own = ctx.state.image().configs().for_topic(topic);
     let mut keys: BTreeSet<&str> = own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
     let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());
     keys.extend(known.map(|config| config.name));
