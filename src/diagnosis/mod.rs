@@ -20,7 +20,6 @@ pub use causes::cause::{Cause, Scope};
 pub(crate) use causes::filter::{CauseFilter, to_baseline};
 pub use situation::Situation;
 
-use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Problems, Severity};
 use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snapshots_size};
@@ -31,7 +30,6 @@ use crate::predict::{QuorumElection, StartupPrediction};
 use causes::{cause, links, severity_ranking};
 use node_files::metadata_files;
 use rule_runner::{Audit, AuditOptions};
-use serde::Serialize;
 use std::cmp::Reverse;
 
 /// What a diagnosis takes besides the evidence.
@@ -194,14 +192,4 @@ impl Diagnosis {
     pub fn offline_partition_count(&self) -> u64 {
         self.audited_state.image().topics().partition_counts().offline as u64
     }
-}
-
-/// A record, and when it was written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct PointInTime {
-    /// The offset of the record.
-    pub offset: Offset,
-    /// The timestamp of its batch.
-    pub time: Timestamp,
 }

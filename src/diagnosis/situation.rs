@@ -1,10 +1,10 @@
 //! What state a cluster was in when its log ended.
 
-use super::PointInTime;
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::base::text::{Utc, counted};
 use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
+use crate::history::PointInTime;
 use crate::history::shutdown::{NodeExit, StopKind};
 use crate::log::{FileKind, Log, METADATA_DIR, SINGLE_FILES_SUFFIX, file_name};
 use serde::Serialize;
@@ -101,13 +101,11 @@ impl Situation {
         }
         let last = last_record_point(log).filter(|end| end.offset > last.offset).unwrap_or(last);
         if let Some((shutdown, _)) = &audit.shutdown_and_prior_state {
-            let since = PointInTime { offset: shutdown.last_event_offset, time: shutdown.last_event_time };
+            let since = shutdown.last_event;
             let controllers_until = shutdown.controllers_kept_running().then_some(last);
             return match shutdown.controller_restart {
                 _ if shutdown.has_reregistered_broker() => Self::Starting { since },
-                Some((offset, time)) if controllers_until.is_none() => {
-                    Self::Starting { since: PointInTime { offset, time } }
-                }
+                Some(restart) if controllers_until.is_none() => Self::Starting { since: restart },
                 _ => Self::Stopped { since, how: shutdown.stop_kind(log), controllers_until },
             };
         }

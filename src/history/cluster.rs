@@ -1,6 +1,6 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
-use super::{ClusterEvent, Elapsed, HistoryBounds, LogPoint};
+use super::{ClusterEvent, Elapsed, HistoryBounds, PointInTime};
 use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
@@ -15,9 +15,9 @@ pub struct ClusterHistory {
     /// Ordered by their start.
     pub intervals: Vec<Interval>,
     /// How many partitions are offline from each point on.
-    pub offline_counts: Vec<(LogPoint, u64)>,
+    pub offline_counts: Vec<(PointInTime, u64)>,
     /// The first and the last record that was replayed. `None` for a snapshot without a log.
-    pub replayed_range: Option<(LogPoint, LogPoint)>,
+    pub replayed_range: Option<(PointInTime, PointInTime)>,
 }
 
 /// What to include in a [`ClusterHistory`].
@@ -36,9 +36,9 @@ pub struct HistoryOptions {
 pub struct Interval {
     pub kind: IntervalKind,
     /// The first record of the event that caused it.
-    pub start: LogPoint,
+    pub start: PointInTime,
     /// The first record of the event that ended it, or the last record of the log.
-    pub end: LogPoint,
+    pub end: PointInTime,
     /// Whether it was already the case where the log begins.
     pub began_before_log: bool,
     /// Whether it is still the case where the log ends.

@@ -18,8 +18,8 @@ pub(crate) use cluster::{BrokerPhase, Interval};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::event::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, LogPoint, PartitionEffects, ReleaseChange,
-    TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects, PointInTime,
+    ReleaseChange, TopicChange,
 };
 pub(crate) use last_healthy::ProblemOnset;
 pub use last_healthy::find_last_healthy;
@@ -51,7 +51,7 @@ impl HistoryBounds {
     }
 
     /// Whether anything between two points is within the bounds.
-    pub(crate) fn overlaps(self, start: LogPoint, end: LogPoint) -> bool {
+    pub(crate) fn overlaps(self, start: PointInTime, end: PointInTime) -> bool {
         Self { from: None, ..self }.contains(start.offset, Some(start.time))
             && Self { to: None, ..self }.contains(end.offset, Some(end.time))
     }

@@ -5,8 +5,9 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_server_properties;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::diagnosis::{PointInTime, rule_runner};
+use crate::diagnosis::rule_runner;
 use crate::evidence::CopyIdentity;
+use crate::history::PointInTime;
 use crate::model::Id;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
@@ -164,10 +165,7 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
             console.show(&page)?;
         }
         RowFormat::Json => {
-            let shutdown = audit
-                .shutdown_and_prior_state
-                .as_ref()
-                .map(|(end, _)| PointInTime { offset: end.last_event_offset, time: end.last_event_time });
+            let shutdown = audit.shutdown_and_prior_state.as_ref().map(|(end, _)| end.last_event);
             let answers = outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();
             json::print(&Document { copy: CopyIdentity::new(state, &args.path), shutdown, answers }, console.out)?;
         }

@@ -174,7 +174,7 @@ fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn P
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
     let (audited_state, last_time) = match &shutdown {
-        Some((shutdown, before)) => (before, shutdown.last_event_time),
+        Some((shutdown, before)) => (before, shutdown.last_event.time),
         None => (&state, state.image().provenance().time),
     };
     let (rule_problems, baselined_count) =

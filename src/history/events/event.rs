@@ -8,16 +8,19 @@ use crate::model::{Id, ObjectKey, Value};
 use ClusterEventKind as K;
 use std::sync::Arc;
 
-/// A record's position in the log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct LogPoint {
+/// A record, and when it was written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct PointInTime {
+    /// The offset of the record.
     pub offset: Offset,
-    /// The clock of the leader that wrote it. A new leader's clock may be behind, so only offsets are ordered.
+    /// The timestamp of its batch.
     pub time: Timestamp,
 }
 
-impl LogPoint {
-    /// Milliseconds from `earlier` to this point, never negative.
+impl PointInTime {
+    /// Milliseconds from `earlier` to this point, never negative. A new leader's clock may be behind, so only offsets
+    /// are ordered.
     pub(crate) fn millis_since(self, earlier: Self) -> i64 {
         self.time.millis_since(earlier.time).max(0)
     }
@@ -36,9 +39,9 @@ pub struct Elapsed {
 pub struct ClusterEvent {
     pub(crate) kind: ClusterEventKind,
     /// Its first record. The state before the event is at the preceding offset.
-    pub start: LogPoint,
+    pub start: PointInTime,
     /// Its last record.
-    pub end: LogPoint,
+    pub end: PointInTime,
     pub effects: PartitionEffects,
     /// How long the broker stayed down, the leader led, or the restart took. `None` for events without a duration.
     pub duration: Option<Elapsed>,
@@ -212,7 +215,7 @@ impl PartitionEffects {
 }
 
 impl ClusterEvent {
-    pub(crate) fn new(kind: ClusterEventKind, point: LogPoint) -> Self {
+    pub(crate) fn new(kind: ClusterEventKind, point: PointInTime) -> Self {
         Self {
             kind,
             start: point,
@@ -233,7 +236,7 @@ impl ClusterEvent {
     }
 
     /// Extends the event to these records.
-    pub(crate) fn extend_to(&mut self, first: LogPoint, last: LogPoint) {
+    pub(crate) fn extend_to(&mut self, first: PointInTime, last: PointInTime) {
         (self.start, self.end) = (self.start.min(first), self.end.max(last));
     }
 

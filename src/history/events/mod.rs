@@ -10,7 +10,7 @@ use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::diff::{Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff};
-use crate::history::events::event::{ClusterEvent, ClusterEventKind, Elapsed, LogPoint, ObjectUpdate, TopicChange};
+use crate::history::events::event::{ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange};
 use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
@@ -56,10 +56,10 @@ pub(crate) struct HistoryRecorder {
     emitted_event_count: usize,
     intervals: Vec<Interval>,
     /// Where the history begins.
-    history_start: LogPoint,
+    history_start: PointInTime,
     /// The last record of the current batch and of the one before. `None` until the log begins.
-    current_batch_end: Option<LogPoint>,
-    previous_batch_end: Option<LogPoint>,
+    current_batch_end: Option<PointInTime>,
+    previous_batch_end: Option<PointInTime>,
     /// Whether the current batch describes the state before the history: a snapshot, or the log that it covers.
     is_loading_initial_state: bool,
     /// Whether the leaders write NoOp records when idle, so that silence means that there is no leader.
@@ -82,7 +82,7 @@ impl HistoryRecorder {
             events: Vec::new(),
             emitted_event_count: 0,
             intervals: Vec::new(),
-            history_start: LogPoint { offset: log.first_applied_offset(), time },
+            history_start: PointInTime { offset: log.first_applied_offset(), time },
             current_batch_end: None,
             previous_batch_end: None,
             is_loading_initial_state: true,
@@ -110,7 +110,7 @@ impl HistoryRecorder {
     pub(crate) fn finish(mut self) -> ClusterHistory {
         self.flush_transitions();
         let end = self.current_batch_end.unwrap_or(self.history_start);
-        self.emit_missing_offsets(LogPoint { offset: Offset(i64::MAX), ..end });
+        self.emit_missing_offsets(PointInTime { offset: Offset(i64::MAX), ..end });
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
             interval.end = end;
         }
@@ -161,10 +161,10 @@ impl HistoryRecorder {
     }
 
     /// Where a record is. Everything before the history is at its origin.
-    fn log_point_of(&self, record_ref: RecordRef) -> LogPoint {
+    fn log_point_of(&self, record_ref: RecordRef) -> PointInTime {
         let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);
         origin.map_or(self.history_start, |origin| {
-            LogPoint { offset: origin.offset, time: origin.time }.max(self.history_start)
+            PointInTime { offset: origin.offset, time: origin.time }.max(self.history_start)
         })
     }
 
@@ -175,7 +175,7 @@ impl HistoryRecorder {
     }
 
     /// Where an event begins, or the history if there is none.
-    fn event_start(&self, event: Option<usize>) -> LogPoint {
+    fn event_start(&self, event: Option<usize>) -> PointInTime {
         event.map_or(self.history_start, |index| self.events[index].start)
     }
 
@@ -185,7 +185,7 @@ impl HistoryRecorder {
     }
 
     /// Begins an interval and returns its index.
-    fn open_interval(&mut self, kind: IntervalKind, start: LogPoint) -> usize {
+    fn open_interval(&mut self, kind: IntervalKind, start: PointInTime) -> usize {
         self.intervals.push(Interval {
             kind,
             start,
@@ -196,23 +196,23 @@ impl HistoryRecorder {
         self.intervals.len() - 1
     }
 
-    fn close_interval(&mut self, index: usize, end: LogPoint) {
+    fn close_interval(&mut self, index: usize, end: PointInTime) {
         (self.intervals[index].end, self.intervals[index].is_ongoing) = (end, false);
     }
 
     /// Sets how long the state lasted that an event led to.
-    fn set_duration(&mut self, index: Option<usize>, end: LogPoint, is_ongoing: bool) {
+    fn set_duration(&mut self, index: Option<usize>, end: PointInTime, is_ongoing: bool) {
         if let Some(event) = index.map(|index| &mut self.events[index]) {
             event.duration = Some(Elapsed { ms: end.millis_since(event.start), is_ongoing });
         }
     }
 
     /// Reports the missing offsets that lie before `next`.
-    fn emit_missing_offsets(&mut self, next: LogPoint) {
+    fn emit_missing_offsets(&mut self, next: PointInTime) {
         while let Some(&(first, last)) = self.upcoming_offset_gaps.front().filter(|(first, _)| *first < next.offset) {
             self.upcoming_offset_gaps.pop_front();
-            let start = LogPoint { offset: first, ..self.current_batch_end.unwrap_or(self.history_start) };
-            let end = LogPoint { offset: last, ..next };
+            let start = PointInTime { offset: first, ..self.current_batch_end.unwrap_or(self.history_start) };
+            let end = PointInTime { offset: last, ..next };
             let mut event = ClusterEvent::new(ClusterEventKind::MissingOffsets { first, last }, start);
             event.extend_to(start, end);
             event.duration = Some(Elapsed { ms: end.millis_since(start), is_ongoing: false });
@@ -303,8 +303,8 @@ impl Observer for HistoryRecorder {
             self.open_preexisting_out_of_sync();
             self.is_loading_initial_state = false;
         }
-        let now = LogPoint { offset: header.last_offset(), time: header.max_timestamp };
-        self.emit_missing_offsets(LogPoint { offset: header.base_offset, ..now });
+        let now = PointInTime { offset: header.last_offset(), time: header.max_timestamp };
+        self.emit_missing_offsets(PointInTime { offset: header.base_offset, ..now });
         self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
         self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {

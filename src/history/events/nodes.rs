@@ -4,7 +4,7 @@ use super::HistoryRecorder;
 use crate::base::ids::NodeId;
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
-    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, LogPoint, ReleaseChange,
+    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime, ReleaseChange,
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
@@ -253,7 +253,7 @@ impl HistoryRecorder {
         }
     }
 
-    pub(super) fn finish_nodes(&mut self, end: LogPoint) {
+    pub(super) fn finish_nodes(&mut self, end: PointInTime) {
         let NodeTracker { brokers, leader, .. } = std::mem::take(&mut self.nodes);
         // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once if it leads nothing.
         // Only its own files distinguish that from a crash.

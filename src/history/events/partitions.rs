@@ -8,7 +8,7 @@ use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::history::events::event::MAX_LISTED_NAMES;
-use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, LogPoint, TopicChange};
+use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime, TopicChange};
 use crate::image::{Change, Partition, Topic};
 use crate::model::{Id, Kind, RecordSubject};
 use crate::record::Text;
@@ -27,11 +27,11 @@ pub(super) struct PartitionTracker {
     /// The changes whose cause is not known yet, in log order.
     pending_transitions: Vec<PartitionTransition>,
     /// The batch of the first of them.
-    pending_since: Option<LogPoint>,
+    pending_since: Option<PointInTime>,
     /// The offline partitions, each with its index in `outages`.
     outage_by_partition: HashMap<(Uuid, i32), usize>,
     outages: Vec<Outage>,
-    offline_counts: Vec<(LogPoint, u64)>,
+    offline_counts: Vec<(PointInTime, u64)>,
     /// How many partitions have replicas out of sync.
     out_of_sync_count: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
@@ -92,7 +92,7 @@ impl CandidateCause {
 
 impl PartitionTracker {
     /// Whether transitions have waited for so long that no later record can be their cause.
-    pub(super) fn has_expired_transitions(&self, now: LogPoint) -> bool {
+    pub(super) fn has_expired_transitions(&self, now: PointInTime) -> bool {
         self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
 
@@ -304,7 +304,7 @@ impl HistoryRecorder {
         }
     }
 
-    fn mark_online(&mut self, topic: Uuid, partition: i32, point: LogPoint) {
+    fn mark_online(&mut self, topic: Uuid, partition: i32, point: PointInTime) {
         let Some(index) = self.partitions.outage_by_partition.remove(&(topic, partition)) else { return };
         let outage = &mut self.partitions.outages[index];
         outage.still_offline -= 1;
@@ -314,14 +314,14 @@ impl HistoryRecorder {
         }
     }
 
-    fn set_offline_duration(&mut self, event: Option<usize>, end: LogPoint, is_ongoing: bool) {
+    fn set_offline_duration(&mut self, event: Option<usize>, end: PointInTime, is_ongoing: bool) {
         if let Some(event) = event.map(|index| &mut self.events[index]) {
             let duration = Elapsed { ms: end.millis_since(event.start), is_ongoing };
             event.effects.offline_duration = event.effects.offline_duration.max(Some(duration));
         }
     }
 
-    fn record_offline_count(&mut self, point: LogPoint) {
+    fn record_offline_count(&mut self, point: PointInTime) {
         let (counts, count) = (&mut self.partitions.offline_counts, self.partitions.outage_by_partition.len() as u64);
         counts.pop_if(|(last, _)| *last == point);
         if counts.last().map_or(0, |(_, last)| *last) != count {
@@ -365,7 +365,7 @@ impl HistoryRecorder {
     }
 
     /// Returns the number of offline partitions over time.
-    pub(super) fn finish_offline_counts(&mut self, end: LogPoint) -> Vec<(LogPoint, u64)> {
+    pub(super) fn finish_offline_counts(&mut self, end: PointInTime) -> Vec<(PointInTime, u64)> {
         let PartitionTracker { outages, offline_counts, .. } = std::mem::take(&mut self.partitions);
         for outage in outages.into_iter().filter(|outage| outage.still_offline > 0) {
             self.set_offline_duration(outage.event_index, end, true);

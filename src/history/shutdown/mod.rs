@@ -4,6 +4,7 @@ mod node_exit;
 
 pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
 
+use super::PointInTime;
 use super::log_activity::LogActivity;
 use crate::base::ids::{Offset, Timestamp};
 use crate::image::{DecodedRecord, Image};
@@ -38,10 +39,8 @@ pub struct Shutdown {
     pub first_batch_index: usize,
     /// The base offset of that batch.
     pub start_offset: Offset,
-    /// The offset at which the last broker left, or the first one registered again.
-    pub last_event_offset: Offset,
-    /// When that was written.
-    pub last_event_time: Timestamp,
+    /// When the last broker left, or the first one registered again.
+    pub last_event: PointInTime,
     /// The brokers that left, by id.
     pub stopped_brokers: BTreeMap<i32, BrokerStop>,
     /// Milliseconds that the log continued after the last one had left.
@@ -49,7 +48,7 @@ pub struct Shutdown {
     /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
     pub has_later_partition_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
-    pub controller_restart: Option<(Offset, Timestamp)>,
+    pub controller_restart: Option<PointInTime>,
     /// Like `ms_after_last_departure`, but including the records past the requested moment.
     ms_to_end_ignoring_cutoff: i64,
 }
@@ -137,8 +136,7 @@ impl Shutdown {
             let run = run.get_or_insert_with(|| Self {
                 first_batch_index: entry.batch_index,
                 start_offset: entry.offset,
-                last_event_offset: entry.offset,
-                last_event_time: entry.time,
+                last_event: PointInTime { offset: entry.offset, time: entry.time },
                 stopped_brokers: BTreeMap::new(),
                 ms_after_last_departure: entry.uptime_ms_to_log_end,
                 has_later_partition_elections: partition_election_time
@@ -168,7 +166,7 @@ impl Shutdown {
         let mut run = run?;
         let left = last_controlled.into_iter().chain(last_killed).max_by_key(|entry| entry.offset);
         if let Some(last) = first_registered.or(left) {
-            (run.last_event_offset, run.last_event_time) = (last.offset, last.time);
+            run.last_event = PointInTime { offset: last.offset, time: last.time };
         }
         Some(run)
     }
@@ -286,7 +284,7 @@ struct LogTail {
     /// When a partition got a leader after them.
     partition_election_time: Option<Timestamp>,
     /// The last election after them that ended a pause.
-    controller_restart: Option<(Offset, Timestamp)>,
+    controller_restart: Option<PointInTime>,
 }
 
 fn read_log_tail(log: &Log) -> LogTail {
@@ -304,7 +302,8 @@ fn read_log_tail(log: &Log) -> LogTail {
                 && (has_seen_no_op || later.header.epoch > batch.header.epoch);
             uptime_ms_to_log_end = uptime_ms_to_log_end.saturating_add(if silent { 0 } else { gap });
             if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
-                controller_restart.get_or_insert((later.header.base_offset, later.header.max_timestamp));
+                controller_restart
+                    .get_or_insert(PointInTime { offset: later.header.base_offset, time: later.header.max_timestamp });
             }
         }
         next_batch = Some(batch);

@@ -24,7 +24,7 @@ pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
     let text = if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
         "The cluster is shut down, and these files do not have its earlier state.".to_owned()
     } else {
-        format!("This is based on the state before the shutdown at {}.", Utc(shutdown.last_event_time))
+        format!("This is based on the state before the shutdown at {}.", Utc(shutdown.last_event.time))
     };
     page.line(text, None);
 }

@@ -1,7 +1,7 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind, LogPoint,
+    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
 };
 use crate::image::State;
 use crate::log::BaseSnapshot;
@@ -18,12 +18,12 @@ pub(crate) struct EventHistory {
     pub(crate) rows: Vec<EventRow>,
     pub(crate) intervals: Vec<Interval>,
     /// How many partitions are offline from each point on.
-    pub(crate) offline_counts: Vec<(LogPoint, u64)>,
+    pub(crate) offline_counts: Vec<(PointInTime, u64)>,
     /// The times of all events, unfolded and sorted, in milliseconds.
     pub(crate) event_times_ms: Vec<i64>,
     pub(crate) lane_broker_ids: BTreeSet<i32>,
     /// The first and last record; None for a snapshot without a log.
-    pub(crate) log_range: Option<(LogPoint, LogPoint)>,
+    pub(crate) log_range: Option<(PointInTime, PointInTime)>,
 }
 
 /// An event, or one of its effects. Texts are raw.
@@ -32,8 +32,8 @@ pub(crate) struct EventRow {
     pub(crate) depth: usize,
     /// The index after its last descendant.
     pub(crate) subtree_end: usize,
-    pub(crate) start: LogPoint,
-    pub(crate) end: LogPoint,
+    pub(crate) start: PointInTime,
+    pub(crate) end: PointInTime,
     pub(crate) status: Status,
     /// The text while it is folded, with its effects.
     pub(crate) folded_text: String,

@@ -12,7 +12,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::{DAY_MS, UtcNoSuffix};
-use crate::history::{BrokerPhase, Interval, IntervalKind, LogPoint};
+use crate::history::{BrokerPhase, Interval, IntervalKind, PointInTime};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
@@ -40,7 +40,12 @@ pub(super) struct TimeWindow {
 
 impl TimeWindow {
     /// The range, halved `zoom_level` times and placed around `center_ms`, in a pane `width` wide.
-    pub(super) fn new((first, last): (LogPoint, LogPoint), zoom_level: u32, center_ms: i64, width: usize) -> Self {
+    pub(super) fn new(
+        (first, last): (PointInTime, PointInTime),
+        zoom_level: u32,
+        center_ms: i64,
+        width: usize,
+    ) -> Self {
         let full_length = last.millis_since(first).max(1);
         let length_ms = (full_length >> zoom_level).max(1);
         let latest = first.time.0.saturating_add(full_length - length_ms);
@@ -66,7 +71,7 @@ impl TimeWindow {
     }
 
     /// The columns that a stretch of time touches, so that even the shortest outage gets one.
-    fn column_range(self, start: LogPoint, end: LogPoint) -> Option<RangeInclusive<usize>> {
+    fn column_range(self, start: PointInTime, end: PointInTime) -> Option<RangeInclusive<usize>> {
         let (start, end) = (start.time.0, end.time.0.max(start.time.0));
         let is_visible = end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
         is_visible.then(|| self.column_at(start)..=self.column_at(end))
@@ -328,7 +333,7 @@ mod tests {
 
     #[test]
     fn columns_and_times_round_trip_for_any_range() {
-        let point = |time| LogPoint { offset: Offset(0), time: Timestamp(time) };
+        let point = |time| PointInTime { offset: Offset(0), time: Timestamp(time) };
         for (first, last) in [(0, 1000), (17, 1_000_003), (i64::MIN, i64::MAX), (0, i64::MAX)] {
             for zoom in [0, 3] {
                 let window = TimeWindow::new((point(first), point(last)), zoom, 500, 100);

@@ -173,7 +173,7 @@ fn changes_during_shutdown_are_applied() {
     assert_eq!(alarms(&assess(&audit)), []);
     // The state at the end of the log still includes the shutdown.
     assert_eq!(audit.state.image().topics().partition_counts().offline, 3);
-    assert_eq!(audit.shutdown_and_prior_state.unwrap().0.last_event_time, Timestamp(1_700_000_913_000));
+    assert_eq!(audit.shutdown_and_prior_state.unwrap().0.last_event.time, Timestamp(1_700_000_913_000));
 }
 
 #[test]
