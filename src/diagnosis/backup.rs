@@ -32,9 +32,7 @@ impl BackupStatus {
         let gap = log.find_record_loss_defect().filter(|problem| problem.code != Code::MissingLogEnd);
         let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::LoneSegment | Code::NoBaseSnapshot))
             || log.defects().stored().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
-        let first_lost = gap.and_then(|gap| {
-            gap.lost.as_ref().and_then(|lost| Some(lost.first_and_last_offset?.0)).or(gap.location.offset)
-        });
+        let first_lost = gap.and_then(|gap| gap.lost_offsets().map(|(first, _)| first).or(gap.location.offset));
         let end = first_lost.map(|first| first.plus(-1)).into_iter().fold(image.provenance().offset, Offset::min);
         let needed = [
             (log.is_masked(), "the original files in place of this masked copy"),

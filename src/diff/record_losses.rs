@@ -49,7 +49,7 @@ impl LossEffect {
         let is_ordered = same_history && (other_end.0 >= 0 || other_log.snapshot().is_none());
         let assess = |defect: &Defect| {
             let file = defect.location.file.as_ref();
-            let offsets = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset);
+            let offsets = defect.lost_offsets();
             let first = offsets.map(|(first, _)| first).or(defect.location.offset);
             if log.first_applied_offset() == other_log.first_applied_offset()
                 && other.defects().stored().contains(defect)

@@ -25,7 +25,7 @@ pub(super) fn log_events<'a>(log: &Log, files: &[IgnoredFile], after: Offset) ->
 /// The inclusive ranges of offsets that should be replayed but cannot, in order, each with the code of its defect.
 pub(super) fn missing_offset_ranges(log: &Log) -> impl Iterator<Item = (Offset, Offset, Code)> {
     let lost = log.defects().stored().iter().filter_map(|defect| {
-        let (first, last) = defect.lost.as_ref()?.first_and_last_offset?;
+        let (first, last) = defect.lost_offsets()?;
         (log.is_within_cutoff(first) && last >= log.first_applied_offset()).then_some((first, last, defect.code))
     });
     sorted_by_key(lost, |(first, ..)| *first).into_iter()

@@ -666,7 +666,7 @@ fn is_replica_loss(Cause { problem, .. }: &Cause) -> bool {
 fn last_known_offset((node, startup): (&Arc<Node>, &StartupPrediction)) -> Option<Offset> {
     let defects = node.defects().stored().iter();
     let defects = defects.filter(|defect| defect.code == Code::MissingLogEnd || defect.startup_effect.is_some());
-    let lost = defects.filter_map(|defect| defect.lost.as_ref()?.first_and_last_offset);
+    let lost = defects.filter_map(|defect| defect.lost_offsets());
     let ends = lost.chain(truncated_ranges(&startup.events)).map(|(_, last)| last);
     ends.chain([node.log_end().1.plus(-1)]).max().filter(|offset| *offset >= Offset(0))
 }

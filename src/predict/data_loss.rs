@@ -184,7 +184,7 @@ fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Itera
     let (end, startup) = (node.log_end().1, StartupPrediction::predict(node));
     let truncated = truncated_ranges(&startup.events).map(|(first, last)| (first.max(end), last));
     let unapplied: Vec<_> = truncated.filter(|(first, last)| first <= last && !has_damaged_header).collect();
-    defects.filter_map(|defect| defect.lost.as_ref()?.first_and_last_offset).chain(unapplied)
+    defects.filter_map(|defect| defect.lost_offsets()).chain(unapplied)
 }
 
 /// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`

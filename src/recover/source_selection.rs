@@ -69,7 +69,7 @@ impl SplitBrain<'_> {
 fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let file = defect.location.file.as_deref();
     let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &*snapshot.path);
-    let last = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
+    let last = defect.lost_offsets().map(|(_, last)| last);
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
         && (last.is_none() && defect.code < Code::BadValueFrame
             || last.or(defect.location.offset).is_none_or(|offset| offset >= node.log.first_applied_offset()));

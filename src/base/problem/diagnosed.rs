@@ -1,6 +1,6 @@
 //! A problem as a diagnosis reports it.
 
-use super::{Code, DataLoss, Defect, Severity, StartupEffect};
+use super::{Code, Defect, Severity, StartupEffect};
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use crate::base::text::shell_quote;
@@ -57,11 +57,6 @@ impl Problem {
     /// Sets the expected and the actual value.
     pub(crate) fn expected_found(self, expected: impl ToString, found: impl ToString) -> Self {
         Self { defect: self.defect.expected_found(expected, found), ..self }
-    }
-
-    /// Sets the data that is lost.
-    pub(crate) fn lost(self, lost: DataLoss) -> Self {
-        Self { defect: self.defect.lost(lost), ..self }
     }
 
     /// Sets the other side of the conflict.

@@ -209,6 +209,11 @@ impl Defect {
         Self { lost: Some(lost), ..self }
     }
 
+    /// The first and the last offset that it loses, if they are known.
+    pub(crate) fn lost_offsets(&self) -> Option<(Offset, Offset)> {
+        self.lost.as_ref()?.first_and_last_offset
+    }
+
     pub(crate) fn kafka_behavior(self, behavior: impl Into<String>) -> Self {
         Self { kafka_behavior: Some(behavior.into()), ..self }
     }

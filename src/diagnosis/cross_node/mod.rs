@@ -290,7 +290,8 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
         format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
     let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
     problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from, None));
-    vec![quorum_cause(cluster, &nodes, problem.lost(DataLoss::from_offsets(from..last.plus(1))))]
+    problem.lost = Some(DataLoss::from_offsets(from..last.plus(1)));
+    vec![quorum_cause(cluster, &nodes, problem)]
 }
 
 fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {

@@ -17,7 +17,7 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
     const MOVE_AWAY: &str = "move it away before the node starts";
     match detail {
         DefectSpecialCase::LogDroppedForSnapshot => {
-            let last = defect.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
+            let last = defect.lost_offsets().map(|(_, last)| last);
             let inspect = last.map_or_else(String::new, |last| format!("look at the records with --at {last}; "));
             format!("{inspect}unless the node has just fetched this snapshot from the leader, {MOVE_AWAY}")
         }

@@ -107,9 +107,7 @@ pub(crate) fn apply_startup_effects(
         downgrade_if_refetchable(problem, election, node);
         let is_truncated =
             problem.startup_effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
-        if let Some((from, _)) =
-            problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).filter(|_| is_truncated)
-        {
+        if let Some((from, _)) = problem.lost_offsets().filter(|_| is_truncated) {
             problem.labeled_facts.extend(at_risk_objects_fact(&election.cluster.nodes[node], from, None));
         }
     }
@@ -147,7 +145,7 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
         return;
     }
     let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
-    let last = problem.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last);
+    let last = problem.lost_offsets().map(|(_, last)| last);
     let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].recovered_log_end.1;
         other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)

@@ -43,11 +43,10 @@ pub(super) static PROBLEM: &[Field] = &[
         .read_defect(|p, to| to.put(p.caused_by.as_ref().map(related_location_fields))),
     Field::number("lostRecords", "records", "records lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.record_count))),
-    Field::number("lostFrom", "offset", "first offset lost by it").read_defect(|p, to| {
-        to.put(p.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(first, _)| first))
-    }),
+    Field::number("lostFrom", "offset", "first offset lost by it")
+        .read_defect(|p, to| to.put(p.lost_offsets().map(|(first, _)| first))),
     Field::number("lostTo", "offset", "last offset lost by it")
-        .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.first_and_last_offset).map(|(_, last)| last))),
+        .read_defect(|p, to| to.put(p.lost_offsets().map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
     Field::new("readable", T::Fields, "", "batches that are readable but not applied")
