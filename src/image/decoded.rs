@@ -108,10 +108,6 @@ impl<'a> DecodedRecord<'a> {
         match self {
             Self::Builtin(parsed) => Some(parsed.frame),
             Self::AssumedCompatible(_, _, frame) => Some(*frame),
-            Self::CustomSchema(_, decoded)
-            | Self::CustomSchemaNewType(decoded)
-            | Self::CustomSchemaIncompatible(decoded, _)
-            | Self::CustomSchemaTrailingBytes(decoded) => Some(decoded.frame),
             Self::Undecodable(ParseError::Frame(_)) => None,
             Self::Undecodable(
                 ParseError::UnknownType(frame)
@@ -119,6 +115,7 @@ impl<'a> DecodedRecord<'a> {
                 | ParseError::MalformedBody(frame, _)
                 | ParseError::TrailingBytes(frame, ..),
             ) => Some(*frame),
+            _ => self.dynamic().map(|decoded| decoded.frame),
         }
     }
 

@@ -79,7 +79,7 @@ impl Code {
                 help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS_AT_BATCH, SAVE_COPY)
                     .multi_controller_advice(FETCH_FROM_LEADER)
             }
-            Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch => {
+            Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch | Self::BadControlRecord => {
                 help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::BatchTooLarge => help(
@@ -248,9 +248,6 @@ impl Code {
                 CHECK_MIXED_COPIES,
             )
             .multi_controller_advice(COMPARE_COPIES),
-            Self::BadControlRecord => {
-                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
-            }
             Self::UnknownTopic
             | Self::UnknownPartition
             | Self::UnknownBroker

@@ -109,17 +109,14 @@ impl Reader {
     }
 
     pub(super) fn read_field<'a>(self, field: &'a schema::Field, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
-        let position = cursor.position();
+        if !field.nullable_versions.contains(self.version) {
+            return self.read_item(&field.kind, cursor);
+        }
         // Kafka: a nullable struct is preceded by a byte that is negative for null.
-        if matches!(field.kind, Type::Struct(_)) && field.nullable_versions.contains(self.version) && cursor.i8()? < 0 {
+        if matches!(field.kind, Type::Struct(_)) && cursor.i8()? < 0 {
             return Ok(Value::Null);
         }
-        match self.read_value(&field.kind, cursor)? {
-            Value::Null if !field.nullable_versions.contains(self.version) => {
-                Err(CursorError { position, kind: CursorErrorKind::UnexpectedNull })
-            }
-            read => Ok(read),
-        }
+        self.read_value(&field.kind, cursor)
     }
 
     /// Reads a value and moves past it.
