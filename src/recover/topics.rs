@@ -10,7 +10,6 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::image::{Image, RecordResolver, ResourceConfigs, Topic};
-use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Kind, Object, ids};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
@@ -401,10 +400,8 @@ pub(super) fn max_recorded_leader_epoch(
 fn may_elect_unclean(image: Option<&Image>, nodes: &NodePlanner<'_>) -> bool {
     let is_on = |value: &str| !value.trim().eq_ignore_ascii_case("false");
     let is_on_in_metadata = |image: &Image| {
-        let brokers = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
-        brokers
-            .filter_map(|(_, configs)| image.config_value(*configs.get(UNCLEAN_ELECTION)?))
-            .any(|value| is_on(&value))
+        let records = image.configs().for_brokers().filter_map(|(_, configs)| configs.get(UNCLEAN_ELECTION));
+        records.filter_map(|record| image.config_value(*record)).any(|value| is_on(&value))
     };
     image.is_some_and(is_on_in_metadata)
         || nodes.static_config_values(UNCLEAN_ELECTION).any(is_on)

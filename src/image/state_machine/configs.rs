@@ -27,6 +27,11 @@ pub(crate) type ResourceConfigs = BTreeMap<Arc<str>, RecordRef>;
 pub(crate) type Configs = KeyValuesByOwner<ConfigResource, RecordRef>;
 
 impl Configs {
+    /// The configs of each broker, and the cluster default.
+    pub(crate) fn for_brokers(&self) -> impl Iterator<Item = (&ConfigResource, &Arc<ResourceConfigs>)> {
+        self.iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0)
+    }
+
     pub(crate) fn for_topic(&self, name: &Arc<str>) -> Option<&ResourceConfigs> {
         self.get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() }).map(Arc::as_ref)
     }

@@ -7,7 +7,6 @@ use super::request::Request;
 use crate::base::text::Thousands;
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
-use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::{self, ELR_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::model::availability::MIN_ISR_KEY;
@@ -134,10 +133,7 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
 /// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
 // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
 fn describe_min_isr_changes(image: &Image) -> String {
-    let with_min_isr = image
-        .configs()
-        .iter()
-        .filter(|(resource, keys)| resource.kind == ConfigResourceType::BROKER.0 && keys.contains_key(MIN_ISR_KEY));
+    let with_min_isr = image.configs().for_brokers().filter(|(_, keys)| keys.contains_key(MIN_ISR_KEY));
     let names = with_min_isr.map(|(resource, _)| &*resource.name);
     let (cluster_default, brokers): (Vec<&str>, Vec<&str>) = names.partition(|name| name.is_empty());
     let default = if !cluster_default.is_empty() {

@@ -22,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             records.any(|r| r.end_points.iter().any(|e| e.name.to_str().eq_ignore_ascii_case(name)))
         })
     };
-    for (resource, configs) in image.configs().iter().filter(|(r, _)| r.kind == ConfigResourceType::BROKER.0) {
+    for (resource, configs) in image.configs().for_brokers() {
         // A limit on one broker without a vote only keeps its clients out, which may be intended.
         if resource.name.parse::<i32>().is_ok_and(|id| !image.quorum().voter_ids().iter().any(|voter| voter.0 == id)) {
             continue;

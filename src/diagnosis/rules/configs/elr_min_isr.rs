@@ -19,7 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let mut default = None;
-    for (resource, configs) in image.configs().iter().filter(|(r, _)| r.kind == ConfigResourceType::BROKER.0) {
+    for (resource, configs) in image.configs().for_brokers() {
         let Some(&record) = configs.get(MIN_ISR_KEY) else { continue };
         let value = image.config_value(record).unwrap_or_default();
         let value = context.redact_if_secret(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();

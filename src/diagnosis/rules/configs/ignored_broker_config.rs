@@ -14,8 +14,7 @@ pub(crate) const RULE: Rule = rule!("ignored-broker-config", Severity::Warning, 
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let broker_configs = image.configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
-    for (resource, configs) in broker_configs {
+    for (resource, configs) in image.configs().for_brokers() {
         for (key, &record) in configs.iter() {
             let Some(value) = image.config_value(record) else {
                 continue;

@@ -12,10 +12,7 @@ pub(crate) const RULE: Rule = rule!("orphan-broker-config", Severity::Info, Chec
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let cluster = image.cluster();
-    for (resource, configs) in image.configs().iter() {
-        if resource.kind != ConfigResourceType::BROKER.0 || resource.name.is_empty() {
-            continue;
-        }
+    for (resource, configs) in image.configs().for_brokers().filter(|(resource, _)| !resource.name.is_empty()) {
         // Controllers have dynamic configs, too.
         let id = resource.name.parse::<i32>().ok();
         let registered =

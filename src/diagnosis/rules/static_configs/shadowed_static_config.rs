@@ -13,9 +13,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_reported_configs;
-    let dynamic =
-        context.image().configs().iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0);
-    let keys: BTreeSet<_> = dynamic.flat_map(|(_, configs)| configs.keys()).collect();
+    let keys: BTreeSet<_> = context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();
     let reports: Vec<_> =
         context.registered_brokers().filter_map(|b| Some((b.id, configs.reported_static_configs(b.id)?))).collect();
     let mut per_broker = HashSet::new();
