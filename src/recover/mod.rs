@@ -157,7 +157,8 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::choose_feature_levels(&copies, options, &mut notes)?;
-    let mut nodes = NodePlanner::new(&disks, &copies, features.metadata_version.level, options, &mut notes)?;
+    let mut nodes =
+        NodePlanner::new(&disks, &copies, features.metadata_version.level, &options.lost_nodes, &mut notes)?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
     let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
     let snapshot = content.to_snapshot_bytes(options, &mut notes)?;

@@ -3,7 +3,7 @@
 use super::log_dir_scan::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
 use super::plan_file::{DiskPlan, EPOCH_CHECKPOINT_FILE, OFFSET_CHECKPOINT_FILES, RecoveryPlan};
 use super::source_selection::MetadataCopies;
-use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal};
+use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::text::join_and;
@@ -34,6 +34,7 @@ pub(super) struct NodePlanner<'a> {
     disk_plans: Vec<DiskPlan>,
     cluster_id: String,
     metadata_version: i16,
+    lost_nodes: &'a [i32],
     pub snapshot_id: (Offset, Epoch),
     pub brokers: Vec<i32>,
     pub controllers: Vec<i32>,
@@ -46,7 +47,7 @@ impl<'a> NodePlanner<'a> {
         disks: &'a [Disk<'a>],
         copies: &MetadataCopies<'_>,
         metadata_version: i16,
-        options: &RecoverOptions,
+        lost_nodes: &'a [i32],
         notes: &mut Notes,
     ) -> Result<Self, Refusal> {
         let mut disk_indexes_by_node: BTreeMap<i32, Range<usize>> = BTreeMap::new();
@@ -57,18 +58,19 @@ impl<'a> NodePlanner<'a> {
             disks,
             disk_indexes_by_node,
             metadata_version,
+            lost_nodes,
             snapshot_id: copies.choose_snapshot_id()?,
             cluster_id: choose_cluster_id(disks, copies)?,
             ..Self::default()
         };
-        nodes.assign_roles(copies, options, notes)?;
+        nodes.assign_roles(copies, notes)?;
         for (id, range) in nodes.disk_indexes_by_node.clone() {
             let metadata_disk = nodes.choose_metadata_disk(id, copies.source_image())?;
             for index in range {
                 nodes.plan_disk(index, index == metadata_disk, notes)?;
             }
         }
-        nodes.plan_quorum(copies.source_image(), options, notes)?;
+        nodes.plan_quorum(copies.source_image(), notes)?;
         Ok(nodes)
     }
 
@@ -101,12 +103,7 @@ impl<'a> NodePlanner<'a> {
         index.map_or(Uuid::ZERO, |index| self.directory_ids[index])
     }
 
-    fn assign_roles(
-        &mut self,
-        copies: &MetadataCopies<'_>,
-        options: &RecoverOptions,
-        notes: &mut Notes,
-    ) -> Result<(), Refusal> {
+    fn assign_roles(&mut self, copies: &MetadataCopies<'_>, notes: &mut Notes) -> Result<(), Refusal> {
         let (mut brokers, mut voters) = (BTreeSet::new(), BTreeSet::new());
         for image in copies.images_matching_disks() {
             brokers.extend(image.cluster().brokers().keys());
@@ -115,7 +112,7 @@ impl<'a> NodePlanner<'a> {
         let configured =
             self.disk_indexes_by_node.keys().filter_map(|id| self.server_properties(*id)?.static_voters().ok());
         voters.extend(configured.flatten());
-        let is_missing = |id: &&i32| !self.disk_indexes_by_node.contains_key(id) && !options.lost_nodes.contains(id);
+        let is_missing = |id: &&i32| !self.disk_indexes_by_node.contains_key(id) && !self.lost_nodes.contains(id);
         let missing: Vec<&i32> = brokers.union(&voters).filter(is_missing).collect();
         if !missing.is_empty() {
             let message = format!("the log directories of these nodes are not here: {}", missing.iter().join(", "));
@@ -123,7 +120,7 @@ impl<'a> NodePlanner<'a> {
                         For a node that will never return, use --lost ID";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
-        for id in &options.lost_nodes {
+        for id in self.lost_nodes {
             if self.disk_indexes_by_node.contains_key(id) {
                 let message = format!("node {id} is declared lost, but its log directory is here");
                 return Err(Reason::InvalidOption.refuse(message, "leave out the option or the directory"));
@@ -229,12 +226,7 @@ impl<'a> NodePlanner<'a> {
         Ok(())
     }
 
-    fn plan_quorum(
-        &mut self,
-        image: Option<&Image>,
-        options: &RecoverOptions,
-        notes: &mut Notes,
-    ) -> Result<(), Refusal> {
+    fn plan_quorum(&mut self, image: Option<&Image>, notes: &mut Notes) -> Result<(), Refusal> {
         let files = self.disk_indexes_by_node.keys().filter_map(|id| self.server_properties(*id));
         let lists: Vec<(_, BTreeSet<i32>)> =
             files.map(|file| (file, file.static_voters().into_iter().flatten().collect())).collect();
@@ -252,7 +244,7 @@ impl<'a> NodePlanner<'a> {
             }
             self.controllers.retain(|id| voters.contains(id));
             if self.controllers.len() <= voters.len() / 2 {
-                let message = format!("without {} the static quorum has no majority", join_and(&options.lost_nodes));
+                let message = format!("without {} the static quorum has no majority", join_and(self.lost_nodes));
                 let hint = format!(
                     "give formatted disks for new voters, or shorten {STATIC_VOTERS_KEY} on all nodes and give the files"
                 );
