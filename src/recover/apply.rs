@@ -42,7 +42,7 @@ pub enum Step {
 /// One node's log directories, locked and checked against a plan.
 #[derive(Debug)]
 pub struct NodeRepair<'a> {
-    plan: &'a RecoveryPlan,
+    pub(crate) plan: &'a RecoveryPlan,
     disk_repairs: Vec<DiskRepair<'a>>,
     _locks: Vec<LogDirLock>,
 }

@@ -88,15 +88,10 @@ fn bad_meta_properties_problem(dir: &LogDir) -> Problem {
     }
 }
 
-/// Compares the log directories of node `id` with its registrations and the voters.
-pub(super) fn check_registration(
-    state: &State,
-    id: NodeId,
-    dirs: &[LogDir],
-    inventory: &ReplicaInventory,
-    problems: &mut Problems,
-) {
-    let (image, Some(first)) = (state.image(), dirs.first()) else { return };
+/// Compares the log directories of a node with its registrations and the voters.
+pub(super) fn check_registration(state: &State, node: &Node, inventory: &ReplicaInventory, problems: &mut Problems) {
+    let (image, dirs) = (state.image(), &node.log_dirs);
+    let (Some(id), Some(first)) = (node.id(), dirs.first()) else { return };
     let (brokers, registered) = (image.cluster().brokers(), registered_dirs(image, id.0));
     for dir in dirs.iter().filter(|dir| dir.properties().is_some()) {
         // A node's only disk gets the metadata at the next start, unless it is one of a broker's other disks.

@@ -60,8 +60,8 @@ fn check_node_log_dirs(
 ) -> Problems {
     let (mut problems, image) = (Problems::default(), metadata.map(|metadata| metadata.state.image()));
     identity::check_dir_identities(node, image, &mut problems);
-    if let Some((metadata, id)) = metadata.zip(node.id()) {
-        identity::check_registration(&metadata.state, id, &node.log_dirs, inventory, &mut problems);
+    if let Some(metadata) = metadata {
+        identity::check_registration(&metadata.state, node, inventory, &mut problems);
     }
     node.log_dirs.iter().for_each(|dir| check_dir_entries(node, dir, image, &mut problems));
     match metadata.and_then(|metadata| partitions::check_foreign_metadata(node, inventory, metadata)) {

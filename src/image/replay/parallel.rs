@@ -130,18 +130,13 @@ pub(crate) fn read_sequential<'a>(
 ) {
     for batch in batches.filter_map(|index| log.batch(index)) {
         if batch.in_snapshot() || log.is_within_cutoff(batch.header.base_offset) {
-            read_batch(log, batch, groups_partition_changes, consume);
+            read_batch(batch, groups_partition_changes, consume);
         }
     }
 }
 
 /// Hands every item of one batch to `consume`.
-fn read_batch<'a>(
-    log: &'a Log,
-    batch: Batch<'a>,
-    groups_partition_changes: bool,
-    consume: &mut impl FnMut(ReplayItem<'a>),
-) {
+fn read_batch<'a>(batch: Batch<'a>, groups_partition_changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
     consume(ReplayItem::BatchStart(batch));
     if !batch.may_be_applied() {
         return;
@@ -156,7 +151,7 @@ fn read_batch<'a>(
         }
         match records.next() {
             None => return,
-            Some(Ok(record)) if !batch.in_snapshot() && !log.is_within_cutoff(record.offset) => {}
+            Some(Ok(record)) if !batch.in_snapshot() && !batch.log.is_within_cutoff(record.offset) => {}
             Some(Ok(record)) => consume(ReplayItem::Record(record)),
             // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_truncated() => {}

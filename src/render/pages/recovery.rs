@@ -102,12 +102,8 @@ pub(crate) fn recovery_page(
     page
 }
 
-pub(crate) fn apply_preview_page(
-    plan: &RecoveryPlan,
-    node: i32,
-    repair: &crate::recover::apply::NodeRepair<'_>,
-    is_undo: bool,
-) -> Page {
+pub(crate) fn apply_preview_page(repair: &crate::recover::apply::NodeRepair<'_>, node: i32, is_undo: bool) -> Page {
+    let plan = repair.plan;
     let mut page = Page::default();
     if is_undo {
         page.line(format!("This takes back plan {} on node {node}.", plan.id()), Tone::Heading);

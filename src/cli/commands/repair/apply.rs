@@ -51,7 +51,7 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
     drop(progress);
     let steps = if args.undo { repair.undo_steps() } else { repair.remaining_steps() };
     if !steps.is_empty() {
-        console.show(&apply_preview_page(&plan, args.node, &repair, args.undo))?;
+        console.show(&apply_preview_page(&repair, args.node, args.undo))?;
         console.out.flush()?;
         if !args.yes {
             if global.quiet || !std::io::stdin().is_terminal() {
