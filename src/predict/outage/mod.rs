@@ -259,7 +259,7 @@ impl<'a> Outage<'a> {
         ElectionOutcome { leader: clean.or(unclean), is_unclean: unclean.is_some(), isr, candidates }
     }
 
-    /// How many of the failed complete replicas that failed together are electable when they return. Brokers are fenced
+    /// How many of the complete replicas that failed together are electable when they return. Brokers are fenced
     /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
     pub(crate) fn count_electable_on_return(
         &self,

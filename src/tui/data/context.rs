@@ -161,7 +161,7 @@ impl Context {
         mark.map_or(Status::Plain, Status::from)
     }
 
-    /// The position of the open copy in [`Inputs::copies`].
+    /// The position of the open copy in [`Inputs::copies_if_several`].
     pub(crate) fn current_copy_index(&self) -> Option<usize> {
         let path = self.state.image().log().path();
         self.input.copies_if_several.iter().position(|copy| copy.path == path)
