@@ -97,6 +97,7 @@ fn run(program: &mut clap::Command, args: Vec<OsString>, console: &mut Console<'
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
     cli.global.exits_after_command = exits_after_command;
+    cli.global.properties_paths = given_paths(&matches, "server_properties").map(Path::to_owned).collect();
     console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
     let resolved =
@@ -141,10 +142,14 @@ impl Cli {
 
 /// The first input path.
 fn first_path(matches: &ArgMatches) -> &Path {
-    let command = matches.subcommand().map_or(matches, |(_, command)| command);
     // With `shell --snapshot`, what clap takes for PATH is the command.
-    let first = |id| command.try_get_raw(id).ok()??.next();
-    ["snapshot", "path", "paths"].into_iter().find_map(first).map_or(Path::new("."), Path::new)
+    ["snapshot", "path", "paths"].into_iter().find_map(|id| given_paths(matches, id).next()).unwrap_or(Path::new("."))
+}
+
+/// The values of the argument `id`, if the command has it.
+fn given_paths<'a>(matches: &'a ArgMatches, id: &str) -> impl Iterator<Item = &'a Path> + use<'a> {
+    let command = matches.subcommand().map_or(matches, |(_, command)| command);
+    command.try_get_raw(id).ok().flatten().into_iter().flatten().map(Path::new)
 }
 
 /// Handles `--help`, `--version` and usage errors.
@@ -210,9 +215,10 @@ fn print_usage_hint(tokens: &[String], console: &mut Console<'_>) {
     }
 }
 
-/// Whether a command shows one moment and takes --at.
-fn accepts_at_flag(name: &str) -> bool {
-    command().find_subcommand(name).is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "at"))
+/// Whether a command has the argument `id`. Any other name is a path for the browser.
+fn accepts_flag(name: &str, id: &str) -> bool {
+    let program = command();
+    program.find_subcommand(name).unwrap_or(&program).get_arguments().any(|arg| arg.get_id() == id)
 }
 
 /// The commands for the `shell` prompt, where PATH is implicit.

@@ -2,6 +2,7 @@
 
 use crate::base::error::Result;
 use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
+use crate::cli::accepts_flag;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
 use crate::log::{LogOptions, Moment, TrustMode, file_name};
@@ -72,6 +73,10 @@ pub(crate) struct GlobalArgs {
     /// The resolved `--at`; None for the end of the log.
     #[arg(skip)]
     pub(crate) at: Option<Moment>,
+
+    /// The command's `--server-properties`.
+    #[arg(skip)]
+    pub(crate) properties_paths: Vec<PathBuf>,
 
     /// Whether the process ends after this command. At a prompt it does not.
     #[arg(skip)]
@@ -193,7 +198,7 @@ impl GlobalArgs {
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
     pub(crate) fn file_reading_flags(&self) -> Vec<String> {
-        Self { at: None, reveal: false, ..self.clone() }.inherited_flags(&[])
+        Self { at: None, reveal: false, properties_paths: Vec::new(), ..self.clone() }.inherited_flags(&[])
     }
 
     /// A ready-to-paste command about the same state.
@@ -223,12 +228,15 @@ impl GlobalArgs {
             }
         };
         let command = tokens.first().map_or("", String::as_str);
-        if let Some(at) = self.at.filter(|_| crate::cli::accepts_at_flag(command)) {
+        if let Some(at) = self.at.filter(|_| accepts_flag(command, "at")) {
             let at = match at {
                 Moment::Offset(offset) => offset.to_string(),
                 Moment::Time(time) => Rfc3339(time).to_string(),
             };
             add("--at", Some(at));
+        }
+        for path in self.properties_paths.iter().filter(|_| accepts_flag(command, "server_properties")) {
+            add("--server-properties", Some(path.to_string_lossy().into_owned()));
         }
         if self.untrusted && !has_flag("--as-kafka") {
             add("--untrusted", None);

@@ -106,9 +106,8 @@ impl<'a> NativeShell<'a> {
         }
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
-        let parsed = matches.and_then(|matches| Cli::from_arg_matches(&matches));
-        let line = match parsed {
-            Ok(line) => line,
+        let (line, matches) = match matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
+            Ok(parsed) => parsed,
             Err(error) if error.kind() == ErrorKind::DisplayHelp => {
                 let is_long = tokens.iter().any(|token| token == "--help");
                 let page = cli::commands::help::command_help(&self.command, name, is_long).unwrap_or_default();
@@ -127,7 +126,8 @@ impl<'a> NativeShell<'a> {
         let mut global = self.global.with_flags_from(&line.global);
         let at = line.command.as_ref().and_then(Command::at);
         let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
-        global.at = at.or(self.global.at).filter(|_| cli::accepts_at_flag(name));
+        global.at = at.or(self.global.at).filter(|_| cli::accepts_flag(name, "at"));
+        global.properties_paths = cli::given_paths(&matches, "server_properties").map(Into::into).collect();
         let failed = match line.command {
             Some(Command::Tree(command)) => {
                 let reread =
