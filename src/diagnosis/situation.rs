@@ -117,6 +117,12 @@ impl Situation {
         Self::Running { last, brokers_up, stopped_cleanly, has_later_records: log.has_records_past_cutoff() }
     }
 
+    /// Whether there is more than what formatting wrote.
+    pub(crate) fn has_cluster_state(&self) -> bool {
+        use Situation::{AwaitingLeader, BootstrapFileOnly, LogMissing, NeverStarted, NoLeader};
+        !matches!(self, LogMissing | NeverStarted | BootstrapFileOnly | AwaitingLeader | NoLeader { last: None })
+    }
+
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
     pub(crate) fn problems_heading(&self, problems: usize) -> String {
         let count = counted(problems, "problem", "problems");

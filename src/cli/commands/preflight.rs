@@ -24,7 +24,7 @@ use std::path::PathBuf;
 ///
 /// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If patched Kafka, which
 /// ignores decommissioned controllers, would answer differently, both answers are shown. Static configs are checked
-/// against the target release. If `audit` finds an error, a warning comes before the answer.
+/// against the target release. If `audit PATH` finds an error, a warning comes before the answer.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -124,7 +124,7 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
     };
     let files = read_all_server_properties(&args.server_properties)?;
     let state = global.read_state(&args.path)?;
-    super::check::warn_of_audit_errors(&args.path, global)?;
+    super::check::audit_before_prediction(&args.path, |diagnosis| !diagnosis.situation.has_cluster_state(), global)?;
     let static_voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,

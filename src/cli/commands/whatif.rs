@@ -1,11 +1,12 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
+use crate::base::problem::Code;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_server_properties;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::diagnosis::rule_runner;
+use crate::diagnosis::{Diagnosis, Situation, rule_runner};
 use crate::evidence::CopyIdentity;
 use crate::history::PointInTime;
 use crate::model::Id;
@@ -25,8 +26,8 @@ use std::path::PathBuf;
 /// so list a rack's controllers too. For the loss of a metadata.log.dir, give the whole node.
 ///
 /// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions would lose records
-/// or their last leader, too few replicas would be in sync, or the quorum would lose its majority. If `audit` finds an
-/// error, a warning comes before the answer.
+/// or their last leader, too few replicas would be in sync, or the quorum would lose its majority. If `audit PATH` finds an
+/// error, a warning comes before the answer. Without an active controller or a complete state, it exits with 2.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -140,11 +141,18 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
     serializer.collect_seq(rows(outage))
 }
 
+/// The simulation needs all partitions, and an active controller that elects their leaders.
+fn prevents_answer(diagnosis: &Diagnosis) -> bool {
+    let lacks_votes = diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::TooFewVoters);
+    let has_no_leader = lacks_votes || matches!(diagnosis.situation, Situation::NoLeader { .. });
+    has_no_leader || diagnosis.has_code(Code::LoneSegment) || !diagnosis.situation.has_cluster_state()
+}
+
 pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
     let audit = rule_runner::audit_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
-    super::check::warn_of_audit_errors(&args.path, global)?;
+    super::check::audit_before_prediction(&args.path, prevents_answer, global)?;
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {

@@ -277,3 +277,40 @@ fn predictions_warn_of_an_error_that_audit_finds() {
         }
     }
 }
+
+#[test]
+fn predictions_need_a_state_and_whatif_also_a_controller() {
+    const SEGMENT: &str = "brokers/healthy-restarts/kafka-3.5.2/k3/__cluster_metadata-0/00000000000000000200.log";
+    for (name, whatif_refuses, preflight_refuses) in [
+        ("quorum/one-voter-left-of-three/controller-4", true, true),
+        ("copies/all-lack-the-same-end/all-emptied", true, true),
+        ("quorum/one-voter-left-of-three", true, false),
+        ("elections/majority-stopped/left-running", true, false),
+        ("elections/scram-between-controllers/all-were-off-at-once", true, false),
+        (SEGMENT, true, false),
+        // One copy says nothing about the other voters.
+        ("quorum/one-voter-left-of-three/controller-1", false, false),
+        ("brokers/healthy-restarts/kafka-3.5.2/k3", false, false),
+    ] {
+        let path = case(name);
+        let refuses = |args: &[&str]| {
+            let ran = kraftlens(args);
+            ran.status == 2 && ran.out.is_empty()
+        };
+        let actual = (refuses(&["whatif", arg(&path)]), refuses(&["preflight", arg(&path), "4.4"]));
+        assert_eq!(actual, (whatif_refuses, preflight_refuses), "{name}");
+    }
+}
+
+/// The file is that of broker 4, and the directory that of broker 5: for `whatif` that is no mistake.
+#[test]
+fn suggested_commands_keep_the_server_properties() {
+    let drill = Drill::healthy();
+    let (dir, file) = (drill.path("broker-5/data"), drill.path("broker-4/server.properties"));
+    let flag = format!("--server-properties {}", arg(&file));
+    for (command, count) in [("whatif", 1), ("info", 2)] {
+        let ran = kraftlens([command, arg(&dir), "--server-properties", arg(&file)]);
+        assert_eq!(ran.out.lines().last().unwrap().matches(&flag).count(), count, "{}", ran.out);
+        assert_eq!(ran.out.contains("kraftlens audit"), command == "info", "{}", ran.out);
+    }
+}

@@ -9,12 +9,13 @@ pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
 use crate::base::problem::Severity;
+use crate::base::text::Escaped;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Scope, diagnose};
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::image::State;
 use crate::log::ServerProperties;
@@ -118,13 +119,23 @@ pub(crate) fn assess_paths(
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
 }
 
-/// Warns if `audit` finds an error. A prediction from the metadata alone takes for granted that the nodes can restart.
-pub(crate) fn warn_of_audit_errors(path: &Path, global: &GlobalArgs) -> Result<(), Failure> {
-    for assessment in assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), global)?.clusters {
-        if assessment.diagnosis.worst_severity() == Some(Severity::Error) {
-            let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
-            global.warnings.push_unique(format!("`{audit}` finds an error: {}", assessment.headline()));
-        }
+/// Checks what a prediction takes for granted. Fails if `prevents_answer`, and warns if `audit` finds another error.
+pub(crate) fn audit_before_prediction(
+    path: &Path,
+    prevents_answer: impl Fn(&Diagnosis) -> bool,
+    global: &GlobalArgs,
+) -> Result<(), Failure> {
+    // A prediction takes the server.properties of any node, which `audit` would take for that of PATH.
+    let mut global = global.clone();
+    global.properties_paths.clear();
+    let all = assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), &global)?.clusters;
+    let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
+    if let Some(first) = all.first().filter(|_| all.iter().all(|each| prevents_answer(&each.diagnosis))) {
+        let message = format!("no prediction is possible. {}", Escaped(&first.headline()));
+        return Err(Failure::Other { message, hint: Some(format!("see `{audit}`")) });
+    }
+    for assessment in all.iter().filter(|each| each.diagnosis.worst_severity() == Some(Severity::Error)) {
+        global.warnings.push_unique(format!("`{audit}` finds an error: {}", assessment.headline()));
     }
     Ok(())
 }
