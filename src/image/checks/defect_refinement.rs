@@ -92,8 +92,8 @@ fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
 fn mark_unreachable(defects: &mut Defects, log: &Log) {
     if let Some(stop) = snapshot_stop_location(defects, log) {
         defects.update_each(|defect| {
-            let here = read_position(log, &defect.location);
-            if here.is_some_and(|here| !is_in_snapshot(log, here)) && defect.loads_if_record_skipped.is_some() {
+            let position = read_position(log, &defect.location);
+            if position.is_some_and(|at| !is_in_snapshot(log, at)) && defect.loads_if_record_skipped.is_some() {
                 defect.kafka_behavior =
                     Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
                 defect.loads_if_record_skipped = None;
@@ -106,14 +106,14 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     let next = log.segments().iter().find(|segment| Some(&segment.path) > cut.location.file.as_ref());
     let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(&segment.path))));
     defects.update_each(|defect| {
-        let Some(here) = read_position(log, &defect.location) else {
+        let Some(position) = read_position(log, &defect.location) else {
             return;
         };
-        let behind = match from {
-            Some(from) => here > from,
-            None => next.is_some_and(|next| here >= next),
+        let is_after_truncation = match from {
+            Some(from) => position > from,
+            None => next.is_some_and(|next| position >= next),
         };
-        if behind && !is_in_snapshot(log, here) {
+        if is_after_truncation && !is_in_snapshot(log, position) {
             defect.kafka_behavior = Some(format!(
                 "never reaches it: it truncates the log earlier, at {}",
                 with_file_name_only(&cut.location)
@@ -260,26 +260,26 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
         if left == 0 || !lacks_prerequisite(defect) {
             return;
         }
-        let Some(here) = read_position(log, &defect.location) else { return };
+        let Some(position) = read_position(log, &defect.location) else { return };
         left -= 1;
         let exact = record_at(log, &defect.location)
             .and_then(|record| required_object(defect.code, &record))
             .and_then(|key| objects_in_skipped_batches.get(&key))
-            .filter(|found| found.0 < here);
-        let because = match exact {
+            .filter(|found| found.0 < position);
+        let cause = match exact {
             Some((_, location, type_name)) => {
                 Some((location.clone(), format!("the {type_name} that it needs is in a batch that is ignored")))
             }
             None => {
-                let before = skipped.partition_point(|range| range.position < here);
+                let before = skipped.partition_point(|range| range.position < position);
                 let may_explain = |range: &&SkippedRange| {
                     range.sole_record_api_key.is_none_or(|key| prerequisite_api_keys(defect.code).contains(&key))
                 };
                 skipped[..before].iter().rfind(may_explain).map(|range| (range.location.clone(), range.message.clone()))
             }
         };
-        if because.is_some() {
-            defect.caused_by = because;
+        if cause.is_some() {
+            defect.caused_by = cause;
             defect.severity = defect.severity.min(Severity::Warning);
         }
     });

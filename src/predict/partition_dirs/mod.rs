@@ -191,15 +191,15 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     let Some(assigned) = assigned_directory(&view, node) else {
         return stray(DirClass::NotAReplica, None);
     };
-    let here = directory == Some(assigned);
+    let is_assigned_here = directory == Some(assigned);
     if is_future {
-        let action = if here { DirStartupAction::Promotes } else { DirStartupAction::ContinuesCopying };
+        let action = if is_assigned_here { DirStartupAction::Promotes } else { DirStartupAction::ContinuesCopying };
         return classification(DirClass::Future, action);
     }
     if **topic.name() != *partition_dir.topic() {
         return classification(DirClass::Misnamed, DirStartupAction::Opens);
     }
-    if here || assigned.is_reserved() || directory.is_none() {
+    if is_assigned_here || assigned.is_reserved() || directory.is_none() {
         return classification(DirClass::Expected, DirStartupAction::Opens);
     }
     DirClassification {
@@ -333,7 +333,7 @@ impl ReplicaInventory {
                 _ => {}
             }
         }
-        let here: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.directory_id()).collect();
+        let found_dirs: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.directory_id()).collect();
         let registered_dirs = registered_dirs(image, node);
         let restart = BrokerRestart::new(image, node, dirs);
         let is_replica = |own: &&Partition| image.records().is_broker_in_list(own, BrokerList::Replicas, node);
@@ -352,7 +352,10 @@ impl ReplicaInventory {
                 if recovery == ReplicaRecovery::Lost && view.replicas.len() > 1 && !futures.contains(&key) {
                     self.lost_last_replicas.push(key);
                 }
-                if !incomplete.contains(&key) && !here.contains(&directory) && registered_dirs.contains(&directory) {
+                if !incomplete.contains(&key)
+                    && !found_dirs.contains(&directory)
+                    && registered_dirs.contains(&directory)
+                {
                     let absent_dir = self.replicas_by_absent_log_dir.entry(directory).or_default();
                     absent_dir.count += 1;
                     if absent_dir.first_lost_partitions.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
