@@ -423,7 +423,9 @@ pub fn record(value: &[u8]) {
                 (by_schema.as_ref().expect("a template writes only valid records").data, String::new());
             json::JsonWriter { is_lossless: true, redact: None }.write_fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tag_mask()));
-            assert_eq!(Some(planned), as_kafka.ok().map(|record| json::struct_json(&record.data)));
+            // Kafka must refuse the frame version of a masked record, which is `m`.
+            let expected = (value[0] & 0x7f != b'm').then_some(planned);
+            assert_eq!(expected, as_kafka.ok().map(|record| json::struct_json(&record.data)));
         }
     }
     if let Ok(decoded) = by_schema {
