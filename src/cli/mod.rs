@@ -255,6 +255,7 @@ mod tests {
         for (args_text, tokens, flags) in [
             ("", "info", ""),
             ("--at 7 --no-mmap", "list topics", "--at 7"),
+            ("--at 7", "some/path", "--at 7"),
             // These have their own moments, or none.
             ("--at 7", "diff --from 3", ""),
             ("--at 7", "verify", ""),

@@ -14,7 +14,7 @@ impl Diagnosis {
                 _ if self.has_code(Code::ZookeeperDirectory) => {
                     "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
                 }
-                Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => situation,
+                _ if !self.situation.has_cluster_state() => situation,
                 _ => {
                     format!(
                         "{situation} {}",

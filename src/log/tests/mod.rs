@@ -24,6 +24,7 @@ pub(super) const FOOTER_BATCH: [u8; 75] = [
     0, // no headers
 ];
 
+use super::batch::entry::BatchEntry;
 use super::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name, update_crc};
 use super::{BatchHeader, Codec, FileKind, Log, LogOptions, RecordErrorKind};
 use crate::base::error::ErrorKind;
@@ -37,8 +38,10 @@ mod directories;
 const TIME: Timestamp = Timestamp(1_767_225_600_000);
 
 fn frame_defects(log: &Log) -> Defects {
+    // Opening the log must have reported these batches.
+    let reported = BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED | BatchEntry::TRUNCATED;
     let mut defects = Defects::default();
-    for batch in log.batches() {
+    for batch in log.batches().filter(|batch| !batch.entry.has_flag(reported)) {
         batch.check_frames(&mut defects);
         batch.records().filter_map(Result::err).for_each(|error| defects.push(batch.record_error_defect(&error)));
     }

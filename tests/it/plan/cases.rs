@@ -1,6 +1,7 @@
 //! Plans for the whole-cluster cases, which tests/cases/README.md describes.
 
 use crate::assessed::assess_paths;
+use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{arg, kraftlens, only_cluster};
 use crate::recover::Drill;
 use crate::support::faulty_quorum::{assess_dir, follow};
@@ -313,4 +314,14 @@ fn suggested_commands_keep_the_server_properties() {
         assert_eq!(ran.out.lines().last().unwrap().matches(&flag).count(), count, "{}", ran.out);
         assert_eq!(ran.out.contains("kraftlens audit"), command == "info", "{}", ran.out);
     }
+}
+
+#[test]
+fn suggested_command_in_the_shell_keeps_the_server_properties() {
+    let drill = Drill::healthy();
+    let (dir, file) = (drill.path("broker-5/data"), drill.path("broker-5/server.properties"));
+    let flag = format!("--server-properties {}", arg(&file));
+    let ran = run_with_stdin(&["shell", arg(&dir)], format!("whatif {flag}\nwhatif\n").as_bytes());
+    let hints = ran.out.lines().filter(|line| line.contains("kraftlens whatif"));
+    assert_eq!(Vec::from_iter(hints.map(|line| line.contains(&flag))), [true, false], "{}", ran.out);
 }

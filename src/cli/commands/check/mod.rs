@@ -125,7 +125,7 @@ pub(crate) fn audit_before_prediction(
     prevents_answer: impl Fn(&Diagnosis) -> bool,
     global: &GlobalArgs,
 ) -> Result<(), Failure> {
-    // A prediction takes the server.properties of any node, which `audit` would take for that of PATH.
+    // Here --server-properties may be any node's file, but `audit` would check it against the node at PATH.
     let mut global = global.clone();
     global.properties_paths.clear();
     let all = assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), &global)?.clusters;

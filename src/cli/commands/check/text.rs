@@ -86,10 +86,7 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
 /// The first line of a command that found none of the problems that it looks for.
 fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> String {
     let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
-    let is_empty = matches!(
-        assessment.diagnosis.situation,
-        Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly
-    );
+    let is_empty = !assessment.diagnosis.situation.has_cluster_state();
     match report.request.command {
         _ if !report.read_errors.is_empty() => "No problem found in the files that could be read.".to_owned(),
         CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
