@@ -5,14 +5,19 @@ use std::process::Command;
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let git = |args: &[&str]| {
-        let output = Command::new("git").args(args).output().ok().filter(|output| output.status.success())?;
+        let output = Command::new("git")
+            .args(args)
+            .output()
+            .ok()
+            .filter(|output| output.status.success())?;
         String::from_utf8(output.stdout).ok().map(|text| text.trim_end().to_owned())
     };
     // Other builds would begin again after each commit.
     let is_release = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");
     // An unpacked tarball may lie within another repository.
     let is_ours = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
-    let commit = (is_release && is_ours).then(|| git(&["log", "-1", "--format= (%h, %cs)"])).flatten();
+    let commit =
+        (is_release && is_ours).then(|| git(&["log", "-1", "--format= (%h, %cs)"])).flatten();
     if commit.is_some()
         && let Some(log) = git(&["rev-parse", "--git-path", "logs/HEAD"])
     {

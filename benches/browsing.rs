@@ -1,5 +1,6 @@
-//! Measures the browser's key latency on 2,000,000 partitions, or on the path given as an argument. Goals: the first
-//! screen within twice the time of reading, a frame within 16 ms of every key, a filter within 100 ms.
+//! Measures the browser's key latency on 2,000,000 partitions, or on the path given as an argument.
+//! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
+//! filter within 100 ms.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
@@ -42,8 +43,8 @@ fn median(mut times: Vec<Duration>) -> f64 {
     times[times.len() / 2].as_secs_f64() * 1000.0
 }
 
-/// Presses `typed`, then prints the time from the key `last` to the next frame, and until all panels are filled in.
-/// `undo` restores the previous state.
+/// Presses `typed`, then prints the time from the key `last` to the next frame, and until all
+/// panels are filled in. `undo` restores the previous state.
 fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]) {
     let (mut frames, mut filled) = (Vec::new(), Vec::new());
     for _ in 0..5 {
@@ -92,7 +93,9 @@ fn browse(path: &Path) {
     ] {
         measure(&mut browser, name, keys);
     }
-    for filter in ["topic-099990-7", "!07|99", "leader = 3", "underMinIsr", "topic ~ *99 and 5 in replicas"] {
+    for filter in
+        ["topic-099990-7", "!07|99", "leader = 3", "underMinIsr", "topic ~ *99 and 5 in replicas"]
+    {
         let (typed, last) = filter.split_at(filter.len() - 1);
         measure(&mut browser, &format!("filter {filter}"), [&format!("/{typed}"), last, "<Esc>"]);
     }

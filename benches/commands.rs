@@ -1,4 +1,5 @@
-//! Measures commands on a large cluster, as separate processes. Prints the table of docs/performance.md:
+//! Measures commands on a large cluster, as separate processes. Prints the table of
+//! docs/performance.md:
 //!
 //!     cargo bench --bench commands                 # inputs by our own encoder
 //!     cargo bench --bench commands -- --kafka      # inputs by Kafka's writers; also times Kafka's tools; needs Java
@@ -8,7 +9,12 @@
 //!
 //! Output is read from a pipe and dropped.
 
-#![allow(missing_docs, clippy::panic, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
+#![allow(
+    missing_docs,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "a bench that cannot continue has failed"
+)]
 
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
@@ -63,14 +69,18 @@ fn main() -> ExitCode {
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
     if arguments.iter().any(|arg| arg == "--export") {
-        measure_exports(&write_snapshot(&dir.path().join("large"), TOPICS, with_kafka), &dir.path().join("tables"));
+        measure_exports(
+            &write_snapshot(&dir.path().join("large"), TOPICS, with_kafka),
+            &dir.path().join("tables"),
+        );
         return ExitCode::SUCCESS;
     }
     let other = arguments.iter().find(|arg| !arg.starts_with("--"));
     let snapshot = write_snapshot(&dir.path().join("large"), TOPICS, with_kafka);
     // The measurements are interleaved, because the speed of a shared machine drifts.
     let round = || {
-        let kafka = with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
+        let kafka =
+            with_kafka.then(|| (kafka_replay(&snapshot), run(KAFKA, &snapshot, &["dump", "PATH"])));
         if let Some((replay, dump)) = kafka {
             println!("Kafka: replay {replay:.2} s, kafka-dump-log {dump:.2} s");
         }
@@ -90,21 +100,28 @@ fn main() -> ExitCode {
     let rounds = [(); 5].map(|()| round());
     println!("{:36} {:>8} {:>8} {:>8} {:>8}", "", "seconds", "reads", "x Kafka", "x other");
     for (n, command) in COMMANDS.iter().enumerate() {
-        let cells = [0, 1, 2, 3].map(|column| median(rounds.each_ref().map(|round| round[n][column])));
-        let cells = cells.map(|cell| if cell.is_nan() { " ".repeat(8) } else { format!("{cell:8.2}") });
+        let cells =
+            [0, 1, 2, 3].map(|column| median(rounds.each_ref().map(|round| round[n][column])));
+        let cells =
+            cells.map(|cell| if cell.is_nan() { " ".repeat(8) } else { format!("{cell:8.2}") });
         println!("{:36} {}", command.join(" "), cells.join(" "));
     }
 
-    let (directory, state) = (snapshot.parent().unwrap(), Log::open(&snapshot, &LogOptions::default()).unwrap());
-    let topics: Vec<_> = State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
+    let (directory, state) =
+        (snapshot.parent().unwrap(), Log::open(&snapshot, &LogOptions::default()).unwrap());
+    let topics: Vec<_> =
+        State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
     println!("memory beside the files: {} MiB", memory(&snapshot, READ));
     measure_exports(&snapshot, &dir.path().join("tables"));
     measure_diffs(&dir.path().join("diffs"));
     for times in [1, 3] {
         large::write_partition_changes(directory, &topics, PARTITIONS, times);
-        let (read, changed) = (median_time(KRAFTLENS, &snapshot, READ), median_time(KRAFTLENS, directory, READ));
-        let (each, info) =
-            ((changed / read - 1.0) / f64::from(times), median_time(KRAFTLENS, directory, &["info", "PATH"]));
+        let (read, changed) =
+            (median_time(KRAFTLENS, &snapshot, READ), median_time(KRAFTLENS, directory, READ));
+        let (each, info) = (
+            (changed / read - 1.0) / f64::from(times),
+            median_time(KRAFTLENS, directory, &["info", "PATH"]),
+        );
         print!(
             "every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ",
             memory(directory, READ)
@@ -113,35 +130,58 @@ fn main() -> ExitCode {
     }
     for topics in [TOPICS / 10, TOPICS, TOPICS * 4] {
         let directory = dir.path().join(topics.to_string());
-        let path = if topics == TOPICS { snapshot.clone() } else { write_snapshot(&directory, topics, with_kafka) };
+        let path = if topics == TOPICS {
+            snapshot.clone()
+        } else {
+            write_snapshot(&directory, topics, with_kafka)
+        };
         let each = median_time(KRAFTLENS, &path, READ) * 1e9 / f64::from(topics * PARTITIONS);
         println!("{} partitions: {each:.0} ns each", topics * PARTITIONS);
     }
     let busy = dir.path().join("busy/__cluster_metadata-0");
     large::busy::write(&busy);
     for command in BUSY_COMMANDS {
-        let (read, ours) = (median_time(KRAFTLENS, &busy, READ), median_time(KRAFTLENS, &busy, command));
+        let (read, ours) =
+            (median_time(KRAFTLENS, &busy, READ), median_time(KRAFTLENS, &busy, command));
         println!("busy cluster: {:50} {ours:.2} s, {:.1} reads", command.join(" "), ours / read);
     }
-    let small = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
-    println!("info of a small directory: {:.1} ms", median_time(KRAFTLENS, &small, &["info", "PATH"]) * 1e3);
+    let small = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");
+    println!(
+        "info of a small directory: {:.1} ms",
+        median_time(KRAFTLENS, &small, &["info", "PATH"]) * 1e3
+    );
     ExitCode::SUCCESS
 }
 
 /// Parquet should take at most 10 times as long as `READ`, and at most 200 MiB more.
 fn measure_exports(snapshot: &Path, out: &Path) {
     for format in ["parquet", "csv", "jsonl"] {
-        let command = ["export", "PATH", "-o", format, "--out", out.to_str().unwrap(), "--cluster-id", "c", "--force"];
-        let rounds = [(); 5].map(|()| (median_time(KRAFTLENS, snapshot, READ), run(KRAFTLENS, snapshot, &command)));
-        let (seconds, reads) = (median(rounds.map(|(_, ours)| ours)), median(rounds.map(|(read, ours)| ours / read)));
+        let command = [
+            "export",
+            "PATH",
+            "-o",
+            format,
+            "--out",
+            out.to_str().unwrap(),
+            "--cluster-id",
+            "c",
+            "--force",
+        ];
+        let rounds = [(); 5]
+            .map(|()| (median_time(KRAFTLENS, snapshot, READ), run(KRAFTLENS, snapshot, &command)));
+        let (seconds, reads) =
+            (median(rounds.map(|(_, ours)| ours)), median(rounds.map(|(read, ours)| ours / read)));
         let more = memory(snapshot, &command).saturating_sub(memory(snapshot, READ));
-        println!("export -o {format:8} {seconds:.2} s, {reads:.1} reads, {more} MiB more than reading");
+        println!(
+            "export -o {format:8} {seconds:.2} s, {reads:.1} reads, {more} MiB more than reading"
+        );
         fs::remove_dir_all(out).unwrap();
     }
 }
 
-/// Compares two snapshots in which few partitions differ, and two in which all do. The first should take at most 2.5
-/// times as long as `READ`, and no option should need more than 1 GB.
+/// Compares two snapshots in which few partitions differ, and two in which all do. The first should
+/// take at most 2.5 times as long as `READ`, and no option should need more than 1 GB.
 fn measure_diffs(directory: &Path) {
     let [base, few, all] = [0, 1000, TOPICS * PARTITIONS].map(|shrunk| {
         let directory = directory.join(shrunk.to_string());
@@ -149,12 +189,14 @@ fn measure_diffs(directory: &Path) {
         // Moved replicas and leaders are the worst case for `-o commands`.
         large::write_snapshot_with_changes(&directory, TOPICS, PARTITIONS, shrunk, 5)
     });
-    let reads =
-        median_time(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()]) / median_time(KRAFTLENS, &base, READ);
+    let reads = median_time(KRAFTLENS, &base, &["diff", "PATH", few.to_str().unwrap()])
+        / median_time(KRAFTLENS, &base, READ);
     println!("diff, 1,000 partitions differ: {reads:.2} reads");
     for options in ["", "-q", "-v", "-o json", "-o csv", "-o commands"] {
-        let command: Vec<&str> =
-            ["diff", "PATH", all.to_str().unwrap()].into_iter().chain(options.split_whitespace()).collect();
+        let command: Vec<&str> = ["diff", "PATH", all.to_str().unwrap()]
+            .into_iter()
+            .chain(options.split_whitespace())
+            .collect();
         println!(
             "diff {options:14} all differ: {:.2} s, {} MiB",
             run(KRAFTLENS, &base, &command),
@@ -162,7 +204,11 @@ fn measure_diffs(directory: &Path) {
         );
     }
     let lines = ["tree", "PATH", "-o", "lines"];
-    println!("tree -o lines: {:.2} s, {} MiB", run(KRAFTLENS, &base, &lines), memory(&base, &lines));
+    println!(
+        "tree -o lines: {:.2} s, {} MiB",
+        run(KRAFTLENS, &base, &lines),
+        memory(&base, &lines)
+    );
     fs::remove_dir_all(directory).unwrap();
 }
 
@@ -170,7 +216,11 @@ fn measure_diffs(directory: &Path) {
 fn write_snapshot(directory: &Path, topics: u32, with_kafka: bool) -> PathBuf {
     fs::create_dir(directory).unwrap();
     if with_kafka {
-        run(KAFKA, directory, &["large", "PATH", &topics.to_string(), &PARTITIONS.to_string(), "3", "1000"]);
+        run(
+            KAFKA,
+            directory,
+            &["large", "PATH", &topics.to_string(), &PARTITIONS.to_string(), "3", "1000"],
+        );
         fs::remove_dir_all(directory.join("log")).unwrap();
     } else {
         large::write_snapshot(directory, topics, PARTITIONS);
@@ -183,8 +233,15 @@ fn write_snapshot(directory: &Path, topics: u32, with_kafka: bool) -> PathBuf {
 
 /// The replay time in seconds as Kafka measures it, without JVM startup.
 fn kafka_replay(snapshot: &Path) -> f64 {
-    let stdout = String::from_utf8(Command::new(KAFKA).arg("time").arg(snapshot).output().unwrap().stdout).unwrap();
-    stdout.split(|c: char| !c.is_ascii_digit()).filter_map(|arg| arg.parse::<f64>().ok()).next_back().unwrap() / 1e3
+    let stdout =
+        String::from_utf8(Command::new(KAFKA).arg("time").arg(snapshot).output().unwrap().stdout)
+            .unwrap();
+    stdout
+        .split(|c: char| !c.is_ascii_digit())
+        .filter_map(|arg| arg.parse::<f64>().ok())
+        .next_back()
+        .unwrap()
+        / 1e3
 }
 
 fn median_time(program: &str, path: &Path, command: &[&str]) -> f64 {
@@ -199,8 +256,11 @@ fn median(mut times: [f64; 5]) -> f64 {
 /// Runs a command and returns its wall-clock time in seconds.
 fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
     let (mut buffer, started) = (vec![0; 1 << 17], Instant::now());
-    let mut child =
-        with_path(Command::new(program), path, command).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let mut child = with_path(Command::new(program), path, command)
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
     while child.stdout.as_mut().is_some_and(|pipe| pipe.read(&mut buffer).unwrap() > 0) {}
     assert!(matches!(child.wait().unwrap().code(), Some(0 | 1)), "{program} {command:?} failed");
     started.elapsed().as_secs_f64()
@@ -208,12 +268,14 @@ fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
 
 /// A command's peak memory in MiB, excluding mapped files; 0 without /proc.
 fn memory(path: &Path, command: &[&str]) -> u64 {
-    let mut child = with_path(Command::new(KRAFTLENS), path, command).stdout(Stdio::null()).spawn().unwrap();
+    let mut child =
+        with_path(Command::new(KRAFTLENS), path, command).stdout(Stdio::null()).spawn().unwrap();
     let mut peak = 0;
     while child.try_wait().unwrap().is_none() {
         let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
-        let own =
-            status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.split_whitespace().next()?.parse().ok());
+        let own = status.lines().find_map(|line| {
+            line.strip_prefix("RssAnon:")?.split_whitespace().next()?.parse().ok()
+        });
         peak = own.unwrap_or(0).max(peak);
         std::thread::sleep(std::time::Duration::from_millis(1));
     }
@@ -221,12 +283,15 @@ fn memory(path: &Path, command: &[&str]) -> u64 {
 }
 
 fn with_path(mut program: Command, path: &Path, command: &[&str]) -> Command {
-    program.args(command.iter().map(|arg| if *arg == "PATH" { path.as_os_str() } else { arg.as_ref() }));
+    program.args(
+        command.iter().map(|arg| if *arg == "PATH" { path.as_os_str() } else { arg.as_ref() }),
+    );
     program
 }
 
-/// Counts each command's instructions on one core, since time depends on the machine. A regression fails only with the
-/// compiler that produced the recorded counts; with another one, the counts are just printed.
+/// Counts each command's instructions on one core, since time depends on the machine. A regression
+/// fails only with the compiler that produced the recorded counts; with another one, the counts are
+/// just printed.
 fn count(snapshot: &Path) -> ExitCode {
     let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("benches/instructions.txt");
     let known = fs::read_to_string(&file).unwrap_or_default();
@@ -237,12 +302,20 @@ fn count(snapshot: &Path) -> ExitCode {
     for command in COMMANDS {
         let name = command.join(" ");
         let mut valgrind = Command::new("taskset");
-        valgrind.args(["-c", "0", "valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null", KRAFTLENS]);
+        valgrind.args([
+            "-c",
+            "0",
+            "valgrind",
+            "--tool=callgrind",
+            "--callgrind-out-file=/dev/null",
+            KRAFTLENS,
+        ]);
         let output = with_path(valgrind, snapshot, command).stdout(Stdio::null()).output().unwrap();
         let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
         let (_, number) = stderr.rsplit_once("Collected : ").unwrap_or_else(|| panic!("{stderr}"));
         let now: f64 = number.split_whitespace().next().unwrap().parse().unwrap();
-        let before = known.lines().find_map(|line| line.strip_prefix(&name)?.trim().parse::<f64>().ok());
+        let before =
+            known.lines().find_map(|line| line.strip_prefix(&name)?.trim().parse::<f64>().ok());
         let ratio = now / before.unwrap_or(now);
         println!("{name:40} {now:14} instructions, {ratio:.3} times what is known");
         has_regressed |= ratio > MAX_RATIO;
@@ -258,7 +331,9 @@ fn count(snapshot: &Path) -> ExitCode {
             ExitCode::FAILURE
         }
         (_, false) => {
-            println!("The known numbers are of another compiler, so that nothing follows from them.");
+            println!(
+                "The known numbers are of another compiler, so that nothing follows from them."
+            );
             ExitCode::SUCCESS
         }
         (false, true) => ExitCode::SUCCESS,

@@ -29,17 +29,25 @@ fn main() {
         fs::create_dir(&bundles).unwrap();
         for id in 0..BROKERS {
             let (node, bundle) = (dirs.join(id.to_string()), bundles.join(format!("{id}.tar.gz")));
-            run(Command::new(program).args(["bundle", "--reveal"]).arg(node).arg("--out").arg(bundle));
+            run(Command::new(program)
+                .args(["bundle", "--reveal"])
+                .arg(node)
+                .arg("--out")
+                .arg(bundle));
         }
         let [from_dirs, from_bundles] = [dirs, bundles].map(|path| {
             let plan = temp.path().join("plan");
-            let mut seconds =
-                [(); 3].map(|()| run(Command::new(program).args(["recover", "--force", "--out"]).args([&plan, &path])));
+            let mut seconds = [(); 3].map(|()| {
+                run(Command::new(program)
+                    .args(["recover", "--force", "--out"])
+                    .args([&plan, &path]))
+            });
             seconds.sort_by(f64::total_cmp);
             seconds[1]
         });
         println!(
-            "{} partitions on {BROKERS} brokers, {} MiB of messages: {from_dirs:.2} s from directories, {from_bundles:.2} s from bundles",
+            "{} partitions on {BROKERS} brokers, {} MiB of messages: {from_dirs:.2} s from \
+             directories, {from_bundles:.2} s from bundles",
             topics * PARTITIONS,
             bytes >> 20
         );
@@ -68,14 +76,26 @@ fn snapshot(topics: i32) -> Vec<u8> {
     let mut push = |record: RecordBuilder| writer.push(&record.to_bytes().unwrap());
     push(record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 21));
     for id in 0..BROKERS {
-        push(record("RegisterBrokerRecord", 3).set("BrokerId", id).set("Fenced", false).set("LogDirs", [uuid(2, id)]));
+        push(
+            record("RegisterBrokerRecord", 3)
+                .set("BrokerId", id)
+                .set("Fenced", false)
+                .set("LogDirs", [uuid(2, id)]),
+        );
     }
     for topic in 0..topics {
-        push(record("TopicRecord", 0).set("Name", format!("topic-{topic}")).set("TopicId", uuid(1, topic)));
+        push(
+            record("TopicRecord", 0)
+                .set("Name", format!("topic-{topic}"))
+                .set("TopicId", uuid(1, topic)),
+        );
         for number in 0..PARTITIONS {
             let brokers = replicas(topic, number);
-            let partition = record("PartitionRecord", 1).set("TopicId", uuid(1, topic)).set("PartitionId", number);
-            let partition = partition.set("Replicas", brokers).set("Isr", brokers).set("Leader", brokers[0]);
+            let partition = record("PartitionRecord", 1)
+                .set("TopicId", uuid(1, topic))
+                .set("PartitionId", number);
+            let partition =
+                partition.set("Replicas", brokers).set("Isr", brokers).set("Leader", brokers[0]);
             push(
                 partition
                     .set("LeaderEpoch", 0)
@@ -94,21 +114,32 @@ fn write_cluster(root: &Path, topics: i32, batches: i32) -> usize {
         if offset > 0 {
             index.extend([offset.to_be_bytes(), (segment.len() as i32).to_be_bytes()].concat());
         }
-        BatchWriter::new(Offset(offset.into()), Epoch(0), TIME).record(None, Some(&[7; 8000])).write(&mut segment);
+        BatchWriter::new(Offset(offset.into()), Epoch(0), TIME)
+            .record(None, Some(&[7; 8000]))
+            .write(&mut segment);
     }
-    let (templates, name) = (root.with_file_name("templates"), snapshot_name(Offset(1_000_000), Epoch(3)));
+    let (templates, name) =
+        (root.with_file_name("templates"), snapshot_name(Offset(1_000_000), Epoch(3)));
     fs::create_dir(&templates).unwrap();
     fs::write(templates.join(&name), snapshot(topics)).unwrap();
     let voters = (0..VOTERS).map(|id| format!("{id}@node-{id}:9093")).collect::<Vec<_>>().join(",");
-    let files = [segment_name(Offset(0)), format!("{:020}.index", 0), "leader-epoch-checkpoint".to_owned()];
+    let files =
+        [segment_name(Offset(0)), format!("{:020}.index", 0), "leader-epoch-checkpoint".to_owned()];
     for id in 0..BROKERS {
         let dir = root.join(format!("{id}/data"));
         fs::create_dir_all(dir.join("__cluster_metadata-0")).unwrap();
         fs::hard_link(templates.join(&name), dir.join("__cluster_metadata-0").join(&name)).unwrap();
-        let identity = format!("version=1\ncluster.id={}\nnode.id={id}\ndirectory.id={}\n", uuid(3, 0), uuid(2, id));
+        let identity = format!(
+            "version=1\ncluster.id={}\nnode.id={id}\ndirectory.id={}\n",
+            uuid(3, 0),
+            uuid(2, id)
+        );
         fs::write(dir.join("meta.properties"), identity).unwrap();
         let roles = if id < VOTERS { "broker,controller" } else { "broker" };
-        let config = format!("node.id={id}\nprocess.roles={roles}\nlog.dirs=data\ncontroller.quorum.voters={voters}\n");
+        let config = format!(
+            "node.id={id}\nprocess.roles={roles}\nlog.dirs=data\n\
+             controller.quorum.voters={voters}\n"
+        );
         fs::write(dir.with_file_name("server.properties"), config).unwrap();
     }
     for topic in 0..topics {
@@ -116,12 +147,20 @@ fn write_cluster(root: &Path, topics: i32, batches: i32) -> usize {
             let _ = fs::remove_file(templates.join(name));
             fs::write(templates.join(name), content).unwrap();
         };
-        replace("partition.metadata", format!("version: 0\ntopic_id: {}", uuid(1, topic)).as_bytes());
+        replace(
+            "partition.metadata",
+            format!("version: 0\ntopic_id: {}", uuid(1, topic)).as_bytes(),
+        );
         // A file can have at most 65,000 hard links.
         if topic % 1000 == 0 {
-            files.iter().zip([&segment[..], &index, b"0\n1\n0 0\n"]).for_each(|(name, content)| replace(name, content));
+            files
+                .iter()
+                .zip([&segment[..], &index, b"0\n1\n0 0\n"])
+                .for_each(|(name, content)| replace(name, content));
         }
-        for (number, id) in (0..PARTITIONS).flat_map(|number| replicas(topic, number).map(|id| (number, id))) {
+        for (number, id) in
+            (0..PARTITIONS).flat_map(|number| replicas(topic, number).map(|id| (number, id)))
+        {
             let dir = root.join(format!("{id}/data/topic-{topic}-{number}"));
             fs::create_dir(&dir).unwrap();
             for name in files.iter().map(String::as_str).chain(["partition.metadata"]) {

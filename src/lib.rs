@@ -1,16 +1,17 @@
-//! Reads the metadata of an Apache Kafka cluster (KRaft) from disk, offline and without changing a file.
+//! Reads the metadata of an Apache Kafka cluster (KRaft) from disk, offline and without changing a
+//! file.
 //!
-//! A [`Log`] is one node's `__cluster_metadata-0` directory: snapshots and segments. Replaying it gives a [`State`],
-//! whose [`Image`] is what Kafka calls the `MetadataImage`. To judge a cluster, [`collect`] finds all its nodes,
-//! [`diagnose`] says what is wrong, and [`plan`] says what to do.
+//! A [`Log`] is one node's `__cluster_metadata-0` directory: snapshots and segments. Replaying it
+//! gives a [`State`], whose [`Image`] is what Kafka calls the `MetadataImage`. To judge a cluster,
+//! [`collect`] finds all its nodes, [`diagnose`] says what is wrong, and [`plan`] says what to do.
 //!
-//! The examples run on the demo cluster in `sample-snapshots`. Use `default-features = false` to leave out the command
-//! line and the browser.
+//! The examples run on the demo cluster in `sample-snapshots`. Use `default-features = false` to
+//! leave out the command line and the browser.
 //!
 //! # Opening
 //!
-//! Opening fails only if there is nothing to read. Damage is no [`Error`]: it is recorded as a [`Defect`], with its
-//! file, byte and offset, and reading continues.
+//! Opening fails only if there is nothing to read. Damage is no [`Error`]: it is recorded as a
+//! [`Defect`], with its file, byte and offset, and reading continues.
 //!
 //! ```
 //! use kraftlens::{Log, LogOptions, State};
@@ -26,8 +27,8 @@
 //!
 //! # Listing objects
 //!
-//! Every [`Kind`] of object has named fields, the same as in `kraftlens list` and `docs/fields.md`. A password
-//! is a [`Value::Secret`].
+//! Every [`Kind`] of object has named fields, the same as in `kraftlens list` and `docs/fields.md`.
+//! A password is a [`Value::Secret`].
 //!
 //! ```
 //! use kraftlens::{Id, Kind, Object, Value, ids};
@@ -43,7 +44,8 @@
 //!
 //! # Diffing
 //!
-//! [`LogOptions::at`] gives an earlier state. [`diff`] streams the differences, so their number costs no memory.
+//! [`LogOptions::at`] gives an earlier state. [`diff`] streams the differences, so their number
+//! costs no memory.
 //!
 //! ```
 //! use kraftlens::{DiffAction, Kind, Log, LogOptions, Moment, Selection, State, Timestamp, diff};
@@ -68,8 +70,8 @@
 //!
 //! # Diagnosing
 //!
-//! Pass the directories or archives of all nodes together: some problems, such as a split brain, show only between
-//! them. Match on a problem's [`Code`], never on its text.
+//! Pass the directories or archives of all nodes together: some problems, such as a split brain,
+//! show only between them. Match on a problem's [`Code`], never on its text.
 //!
 //! ```
 //! use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
@@ -85,8 +87,8 @@
 //!
 //! # Planning
 //!
-//! A [`Plan`] is a list of typed steps. It has been simulated on the files, and states what it loses. [`assess`] does
-//! both this and the diagnosis, as the commands do.
+//! A [`Plan`] is a list of typed steps. It has been simulated on the files, and states what it
+//! loses. [`assess`] does both this and the diagnosis, as the commands do.
 //!
 //! ```
 //! use kraftlens::{Safety, plan};
@@ -105,7 +107,10 @@
 
 #![deny(missing_docs)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
-#![cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the screens and commands use the rest"))]
+#![cfg_attr(
+    not(feature = "cli"),
+    allow(dead_code, unused_imports, reason = "the screens and commands use the rest")
+)]
 
 // Read: every input byte, records, batches and directories.
 mod base;
@@ -148,22 +153,23 @@ compile_error!("kraftlens needs Linux, macOS or another Unix. On Windows, build 
 pub use base::error::{Error, ErrorKind, Location, Result};
 pub use base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
 pub use base::problem::{
-    AffectedObject, AffectedObjects, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect, DefectSpecialCase,
-    Defects, Fix, Problem, Severity, StartupEffect,
+    AffectedObject, AffectedObjects, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect,
+    DefectSpecialCase, Defects, Fix, Problem, Severity, StartupEffect,
 };
 pub use diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation, diagnose};
 pub use diff::{Action as DiffAction, Difference, Selection, SelectionTerm, diff};
 pub use evidence::{Cluster, Evidence, Node, NodeIndex, collect};
 pub use image::{
-    Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition, PartitionView, Progress,
-    Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,
+    Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition,
+    PartitionView, Progress, Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,
 };
 pub use log::{BaseSnapshot, Log, LogOptions, Moment, ServerProperties, TrustMode};
 pub use model::{FieldChange, Id, Kind, Object, Value, ids};
 pub use plan::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step, assess, plan};
 pub use predict::{Loss, ReplicaFate, ReplicaLoss};
 
-/// For this package's binary, tests, benchmarks and fuzz targets. It is not part of the library's interface.
+/// For this package's binary, tests, benchmarks and fuzz targets. It is not part of the library's
+/// interface.
 #[doc(hidden)]
 pub mod internal {
     macro_rules! expose {
@@ -174,7 +180,10 @@ pub mod internal {
         };
     }
 
-    expose!(base, source, record, log, kafka, image, model, query, diff, history, evidence, predict, diagnosis, plan);
+    expose!(
+        base, source, record, log, kafka, image, model, query, diff, history, evidence, predict,
+        diagnosis, plan
+    );
     expose!(recover);
     #[cfg(feature = "cli")]
     expose!(export, render, tui, cli);

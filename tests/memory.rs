@@ -1,4 +1,5 @@
-//! Heap usage of an image and of the browser. This is a separate binary because it counts every allocation.
+//! Heap usage of an image and of the browser. This is a separate binary because it counts every
+//! allocation.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
@@ -47,20 +48,26 @@ fn changed_partition_takes_no_more_memory() {
     let dir = tempfile::tempdir().unwrap();
     let (topics, partitions) = (3_500, 20);
     large::write_snapshot(dir.path(), topics, partitions);
-    large::write_partition_changes(dir.path(), &Vec::from_iter((0..topics).map(large::topic_id)), partitions, 3);
+    large::write_partition_changes(
+        dir.path(),
+        &Vec::from_iter((0..topics).map(large::topic_id)),
+        partitions,
+        3,
+    );
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let before = HEAP.current_usage();
     let state = State::read(log);
     let allocated = HEAP.current_usage() - before;
     let all = state.image().topics().iter().flat_map(|topic| topic.partitions());
-    let changed = all.filter(|partition| partition.last_record() != partition.creation_record()).count();
+    let changed =
+        all.filter(|partition| partition.last_record() != partition.creation_record()).count();
     assert_eq!(changed, (topics * partitions) as usize);
     let per_partition = allocated as f64 / changed as f64;
     assert!(per_partition <= 64.0, "{per_partition:.1} bytes per partition");
 }
 
-/// The browser's budget is 50 MB on top of an image of 2,000,000 partitions, or 25 bytes per partition, including
-/// peaks. Fixed overhead is not counted.
+/// The browser's budget is 50 MB on top of an image of 2,000,000 partitions, or 25 bytes per
+/// partition, including peaks. Fixed overhead is not counted.
 #[cfg(feature = "cli")]
 #[test]
 fn browser_takes_at_most_25_bytes_per_partition() {
@@ -76,7 +83,8 @@ fn browser_takes_at_most_25_bytes_per_partition() {
     let count = (topics * partitions) as usize;
     let before = HEAP.current_usage();
     let mut browser = HeadlessApp::new(state);
-    // The diagnosis and the node history each replay the log into a temporary image, which is then freed.
+    // The diagnosis and the node history each replay the log into a temporary image, which is then
+    // freed.
     browser.wait_for_screen();
     let mut over_budget = Vec::new();
     for (keys, expected) in [
@@ -127,7 +135,8 @@ fn shell_commands_free_their_memory() {
     let path = large::write_snapshot(dir.path(), 200, 20);
     let path = path.to_str().unwrap();
     for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--untrusted"]] {
-        let run = || kraftlens::internal::cli::run_in_process([&["shell", path], args].concat(), true);
+        let run =
+            || kraftlens::internal::cli::run_in_process([&["shell", path], args].concat(), true);
         assert!(!run().1.is_empty(), "{args:?}");
         let before = HEAP.current_usage();
         run();
@@ -149,8 +158,9 @@ fn diff_of_all_partitions_retains_few_changes() {
     let selection = kraftlens::internal::diff::Selection::default();
     let baseline = HEAP.current_usage();
     HEAP.reset_peak_usage();
-    let (_, totals) =
-        kraftlens::internal::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+    let (_, totals) = kraftlens::internal::diff::Comparison::new(&before, &after, &selection)
+        .summary(false, &|| true)
+        .unwrap();
     assert_eq!(totals.changes, u64::from(topics * partitions));
     // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
     let per_partition = (HEAP.peak_usage() - baseline) / (topics * partitions) as usize;

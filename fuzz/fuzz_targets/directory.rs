@@ -1,3 +1,5 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(init: kraftlens_fuzz::one_thread(), |data: &[u8]| kraftlens_fuzz::targets::directory(data));
+libfuzzer_sys::fuzz_target!(init: kraftlens_fuzz::one_thread(), |data: &[u8]| {
+    kraftlens_fuzz::targets::directory(data)
+});

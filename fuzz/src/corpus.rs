@@ -34,7 +34,9 @@ fn shortened(bytes: &[u8]) -> Vec<u8> {
     while let Ok(header) = BatchHeader::parse(rest)
         && let Some((batch, remainder)) = rest.split_at_checked(header.length as usize)
     {
-        if bytes.len() - remainder.len() <= MAX_SEED_BYTES || (remainder.is_empty() && header.is_control()) {
+        if bytes.len() - remainder.len() <= MAX_SEED_BYTES
+            || (remainder.is_empty() && header.is_control())
+        {
             short.extend(batch);
         }
         rest = remainder;
@@ -116,7 +118,11 @@ impl Seeds {
                 let key_and_value = [record.key.unwrap_or_default(), &value].concat();
                 let kind = ..if batch.header.is_control() { 4 } else { 2 };
                 if key_and_value.len() < 400
-                    && history.iter().filter(|other| other.get(kind) == key_and_value.get(kind)).count() < 2
+                    && history
+                        .iter()
+                        .filter(|other| other.get(kind) == key_and_value.get(kind))
+                        .count()
+                        < 2
                 {
                     history.push(key_and_value);
                 }
@@ -147,10 +153,13 @@ impl Seeds {
             "archive" => self.archives(),
             "properties" => self.properties(),
             "server_log" => {
-                let messages =
-                    kraftlens::internal::base::problem::Code::ALL.iter().flat_map(|code| code.kafka_log_patterns());
+                let messages = kraftlens::internal::base::problem::Code::ALL
+                    .iter()
+                    .flat_map(|code| code.kafka_log_patterns());
                 messages
-                    .map(|message| format!("[2026-01-01] ERROR\n{message}\n\tat Kafka.main\n").into_bytes())
+                    .map(|message| {
+                        format!("[2026-01-01] ERROR\n{message}\n\tat Kafka.main\n").into_bytes()
+                    })
                     .collect()
             }
             "recover" => super::recovery::clusters(),
@@ -162,20 +171,26 @@ impl Seeds {
         }
     }
 
-    /// Seeds of a shape byte and records: each scenario with and without a snapshot, then the samples.
+    /// Seeds of a shape byte and records: each scenario with and without a snapshot, then the
+    /// samples.
     fn logs(&self) -> Vec<Vec<u8>> {
         let scenarios = cluster::scenarios().into_iter().map(|scenario| scenario.join(SEPARATOR));
-        let scenarios = scenarios.flat_map(|scenario| [8, 0x30].map(|shape| [&[shape], &scenario[..]].concat()));
-        scenarios.chain(self.histories.iter().map(|history| [&[4], &history[..]].concat())).collect()
+        let scenarios = scenarios
+            .flat_map(|scenario| [8, 0x30].map(|shape| [&[shape], &scenario[..]].concat()));
+        scenarios
+            .chain(self.histories.iter().map(|history| [&[4], &history[..]].concat()))
+            .collect()
     }
 
     /// Each command on each scenario, and one on each sample.
     fn commands(&self) -> Vec<Vec<u8>> {
         let all = || 0..COMMANDS.len() as u8;
         let scenarios = cluster::scenarios().into_iter().map(|scenario| scenario.join(SEPARATOR));
-        let scenarios =
-            scenarios.flat_map(|scenario| all().map(move |command| [&[command, 8], &scenario[..]].concat()));
-        let samples = all().zip(&self.histories).map(|(command, history)| [&[command, 4], &history[..]].concat());
+        let scenarios = scenarios
+            .flat_map(|scenario| all().map(move |command| [&[command, 8], &scenario[..]].concat()));
+        let samples = all()
+            .zip(&self.histories)
+            .map(|(command, history)| [&[command, 4], &history[..]].concat());
         scenarios.chain(samples).collect()
     }
 
@@ -194,7 +209,10 @@ impl Seeds {
             Codec::Lz4 => 3,
             _ => 4,
         };
-        self.compressed.iter().map(|(codec, bytes)| [&[number(*codec)], &bytes[..]].concat()).collect()
+        self.compressed
+            .iter()
+            .map(|(codec, bytes)| [&[number(*codec)], &bytes[..]].concat())
+            .collect()
     }
 
     fn side_files(&self) -> Vec<Vec<u8>> {
@@ -216,7 +234,8 @@ impl Seeds {
         dirs.collect()
     }
 
-    /// The samples' properties files, rarely used parts of Java's properties syntax, and voter lists.
+    /// The samples' properties files, rarely used parts of Java's properties syntax, and voter
+    /// lists.
     fn properties(&self) -> Vec<Vec<u8>> {
         let all = self.side_files_by_dir.values().flatten();
         let own = all.filter(|(name, _)| name.ends_with(".properties"));
@@ -247,15 +266,18 @@ impl Seeds {
                 .take(3)
                 .flat_map(|(name, bytes)| [name.as_bytes(), bytes])
                 .chain([&b"quorum-state"[..], br#"{"leaderId":1,"data_version":1}"#])
-                .chain([&b"partition.metadata"[..], b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ"])
+                .chain([
+                    &b"partition.metadata"[..],
+                    b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ",
+                ])
                 .collect();
             [&[subject << 5 | 4], &joined(&parts)[..]].concat()
         });
         dirs.collect()
     }
 
-    /// Small directories of the samples as archives: tars whose checksums the target fixes (and optionally gzips), and
-    /// gzip, zstd and zip files that it uses unchanged.
+    /// Small directories of the samples as archives: tars whose checksums the target fixes (and
+    /// optionally gzips), and gzip, zstd and zip files that it uses unchanged.
     fn archives(&self) -> Vec<Vec<u8>> {
         let dirs = self.small_dirs().into_iter();
         let forms = dirs.flat_map(|(dir, files)| {
@@ -307,7 +329,8 @@ fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
         gnu.sparse[0].numbytes = *b"00000000003\0";
         gnu.realsize = *b"00000000020\0";
     }
-    tar.append_data(&mut sparse, "sparse/partition.metadata", &b"abc"[..]).expect("writing to memory");
+    tar.append_data(&mut sparse, "sparse/partition.metadata", &b"abc"[..])
+        .expect("writing to memory");
     tar.into_inner().expect("writing to memory")
 }
 

@@ -8,11 +8,14 @@ use kraftlens::internal::log::LogOptions;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::internal::predict::StartupPrediction;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
-use kraftlens::internal::recover::{self, DiskPlan, NoteCode, RecoverOptions, Recovery, RecoveryPlan};
+use kraftlens::internal::recover::{
+    self, DiskPlan, NoteCode, RecoverOptions, Recovery, RecoveryPlan,
+};
 use std::path::{Component, Path};
 
 const NODES: [u8; 2] = [1, 2];
-const TOPICS: [(&str, Uuid); 3] = [("t", Uuid([1; 16])), ("t", Uuid([2; 16])), ("u", Uuid([3; 16]))];
+const TOPICS: [(&str, Uuid); 3] =
+    [("t", Uuid([1; 16])), ("t", Uuid([2; 16])), ("u", Uuid([3; 16]))];
 
 /// A partition directory, from three bytes.
 struct Dir {
@@ -32,7 +35,8 @@ impl Dir {
             node: NODES[usize::from(bytes[0] & 1)],
             topic: usize::from(bytes[0] >> 1 & 3) % TOPICS.len(),
             partition: bytes[0] >> 3 & 3,
-            suffix: ["", "", "", "", ".1-stray", ".2-stray", ".3-delete", ".4-future"][usize::from(bytes[0] >> 5)],
+            suffix: ["", "", "", "", ".1-stray", ".2-stray", ".3-delete", ".4-future"]
+                [usize::from(bytes[0] >> 5)],
             epochs: epochs.collect(),
         }
     }
@@ -51,33 +55,52 @@ impl Dir {
     }
 
     fn files(&self) -> [(String, Vec<u8>); 3] {
-        let starts = self.epochs.iter().enumerate().filter(|(index, epoch)| !self.epochs[..*index].contains(epoch));
-        let starts: Vec<String> = starts.map(|(offset, epoch)| format!("{epoch} {offset}\n")).collect();
+        let starts = self
+            .epochs
+            .iter()
+            .enumerate()
+            .filter(|(index, epoch)| !self.epochs[..*index].contains(epoch));
+        let starts: Vec<String> =
+            starts.map(|(offset, epoch)| format!("{epoch} {offset}\n")).collect();
         [
             (segment_name(Offset(0)), self.segment()),
-            ("partition.metadata".into(), format!("version: 0\ntopic_id: {}", TOPICS[self.topic].1).into()),
-            ("leader-epoch-checkpoint".into(), format!("0\n{}\n{}", starts.len(), starts.concat()).into()),
+            (
+                "partition.metadata".into(),
+                format!("version: 0\ntopic_id: {}", TOPICS[self.topic].1).into(),
+            ),
+            (
+                "leader-epoch-checkpoint".into(),
+                format!("0\n{}\n{}", starts.len(), starts.concat()).into(),
+            ),
         ]
         .map(|(name, bytes)| (format!("{}/{name}", self.path(self.suffix)), bytes))
     }
 
-    /// Whether the repaired partition's leader has all messages of this directory, or the plan announces their loss.
+    /// Whether the repaired partition's leader has all messages of this directory, or the plan
+    /// announces their loss.
     fn is_kept_or_announced(&self, root: &Path, state: &State, recovery: &Recovery) -> bool {
         let (name, id) = TOPICS[self.topic];
         let announces = |code, subject: &str| {
-            recovery.notes.iter().any(|note| note.code == code && note.items.iter().any(|item| item.subject == subject))
+            recovery.notes.iter().any(|note| {
+                note.code == code && note.items.iter().any(|item| item.subject == subject)
+            })
         };
         let Some(topic) = state.image().topics().by_id(id) else {
             return [NoteCode::DeletedTopic, NoteCode::NameTaken]
                 .iter()
                 .any(|code| announces(*code, &format!("topic:{name}")));
         };
-        let partition = topic.partition(self.partition.into()).expect("a topic keeps all its partitions");
+        let partition =
+            topic.partition(self.partition.into()).expect("a topic keeps all its partitions");
         assert!(self.epochs.iter().all(|epoch| partition.leader_epoch().0 > *epoch));
         let leader = format!("{}/data/{name}-{}", partition.leader(), self.partition);
-        let segment = std::fs::read(root.join(leader).join(segment_name(Offset(0)))).expect("the leader has a log");
+        let segment = std::fs::read(root.join(leader).join(segment_name(Offset(0))))
+            .expect("the leader has a log");
         segment.starts_with(&self.segment())
-            || announces(NoteCode::DivergedMessages, &format!("partition:{name}-{}", self.partition))
+            || announces(
+                NoteCode::DivergedMessages,
+                &format!("partition:{name}-{}", self.partition),
+            )
     }
 }
 
@@ -87,17 +110,24 @@ fn node_files(node: u8, is_dynamic: bool) -> [(String, Vec<u8>); 2] {
         "node.id={node}\nprocess.roles=broker,controller\nlog.dirs=data\nlisteners=C://h:{node}\n\
          controller.listener.names=C\ncontroller.quorum.{voters}\n"
     );
-    let identity = format!("version=1\nnode.id={node}\ncluster.id=c\ndirectory.id={}\n", Uuid([node; 16]));
-    [(format!("{node}/server.properties"), config.into()), (format!("{node}/data/meta.properties"), identity.into())]
+    let identity =
+        format!("version=1\nnode.id={node}\ncluster.id=c\ndirectory.id={}\n", Uuid([node; 16]));
+    [
+        (format!("{node}/server.properties"), config.into()),
+        (format!("{node}/data/meta.properties"), identity.into()),
+    ]
 }
 
-/// Whatever `recover` writes reads back without damage and is predicted to start, and no message is lost unannounced.
+/// Whatever `recover` writes reads back without damage and is predicted to start, and no message is
+/// lost unannounced.
 ///
-/// The first part has the options, the shape of the metadata files and three bytes for each partition directory. The
-/// others are the records of node 1; node 2 has some of them.
+/// The first part has the options, the shape of the metadata files and three bytes for each
+/// partition directory. The others are the records of node 1; node 2 has some of them.
 pub fn recover(data: &[u8]) {
     let parts = parts(data);
-    let Some(([choices, shape, dirs @ ..], values)) = parts.split_first().map(|(first, rest)| (*first, rest)) else {
+    let Some(([choices, shape, dirs @ ..], values)) =
+        parts.split_first().map(|(first, rest)| (*first, rest))
+    else {
         return;
     };
     let is_set = |bit: u8| choices >> bit & 1 == 1;
@@ -112,14 +142,21 @@ pub fn recover(data: &[u8]) {
     dirs.sort_by_key(|dir| dir.path(dir.suffix));
     dirs.dedup_by_key(|dir| dir.path(dir.suffix));
     let mut files: Vec<_> = dirs.iter().flat_map(Dir::files).collect();
-    for (node, values) in NODES.into_iter().zip([values, &values[..values.len().min(usize::from(choices >> 5))]]) {
+    for (node, values) in
+        NODES.into_iter().zip([values, &values[..values.len().min(usize::from(choices >> 5))]])
+    {
         files.extend(node_files(node, is_set(4)));
         let metadata = make_files(shape & !8, values).into_iter();
-        files.extend(metadata.map(|(name, bytes)| (format!("{node}/data/__cluster_metadata-0/{name}"), bytes)));
+        files.extend(
+            metadata
+                .map(|(name, bytes)| (format!("{node}/data/__cluster_metadata-0/{name}"), bytes)),
+        );
     }
     with_files(&files, |root| {
         let read = || collect(&[root.into()], &[], &LogOptions::default());
-        let Ok(recovery) = recover::recover(&read(), &Evidence::default(), &options) else { return };
+        let Ok(recovery) = recover::recover(&read(), &Evidence::default(), &options) else {
+            return;
+        };
         assert_eq!(
             RecoveryPlan::parse(&recovery.plan.to_bytes()).expect("a written plan can be parsed"),
             recovery.plan
@@ -128,14 +165,22 @@ pub fn recover(data: &[u8]) {
             return;
         }
         let clusters = read().clusters;
-        assert_eq!(clusters.iter().map(|cluster| cluster.nodes.len()).collect::<Vec<_>>(), [NODES.len()]);
+        assert_eq!(
+            clusters.iter().map(|cluster| cluster.nodes.len()).collect::<Vec<_>>(),
+            [NODES.len()]
+        );
         for node in &clusters[0].nodes {
             assert!(!node.defects().has_damage_errors(), "{:?}", node.defects());
             assert!(StartupPrediction::predict(node).events.is_empty());
         }
         let state = clusters[0].best_node().state();
         for dir in dirs.iter().filter(|dir| !dir.epochs.is_empty()) {
-            assert!(dir.is_kept_or_announced(root, state, &recovery), "{}: {:?}", dir.path(dir.suffix), recovery.notes);
+            assert!(
+                dir.is_kept_or_announced(root, state, &recovery),
+                "{}: {:?}",
+                dir.path(dir.suffix),
+                recovery.notes
+            );
         }
     });
 }
@@ -144,8 +189,10 @@ pub fn recover(data: &[u8]) {
 fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     for node in NODES {
         let dirs = [root.join(format!("{node}/data"))];
-        let repair = recover::apply::NodeRepair::lock_and_check(plan, node.into(), &dirs).expect("nothing has changed");
-        let steps = repair.remaining_steps().into_iter().filter(|step| *step != recover::apply::Step::Sync);
+        let repair = recover::apply::NodeRepair::lock_and_check(plan, node.into(), &dirs)
+            .expect("nothing has changed");
+        let steps =
+            repair.remaining_steps().into_iter().filter(|step| *step != recover::apply::Step::Sync);
         steps.for_each(|step| repair.execute(&step).expect("the disk has room"));
     }
     true
@@ -156,9 +203,12 @@ fn apply(_: &RecoveryPlan, _: &Path) -> bool {
     false
 }
 
-/// No name in a plan that is accepted leads outside its log directory. The input is also tried with a valid checksum.
+/// No name in a plan that is accepted leads outside its log directory. The input is also tried with
+/// a valid checksum.
 pub fn plan_file(data: &[u8]) {
-    let signed = serde_json::from_slice::<RecoveryPlan>(data).map(|plan| plan.to_bytes()).unwrap_or_default();
+    let signed = serde_json::from_slice::<RecoveryPlan>(data)
+        .map(|plan| plan.to_bytes())
+        .unwrap_or_default();
     for plan in [data, &signed].into_iter().filter_map(|bytes| RecoveryPlan::parse(bytes).ok()) {
         let mut names = vec![plan.snapshot_name()];
         for disk in &plan.disks {
@@ -166,7 +216,10 @@ pub fn plan_file(data: &[u8]) {
             names.extend(disk.renames().map(|(_, name)| name));
         }
         for name in names {
-            assert_eq!(Path::new(&name).components().collect::<Vec<_>>(), [Component::Normal(name.as_ref())]);
+            assert_eq!(
+                Path::new(&name).components().collect::<Vec<_>>(),
+                [Component::Normal(name.as_ref())]
+            );
         }
     }
 }
@@ -194,9 +247,14 @@ pub fn plans() -> Vec<Vec<u8>> {
 /// Seeds for [`recover()`].
 pub fn clusters() -> Vec<Vec<u8>> {
     let id = TOPICS[0].1;
-    let broker = |id: i32| record("RegisterBrokerRecord", 3).set("BrokerId", id).set("Fenced", false);
-    let partition = record("PartitionRecord", 0).set("TopicId", id).set("PartitionId", 0).set("LeaderEpoch", 3);
-    let config = record("ConfigRecord", 0).set("ResourceType", 2).set("ResourceName", "t").set("Name", "retention.ms");
+    let broker =
+        |id: i32| record("RegisterBrokerRecord", 3).set("BrokerId", id).set("Fenced", false);
+    let partition =
+        record("PartitionRecord", 0).set("TopicId", id).set("PartitionId", 0).set("LeaderEpoch", 3);
+    let config = record("ConfigRecord", 0)
+        .set("ResourceType", 2)
+        .set("ResourceName", "t")
+        .set("Name", "retention.ms");
     let start = [
         record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25),
         broker(1),
@@ -206,20 +264,39 @@ pub fn clusters() -> Vec<Vec<u8>> {
         config.set("Value", "1000"),
     ];
     let endings: [Vec<RecordBuilder>; 4] = [
-        vec![record("ProducerIdsRecord", 0).set("NextProducerId", 1000), record("ZkMigrationStateRecord", 0)],
-        vec![record("RemoveTopicRecord", 0).set("TopicId", id)],
-        vec![broker(3), record("PartitionChangeRecord", 0).set("TopicId", id).set("PartitionId", 0).set("Isr", [2])],
         vec![
-            record("UserScramCredentialRecord", 0).set("Name", "a").set("Mechanism", 1).set("Iterations", 4096),
-            record("ClientQuotaRecord", 0).set("Entity", [fields().set("EntityType", "user")]).set("Key", "k"),
+            record("ProducerIdsRecord", 0).set("NextProducerId", 1000),
+            record("ZkMigrationStateRecord", 0),
+        ],
+        vec![record("RemoveTopicRecord", 0).set("TopicId", id)],
+        vec![
+            broker(3),
+            record("PartitionChangeRecord", 0)
+                .set("TopicId", id)
+                .set("PartitionId", 0)
+                .set("Isr", [2]),
+        ],
+        vec![
+            record("UserScramCredentialRecord", 0)
+                .set("Name", "a")
+                .set("Mechanism", 1)
+                .set("Iterations", 4096),
+            record("ClientQuotaRecord", 0)
+                .set("Entity", [fields().set("EntityType", "user")])
+                .set("Key", "k"),
         ],
     ];
     let dirs = [0x00, 3, 0x04, 0x01, 4, 0x01, 0xc1, 2, 0, 0x8c, 2, 1, 0x22 | 8, 0, 0];
     let mut seeds = vec![[&[0x14, 0][..], &dirs].concat()];
     for (ending, choices) in endings.iter().zip([0xe0, 0x13, 0x88, 0x10]) {
-        let values = start.iter().chain(ending).map(|record| record.to_bytes().expect("known fields"));
+        let values =
+            start.iter().chain(ending).map(|record| record.to_bytes().expect("known fields"));
         seeds.push(
-            [[&[choices, 0x34][..], &dirs].concat()].into_iter().chain(values).collect::<Vec<_>>().join(SEPARATOR),
+            [[&[choices, 0x34][..], &dirs].concat()]
+                .into_iter()
+                .chain(values)
+                .collect::<Vec<_>>()
+                .join(SEPARATOR),
         );
     }
     seeds

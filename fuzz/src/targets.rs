@@ -1,4 +1,5 @@
-//! One function per target, each with a single subject so that runs are short. The assertions must hold for any input.
+//! One function per target, each with a single subject so that runs are short. The assertions must
+//! hold for any input.
 
 use super::cluster;
 pub use super::recovery::{plan_file, recover};
@@ -57,8 +58,8 @@ pub const SEPARATOR: &[u8] = b"\n--\n";
 /// Splits the input at each `SEPARATOR`.
 pub(crate) fn parts(mut data: &[u8]) -> Vec<&[u8]> {
     let mut parts = Vec::new();
-    while let Some(position) =
-        memchr::memchr_iter(SEPARATOR[0], data).find(|position| data[*position..].starts_with(SEPARATOR))
+    while let Some(position) = memchr::memchr_iter(SEPARATOR[0], data)
+        .find(|position| data[*position..].starts_with(SEPARATOR))
     {
         parts.push(&data[..position]);
         data = &data[position + SEPARATOR.len()..];
@@ -85,7 +86,8 @@ fn options(choice: u8) -> LogOptions {
     }
 }
 
-/// Recomputes the CRC of every batch that can be found by its length, so that fuzzing gets past the CRC check.
+/// Recomputes the CRC of every batch that can be found by its length, so that fuzzing gets past the
+/// CRC check.
 pub fn update_crcs(bytes: &mut [u8]) {
     let mut position = 0;
     while let Some(header) = bytes.get(position..).and_then(|rest| BatchHeader::parse(rest).ok()) {
@@ -135,8 +137,8 @@ pub(crate) fn with_files(files: &[(String, Vec<u8>)], act: impl FnOnce(&Path)) {
 /// Finds the nodes in a path, diagnoses their clusters and plans the repairs.
 fn assess(path: &Path, options: &LogOptions) {
     for cluster in collect(&[path.into()], &[], options).clusters {
-        let answer =
-            kraftlens::internal::plan::assess(cluster, &DiagnoseOptions::default(), &()).expect("nothing cancels it");
+        let answer = kraftlens::internal::plan::assess(cluster, &DiagnoseOptions::default(), &())
+            .expect("nothing cancels it");
         black_box((answer.headline(), answer.next_step()));
         for step in &answer.plan.steps {
             black_box(step.describe(&answer.cluster));
@@ -152,7 +154,10 @@ fn read_frames(path: &Path, options: &LogOptions) {
     let mut defects = Defects::default();
     for batch in log.batches() {
         batch.check_frames(&mut defects);
-        batch.records().filter_map(Result::err).for_each(|error| drop(batch.record_error_defect(&error)));
+        batch
+            .records()
+            .filter_map(Result::err)
+            .for_each(|error| drop(batch.record_error_defect(&error)));
         for record in batch.records().filter_map(Result::ok) {
             assert_eq!(
                 log.record(record.reference).map(|r| r.offset),
@@ -166,9 +171,10 @@ fn read_frames(path: &Path, options: &LogOptions) {
     }
 }
 
-/// Builds valid files from arbitrary values. A value that begins with zero is a control record's key and value, and an
-/// empty one ends a batch. The bits of `shape` choose the time between batches (two bits), whether each record has its
-/// own batch, whether there is a meta.properties, and how many records are also in a snapshot (four bits).
+/// Builds valid files from arbitrary values. A value that begins with zero is a control record's
+/// key and value, and an empty one ends a batch. The bits of `shape` choose the time between
+/// batches (two bits), whether each record has its own batch, whether there is a meta.properties,
+/// and how many records are also in a snapshot (four bits).
 pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| value.first().is_some_and(|first| *first != 0);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
@@ -195,13 +201,15 @@ pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> 
     }
     files.push((segment_name(Offset(0)), segment));
     if shape & 8 != 0 {
-        let node = "version=1\nnode.id=1\ncluster.id=AQEBAQEBAQEBAQEBAQEBAQ\ndirectory.id=AQEBAQEBAQEBAQEBAQEBAQ\n";
+        let node = "version=1\nnode.id=1\ncluster.id=AQEBAQEBAQEBAQEBAQEBAQ\n\
+             directory.id=AQEBAQEBAQEBAQEBAQEBAQ\n";
         files.push(("meta.properties".into(), node.into()));
     }
     files
 }
 
-/// Records applied in bulk and one by one give the same state. The first byte is the shape of the files.
+/// Records applied in bulk and one by one give the same state. The first byte is the shape of the
+/// files.
 pub fn image(data: &[u8]) {
     let Some((shape, rest)) = choice(data) else {
         return;
@@ -210,8 +218,12 @@ pub fn image(data: &[u8]) {
         let Ok(log) = Log::open(dir, &options(0)).map(Arc::new) else {
             return;
         };
-        let (state, single) = (State::read(Arc::clone(&log)), State::read_with_changes(log, &mut |_, _| {}));
-        assert_eq!(state.image().topics().partition_counts(), single.image().topics().partition_counts());
+        let (state, single) =
+            (State::read(Arc::clone(&log)), State::read_with_changes(log, &mut |_, _| {}));
+        assert_eq!(
+            state.image().topics().partition_counts(),
+            single.image().topics().partition_counts()
+        );
         assert_eq!(state.defects().stored(), single.defects().stored());
         for (one, other) in state.image().topics().iter().zip(single.image().topics().iter()) {
             assert_eq!(one.partitions(), other.partitions());
@@ -221,7 +233,8 @@ pub fn image(data: &[u8]) {
     });
 }
 
-/// The commands of the `audit` target; `@` is the path. Append new ones, since inputs refer to them by index.
+/// The commands of the `audit` target; `@` is the path. Append new ones, since inputs refer to them
+/// by index.
 pub const COMMANDS: &[&str] = &[
     "audit @",
     "audit @ -v",
@@ -282,7 +295,10 @@ fn assert_harmless(text: &str) {
     let mut has = [false; 256];
     text.bytes().for_each(|byte| has[usize::from(byte)] = true);
     has[usize::from(b'\n')] = false;
-    let has_control = has[..32].contains(&true) || has[127] || text.contains('\u{9b}') || text.contains('\u{202e}');
+    let has_control = has[..32].contains(&true)
+        || has[127]
+        || text.contains('\u{9b}')
+        || text.contains('\u{202e}');
     assert!(!has_control, "a raw control character in {text:?}");
 }
 
@@ -295,8 +311,8 @@ fn run_on_terminal<'a>(args: impl IntoIterator<Item = &'a str>) -> [String; 2] {
     [out, err]
 }
 
-/// The audit and the other commands, on any records: text is harmless, JSON is valid, and passwords are masked. The
-/// first byte chooses the command, the second is the shape of the files.
+/// The audit and the other commands, on any records: text is harmless, JSON is valid, and passwords
+/// are masked. The first byte chooses the command, the second is the shape of the files.
 #[cfg(feature = "cli")]
 pub fn audit(data: &[u8]) {
     let [choice, shape, rest @ ..] = data else {
@@ -305,10 +321,15 @@ pub fn audit(data: &[u8]) {
     let (choice, values) = (usize::from(*choice) % COMMANDS.len(), parts(rest));
     let line = COMMANDS[choice];
     with_files(&make_files(*shape, &values), |dir| {
-        let args = line.split(' ').map(|word| if word == "@" { dir.to_str().expect("a plain path") } else { word });
+        let args = line
+            .split(' ')
+            .map(|word| if word == "@" { dir.to_str().expect("a plain path") } else { word });
         let [out, err] = run_on_terminal(args);
         let assert_json = |text: &str| {
-            assert!(text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(), "{line}: {text}");
+            assert!(
+                text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok(),
+                "{line}: {text}"
+            );
         };
         match line.rsplit(' ').next() {
             Some("json") => assert_json(&out),
@@ -316,29 +337,42 @@ pub fn audit(data: &[u8]) {
             _ => assert_harmless(&out),
         }
         assert_harmless(&err);
-        // An escape marks a hostile name, which must be quoted in a command that is meant for pasting.
-        for flag in ["--topic ", "--entity-name ", "--delete-config ", "--bootstrap-server ", "--bootstrap-controller "]
-        {
-            let is_bare = |rest: &str| rest.trim_start_matches(char::is_alphanumeric).starts_with("\\x");
+        // An escape marks a hostile name, which must be quoted in a command that is meant for
+        // pasting.
+        for flag in [
+            "--topic ",
+            "--entity-name ",
+            "--delete-config ",
+            "--bootstrap-server ",
+            "--bootstrap-controller ",
+        ] {
+            let is_bare =
+                |rest: &str| rest.trim_start_matches(char::is_alphanumeric).starts_with("\\x");
             let has_bare = out.contains(flag) && out.split(flag).skip(1).any(is_bare);
-            assert!(!has_bare || String::from_utf8_lossy(rest).contains(flag.trim()), "{line}: bare {flag}in {out}");
+            assert!(
+                !has_bare || String::from_utf8_lossy(rest).contains(flag.trim()),
+                "{line}: bare {flag}in {out}"
+            );
         }
         if out.contains(cluster::PASSWORD) || err.contains(cluster::PASSWORD) {
             // In a mutated record, the text may no longer be in a secret field.
             let original = cluster::with_passwords();
-            let mut changed = values.iter().filter(|value| !original.iter().any(|original| original == *value));
-            let is_public = changed.any(|value| String::from_utf8_lossy(value).contains(cluster::PASSWORD));
+            let mut changed =
+                values.iter().filter(|value| !original.iter().any(|original| original == *value));
+            let is_public =
+                changed.any(|value| String::from_utf8_lossy(value).contains(cluster::PASSWORD));
             assert!(is_public, "{line} shows a password: {out}{err}");
         }
     });
 }
 
-/// `report` and `export` on any records: names never become markup, and every value fits its Parquet column. The first
-/// byte is the shape of the files.
+/// `report` and `export` on any records: names never become markup, and every value fits its
+/// Parquet column. The first byte is the shape of the files.
 #[cfg(feature = "cli")]
 pub fn report_export(data: &[u8]) {
-    const TAGS: &str = "!DOCTYPE html head meta title style body article header footer nav section a b p h1 h2 h3 h4 div \
-        span strong code pre dl dt dd ul li table thead tbody tr th td figure figcaption svg g line rect text";
+    const TAGS: &str = "!DOCTYPE html head meta title style body article header footer nav section a b p \
+         h1 h2 h3 h4 div span strong code pre dl dt dd ul li table thead tbody tr th td \
+         figure figcaption svg g line rect text";
     let Some((shape, rest)) = choice(data) else {
         return;
     };
@@ -357,8 +391,8 @@ pub fn report_export(data: &[u8]) {
     });
 }
 
-/// A segment or snapshot of arbitrary bytes. The first byte chooses the trust mode, whether CRCs are fixed, and the
-/// file name.
+/// A segment or snapshot of arbitrary bytes. The first byte chooses the trust mode, whether CRCs
+/// are fixed, and the file name.
 pub fn batches(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -407,20 +441,24 @@ pub fn record(value: &[u8]) {
     let by_schema = dynamic::decode(schemas, value);
     match (&typed, &by_schema) {
         (Ok(_), Ok(d)) => assert!(d.leftover.is_empty()),
-        (Err(record::ParseError::TrailingBytes(_, _, left)), Ok(d)) => assert_eq!(*left, d.leftover),
+        (Err(record::ParseError::TrailingBytes(_, _, left)), Ok(d)) => {
+            assert_eq!(*left, d.leftover)
+        }
         (Err(_), Err(_)) => {}
         _ => panic!("typed {typed:?}, by schema {by_schema:?}"),
     }
     let as_kafka = record::decode_as_kafka(schemas, value);
     let mut planned = String::new();
     let frame = record::Frame::parse(value).ok();
-    match frame
-        .and_then(|frame| record::JsonTemplate::for_frame(&frame)?.try_write_returning_tags(frame.body, &mut planned))
-    {
+    match frame.and_then(|frame| {
+        record::JsonTemplate::for_frame(&frame)?.try_write_returning_tags(frame.body, &mut planned)
+    }) {
         None => assert_eq!(planned, ""),
         Some(tags) => {
-            let (data, mut exact) =
-                (by_schema.as_ref().expect("a template writes only valid records").data, String::new());
+            let (data, mut exact) = (
+                by_schema.as_ref().expect("a template writes only valid records").data,
+                String::new(),
+            );
             json::JsonWriter { is_lossless: true, redact: None }.write_fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tag_mask()));
             // Kafka must refuse the frame version of a masked record, which is `m`.
@@ -492,9 +530,13 @@ pub fn codecs(data: &[u8]) {
 /// The small files beside a log: meta.properties, quorum-state, leader-epoch-checkpoint and
 /// partition.metadata, with separators between them.
 pub fn side_files(data: &[u8]) {
-    let names = ["meta.properties", "quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
-    let mut files: Vec<_> =
-        parts(data).into_iter().zip(names).map(|(bytes, name)| (name.to_owned(), bytes.to_vec())).collect();
+    let names =
+        ["meta.properties", "quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
+    let mut files: Vec<_> = parts(data)
+        .into_iter()
+        .zip(names)
+        .map(|(bytes, name)| (name.to_owned(), bytes.to_vec()))
+        .collect();
     files.push(("00000000000000000000.log".into(), Vec::new()));
     with_files(&files, |dir| {
         assess(dir, &options(0));
@@ -544,16 +586,24 @@ pub fn properties(data: &[u8]) {
 
 /// A server log: each recognized message occurs in the line that is reported for it.
 pub fn server_log(data: &[u8]) {
-    for message in kraftlens::internal::diagnosis::explain::find_server_log_matches(data).expect("reading from memory")
+    for message in kraftlens::internal::diagnosis::explain::find_server_log_matches(data)
+        .expect("reading from memory")
     {
-        let line = data.split(|byte| *byte == b'\n').nth(message.last_line as usize - 1).expect("the line exists");
+        let line = data
+            .split(|byte| *byte == b'\n')
+            .nth(message.last_line as usize - 1)
+            .expect("the line exists");
         let start: String = message.text.chars().take_while(char::is_ascii).collect();
         assert!(String::from_utf8_lossy(line).contains(&start), "{message:?}");
-        assert!(!message.codes.is_empty() && (1..=message.last_line).contains(&message.count), "{message:?}");
+        assert!(
+            !message.codes.is_empty() && (1..=message.last_line).contains(&message.count),
+            "{message:?}"
+        );
     }
 }
 
-/// Files in a directory: a choice byte, then alternating names and contents, with separators between them.
+/// Files in a directory: a choice byte, then alternating names and contents, with separators
+/// between them.
 pub fn directory(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -566,7 +616,8 @@ pub fn directory(data: &[u8]) {
         2 => drop(collect(&[dir.into()], &[], &options)),
         4 => {
             let Ok(state) = state(dir) else { return };
-            let same = diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
+            let same =
+                diff(&state, &state, &Selection::default(), &mut |found| Err(Box::new(found)));
             assert_eq!(same, Ok(()), "a state is equal to itself");
         }
         _ => read_frames(dir, &options),
@@ -593,8 +644,8 @@ fn named_files(choice: u8, rest: &[u8]) -> Vec<(String, Vec<u8>)> {
         .collect()
 }
 
-/// Files as in [`directory`], and the same bytes as a `server.properties`. Their bundle matches its manifest and has
-/// the same logs, and a truncated bundle is never treated as complete.
+/// Files as in [`directory`], and the same bytes as a `server.properties`. Their bundle matches its
+/// manifest and has the same logs, and a truncated bundle is never treated as complete.
 pub fn bundle(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -608,35 +659,52 @@ pub fn bundle(data: &[u8]) {
     };
     let logs = |path: &Path| {
         let evidence = collect(&[path.into()], &[], &LogOptions::default());
-        let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log.dir().is_some());
+        let nodes = evidence
+            .clusters
+            .iter()
+            .flat_map(|cluster| &cluster.nodes)
+            .filter(|node| node.log.dir().is_some());
         let mut ends: Vec<_> = nodes
-            .map(|node| (node.log.end_offset(), node.log.batches().filter(|batch| batch.may_be_applied()).count()))
+            .map(|node| {
+                (
+                    node.log.end_offset(),
+                    node.log.batches().filter(|batch| batch.may_be_applied()).count(),
+                )
+            })
             .collect();
         ends.sort();
         (ends, evidence.read_errors.len())
     };
-    let files =
-        named_files(choice, rest).into_iter().map(|(name, bytes)| (format!("node/__cluster_metadata-0/{name}"), bytes));
-    with_files(&files.filter(|(name, _)| name.matches('/').count() == 2).collect::<Vec<_>>(), |dir| {
-        let (node, path, mut bytes) = (dir.join("node"), dir.join("b.tar.gz"), Vec::new());
-        let config = dir.join("server.properties");
-        let key = ["log.dirs=", "listeners=", "super.users=", ""][usize::from(choice >> 1 & 3)];
-        std::fs::write(&config, [key.as_bytes(), rest].concat()).expect("a temporary file");
-        let configs = Vec::from_iter(kraftlens::ServerProperties::read_from_disk(&config));
-        let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &configs, &log) else { return };
-        if write_bundle(&contents, &options, &mut bytes, &()).is_err() {
-            return;
-        }
-        std::fs::write(&path, &bytes).expect("a temporary file");
-        assert_eq!(logs(&path), logs(&node));
-        bytes.truncate(bytes.len() * usize::from(choice >> 3) / 32);
-        std::fs::write(&path, &bytes).expect("a temporary file");
-        let evidence = collect(&[path], &[], &LogOptions::default());
-        let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().has_damage_errors();
-        assert!(
-            !evidence.read_errors.is_empty() || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))
-        );
-    });
+    let files = named_files(choice, rest)
+        .into_iter()
+        .map(|(name, bytes)| (format!("node/__cluster_metadata-0/{name}"), bytes));
+    with_files(
+        &files.filter(|(name, _)| name.matches('/').count() == 2).collect::<Vec<_>>(),
+        |dir| {
+            let (node, path, mut bytes) = (dir.join("node"), dir.join("b.tar.gz"), Vec::new());
+            let config = dir.join("server.properties");
+            let key = ["log.dirs=", "listeners=", "super.users=", ""][usize::from(choice >> 1 & 3)];
+            std::fs::write(&config, [key.as_bytes(), rest].concat()).expect("a temporary file");
+            let configs = Vec::from_iter(kraftlens::ServerProperties::read_from_disk(&config));
+            let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &configs, &log)
+            else {
+                return;
+            };
+            if write_bundle(&contents, &options, &mut bytes, &()).is_err() {
+                return;
+            }
+            std::fs::write(&path, &bytes).expect("a temporary file");
+            assert_eq!(logs(&path), logs(&node));
+            bytes.truncate(bytes.len() * usize::from(choice >> 3) / 32);
+            std::fs::write(&path, &bytes).expect("a temporary file");
+            let evidence = collect(&[path], &[], &LogOptions::default());
+            let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().has_damage_errors();
+            assert!(
+                !evidence.read_errors.is_empty()
+                    || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))
+            );
+        },
+    );
 }
 
 /// Recomputes the checksums of a tar's headers, and the CRCs of the batches in its members.
@@ -655,8 +723,8 @@ fn update_tar_checksums(bytes: &mut [u8]) {
     }
 }
 
-/// An archive of arbitrary bytes. The first byte chooses whether tar checksums are fixed and whether it is then
-/// gzipped.
+/// An archive of arbitrary bytes. The first byte chooses whether tar checksums are fixed and
+/// whether it is then gzipped.
 pub fn archive(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -730,8 +798,9 @@ pub fn filter(data: &[u8]) {
     }
 }
 
-/// Runs a few events (see `FuzzDriver::run_script`) in the browser on a small cluster: the screen has no control
-/// characters, and passwords are masked. Only the last screen is drawn, since shorter inputs cover the earlier ones.
+/// Runs a few events (see `FuzzDriver::run_script`) in the browser on a small cluster: the screen
+/// has no control characters, and passwords are masked. Only the last screen is drawn, since
+/// shorter inputs cover the earlier ones.
 #[cfg(feature = "cli")]
 pub fn browser(data: &[u8]) {
     use kraftlens::internal::tui::FuzzDriver;
@@ -747,5 +816,8 @@ pub fn browser(data: &[u8]) {
     let script = &data[..data.len().min(12)];
     let screen = DRIVER.with(|(driver, _)| driver.run_script(script, usize::MAX));
     assert_harmless(&screen);
-    assert!(script.contains(&b'S') || !screen.contains(cluster::PASSWORD), "a password in {screen}");
+    assert!(
+        script.contains(&b'S') || !screen.contains(cluster::PASSWORD),
+        "a password in {screen}"
+    );
 }

@@ -1,7 +1,7 @@
 //! A bounds-checked cursor over untrusted bytes: no read panics or goes past the end.
 //!
-//! The format mixes two kinds of varint: record frames use signed (zigzag) ones, metadata frames and flexible fields
-//! unsigned ones.
+//! The format mixes two kinds of varint: record frames use signed (zigzag) ones, metadata frames
+//! and flexible fields unsigned ones.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -17,7 +17,8 @@ pub struct CursorError {
     pub kind: CursorErrorKind,
 }
 
-/// The kind of decoding error. Its message quotes no length: after a wrong one, a secret may be taken for the next.
+/// The kind of decoding error. Its message quotes no length: after a wrong one, a secret may be
+/// taken for the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CursorErrorKind {
@@ -70,7 +71,8 @@ pub struct Cursor<'a> {
     rest: &'a [u8],
 }
 
-/// Defines a method named after each number type. The slice pattern is for debug builds, where each call costs.
+/// Defines a method named after each number type. The slice pattern is for debug builds, where each
+/// call costs.
 macro_rules! read_big_endian {
     ($($number:ident [$($byte:ident)+]),*) => {$(
         #[doc = concat!("A big-endian `", stringify!($number), "`. Fails when too few bytes remain.")]
@@ -125,12 +127,15 @@ impl<'a> Cursor<'a> {
     /// The next `n` bytes.
     #[inline]
     pub(crate) fn take(&mut self, n: usize) -> CursorResult<&'a [u8]> {
-        let Some((taken, rest)) = self.rest.split_at_checked(n) else { return Err(self.unexpected_end(n as u64)) };
+        let Some((taken, rest)) = self.rest.split_at_checked(n) else {
+            return Err(self.unexpected_end(n as u64));
+        };
         self.rest = rest;
         Ok(taken)
     }
 
-    /// Checks that `wanted` bytes remain for the items whose count is at `count_position`. This bounds loops over them.
+    /// Checks that `wanted` bytes remain for the items whose count is at `count_position`. This
+    /// bounds loops over them.
     #[inline(always)]
     pub(crate) fn require_remaining(&self, wanted: u64, count_position: usize) -> CursorResult<()> {
         if wanted > self.remaining() as u64 {
@@ -156,7 +161,9 @@ impl<'a> Cursor<'a> {
     /// A 16-byte id.
     #[inline]
     pub(crate) fn uuid(&mut self) -> CursorResult<Uuid> {
-        let Some((id, rest)) = self.rest.split_first_chunk() else { return Err(self.unexpected_end(16)) };
+        let Some((id, rest)) = self.rest.split_first_chunk() else {
+            return Err(self.unexpected_end(16));
+        };
         self.rest = rest;
         Ok(Uuid(*id))
     }
@@ -165,7 +172,8 @@ impl<'a> Cursor<'a> {
     // Kafka: ByteBufferAccessor drops the bits of the fifth byte above the low four; so do we.
     #[inline(always)]
     pub(crate) fn uvarint(&mut self) -> CursorResult<u32> {
-        // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay in registers.
+        // Nearly all take one byte. The others get a copy of the cursor, so that this one can stay
+        // in registers.
         let (number, rest) = match self.rest {
             [low @ ..0x80, rest @ ..] => (u32::from(*low), rest),
             _ => Self { bytes: self.bytes, rest: self.rest }.multi_byte_uvarint()?,
@@ -228,7 +236,8 @@ pub(crate) fn put_varlong(out: &mut Vec<u8>, value: i64) {
 
 /// CRC-32C (Castagnoli) of some bytes.
 pub fn crc32c(bytes: &[u8]) -> u32 {
-    /// Snapshot batches reach 8 MiB. Checksumming their parts in parallel also faults in their pages.
+    /// Snapshot batches reach 8 MiB. Checksumming their parts in parallel also faults in their
+    /// pages.
     const PARALLEL_CHUNK_SIZE: usize = 4 << 20;
     if bytes.len() <= PARALLEL_CHUNK_SIZE {
         return crc32c::crc32c(bytes);

@@ -48,7 +48,8 @@ number!(
 );
 
 impl Timestamp {
-    /// Milliseconds from `earlier` to this time: negative if it is later, and saturating on overflow.
+    /// Milliseconds from `earlier` to this time: negative if it is later, and saturating on
+    /// overflow.
     pub(crate) fn millis_since(self, earlier: Self) -> i64 {
         self.0.saturating_sub(earlier.0)
     }
@@ -61,8 +62,8 @@ impl Offset {
     }
 }
 
-/// A big-endian 16-byte id, like `org.apache.kafka.common.Uuid`. `Ord` compares bytes; for Kafka's order, use
-/// [`Uuid::java_cmp`].
+/// A big-endian 16-byte id, like `org.apache.kafka.common.Uuid`. `Ord` compares bytes; for Kafka's
+/// order, use [`Uuid::java_cmp`].
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 // Unaligned, it is split into odd pieces whenever it passes through a `Result`.
 #[repr(align(8))]

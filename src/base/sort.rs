@@ -1,11 +1,14 @@
-//! Stable sorting that is compiled once. `slice::sort_by` is compiled again for each closure, which made up an eighth
-//! of our code. It is faster, though, and stays where a list grows with the number of partitions.
+//! Stable sorting that is compiled once. `slice::sort_by` is compiled again for each closure, which
+//! made up an eighth of our code. It is faster, though, and stays where a list grows with the
+//! number of partitions.
 
 use std::cmp::Ordering;
 
 /// Like `slice::sort_by`.
 pub(crate) fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
-    for (from, to) in sorting_swaps(items.len(), &|a, b| compare(&items[a], &items[b])).into_iter().enumerate() {
+    for (from, to) in
+        sorting_swaps(items.len(), &|a, b| compare(&items[a], &items[b])).into_iter().enumerate()
+    {
         items.swap(from, to);
     }
 }
@@ -16,7 +19,10 @@ pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
 }
 
 /// Like `Itertools::sorted_by_key`.
-pub(crate) fn sorted_by_key<T, K: Ord>(items: impl IntoIterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<T> {
+pub(crate) fn sorted_by_key<T, K: Ord>(
+    items: impl IntoIterator<Item = T>,
+    key: impl Fn(&T) -> K,
+) -> Vec<T> {
     let mut items = Vec::from_iter(items);
     sort_by_key(&mut items, key);
     items

@@ -21,7 +21,8 @@ pub(crate) struct Outcome {
     pub(crate) defects: Defects,
     /// Whether part of the request failed; the error is already on stderr.
     pub(crate) has_failed: bool,
-    /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit status 1.
+    /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit
+    /// status 1.
     pub(crate) is_negative_verdict: bool,
 }
 
@@ -31,7 +32,8 @@ impl Outcome {
         Self { defects: defects.clone(), ..Self::default() }
     }
 
-    /// The verdict of a check on a state with these defects. A positive one does not count if data is unreadable.
+    /// The verdict of a check on a state with these defects. A positive one does not count if data
+    /// is unreadable.
     pub(crate) fn from_verdict(defects: &Defects, is_negative_verdict: bool) -> Self {
         let has_failed = defects.has_damage_errors() && !is_negative_verdict;
         Self { is_negative_verdict, has_failed, ..Self::new(defects) }
@@ -47,10 +49,12 @@ pub(crate) enum Failure {
     /// It cannot continue.
     #[error(transparent)]
     Error(#[from] Error),
-    /// Any other reason, such as a refusal. The message is printed as it is, so input in it must be escaped.
+    /// Any other reason, such as a refusal. The message is printed as it is, so input in it must be
+    /// escaped.
     #[error("{message}")]
     Other { message: String, hint: Option<String> },
-    /// Its output cannot be written. Only writing gives a bare `io::Error`: reading has a location in an `Error`.
+    /// Its output cannot be written. Only writing gives a bare `io::Error`: reading has a location
+    /// in an `Error`.
     #[error("output: {0}")]
     Write(#[from] io::Error),
 }
@@ -60,7 +64,9 @@ impl Failure {
     pub(crate) fn print(&self, err: &mut dyn Write) {
         let _ = match self {
             Self::Error(error) => return print_error(error, err),
-            Self::Other { hint: Some(hint), .. } => writeln!(err, "kraftlens: {self}\nhint: {}", Escaped(hint)),
+            Self::Other { hint: Some(hint), .. } => {
+                writeln!(err, "kraftlens: {self}\nhint: {}", Escaped(hint))
+            }
             _ => writeln!(err, "kraftlens: {self}"),
         };
     }
@@ -83,14 +89,23 @@ pub(crate) fn interrupted_error() -> Failure {
     Failure::Write(io::Error::other("stopped"))
 }
 
-/// Prints errors and damage to stderr, and returns the exit status. `command` is empty for the browser.
-pub(crate) fn report_result(result: CommandResult, command: &str, is_strict: bool, err: &mut dyn Write) -> u8 {
+/// Prints errors and damage to stderr, and returns the exit status. `command` is empty for the
+/// browser.
+pub(crate) fn report_result(
+    result: CommandResult,
+    command: &str,
+    is_strict: bool,
+    err: &mut dyn Write,
+) -> u8 {
     match result {
         Ok(outcome) => report_outcome(&outcome, is_strict, err),
-        Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => broken_pipe_status(command),
+        Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
+            broken_pipe_status(command)
+        }
         Err(failure) => {
             failure.print(err);
-            if matches!(failure, Failure::Error(error) if matches!(error.kind(), ErrorKind::Usage(_))) {
+            if matches!(failure, Failure::Error(error) if matches!(error.kind(), ErrorKind::Usage(_)))
+            {
                 print_help_hint(command, err);
             }
             EXIT_ERROR
@@ -98,17 +113,21 @@ pub(crate) fn report_result(result: CommandResult, command: &str, is_strict: boo
     }
 }
 
-/// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody reads its output.
+/// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody
+/// reads its output.
 pub(crate) fn exits_with_verdict(command: &str) -> bool {
-    ["info", "audit", "verify", "compare", "preflight", "whatif", "diff", "recover"].contains(&command)
+    ["info", "audit", "verify", "compare", "preflight", "whatif", "diff", "recover"]
+        .contains(&command)
 }
 
 /// The exit status of a command that a closed pipe has stopped.
 fn broken_pipe_status(command: &str) -> u8 {
     /// As if killed by SIGPIPE.
     const EXIT_SIGPIPE: u8 = 141;
-    const VIEW_COMMANDS: &[&str] =
-        &["", "list", "records", "history", "growth", "shell", "ls", "cat", "find", "tree", "explain", "help"];
+    const VIEW_COMMANDS: &[&str] = &[
+        "", "list", "records", "history", "growth", "shell", "ls", "cat", "find", "tree",
+        "explain", "help",
+    ];
     if VIEW_COMMANDS.contains(&command) { EXIT_OK } else { EXIT_SIGPIPE }
 }
 
@@ -120,7 +139,8 @@ fn print_help_hint(command: &str, err: &mut dyn Write) {
 /// Prints a clap error in the style of our own errors.
 pub(crate) fn print_clap_error(error: &clap::Error, command: &str, err: &mut dyn Write) {
     let text = error.render().to_string();
-    let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with("For more information"));
+    let lines =
+        text.lines().filter(|line| !line.is_empty() && !line.starts_with("For more information"));
     for line in lines {
         let line = match (line.strip_prefix("error: "), line.trim_start().strip_prefix("tip: ")) {
             (Some(message), _) => format!("kraftlens: {message}"),
@@ -140,9 +160,14 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
         ErrorKind::NotMetadata { hint, .. } if !hint.is_empty() => &Escaped(hint).to_string(),
         ErrorKind::PermissionDenied(_) => PermissionDenied::ADVICE,
         ErrorKind::AmbiguousCopies { choices, .. } => {
-            let width = choices.iter().map(|(dir, _)| dir.to_string_lossy().len()).max().unwrap_or(0);
+            let width =
+                choices.iter().map(|(dir, _)| dir.to_string_lossy().len()).max().unwrap_or(0);
             for (dir, description) in choices.iter().take(MAX_LISTED) {
-                let _ = writeln!(err, "  {}", Escaped(&format!("{:width$}  {description}", dir.to_string_lossy())));
+                let _ = writeln!(
+                    err,
+                    "  {}",
+                    Escaped(&format!("{:width$}  {description}", dir.to_string_lossy()))
+                );
             }
             if choices.len() > MAX_LISTED {
                 let _ = writeln!(err, "  and {} more", choices.len() - MAX_LISTED);
@@ -151,11 +176,12 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
             &format!("`kraftlens compare {}` shows how they differ", shell_quote(&path))
         }
         ErrorKind::NoMetadata => {
-            "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of its log.dirs"
+            "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of \
+             its log.dirs"
         }
         ErrorKind::InvalidSchema(_) => {
-            "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, or record schemas as \
-             .json files"
+            "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, \
+             or record schemas as .json files"
         }
         _ => return,
     };
@@ -165,20 +191,37 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
 /// Prints one line with the worst damage and how much more there is. Returns whether there was any.
 pub(crate) fn report_damage(defects: &Defects, err: &mut dyn Write) -> bool {
     let severities = [Severity::Error, Severity::Warning];
-    let first =
-        |severity| defects.stored().iter().find(|defect| defect.severity == severity && defect.code.is_data_damage());
+    let first = |severity| {
+        defects
+            .stored()
+            .iter()
+            .find(|defect| defect.severity == severity && defect.code.is_data_damage())
+    };
     let Some(worst) = severities.into_iter().find_map(first) else {
         return false;
     };
     let describe_others = |severity| {
-        let counts = defects.counts().filter(|(code, level, _)| *level == severity && code.is_data_damage());
-        let count = counts.map(|(.., count)| count).sum::<u64>().saturating_sub(u64::from(severity == worst.severity));
-        (count > 0).then(|| format!("{} more {severity}{}", Thousands(count), if count == 1 { "" } else { "s" }))
+        let counts =
+            defects.counts().filter(|(code, level, _)| *level == severity && code.is_data_damage());
+        let count = counts
+            .map(|(.., count)| count)
+            .sum::<u64>()
+            .saturating_sub(u64::from(severity == worst.severity));
+        (count > 0).then(|| {
+            format!("{} more {severity}{}", Thousands(count), if count == 1 { "" } else { "s" })
+        })
     };
     let others = severities.into_iter().filter_map(describe_others).join(" and ");
     let others = if others.is_empty() { others } else { format!(", and {others}") };
-    let location = if worst.location == Location::default() { String::new() } else { format!("{}: ", worst.location) };
-    let line = format!("kraftlens: {location}{}: {} [{}]{others}", worst.severity, worst.summary, worst.code);
+    let location = if worst.location == Location::default() {
+        String::new()
+    } else {
+        format!("{}: ", worst.location)
+    };
+    let line = format!(
+        "kraftlens: {location}{}: {} [{}]{others}",
+        worst.severity, worst.summary, worst.code
+    );
     let _ = writeln!(err, "{}", Escaped(&line));
     true
 }
@@ -187,7 +230,9 @@ pub(crate) fn report_damage(defects: &Defects, err: &mut dyn Write) -> bool {
 fn report_outcome(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8 {
     let is_damaged = report_damage(&outcome.defects, err);
     // An unknown tag is only a note, but it is unknown data all the same.
-    if is_strict && (is_damaged || outcome.defects.counts().any(|(code, ..)| code == Code::UnknownTag)) {
+    if is_strict
+        && (is_damaged || outcome.defects.counts().any(|(code, ..)| code == Code::UnknownTag))
+    {
         let code = if is_damaged { String::new() } else { format!(" [{}]", Code::UnknownTag) };
         let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data{code}");
         return EXIT_ERROR;

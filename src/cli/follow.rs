@@ -19,9 +19,15 @@ pub(crate) struct FollowSession {
 
 impl FollowSession {
     /// Opens a log without reading it.
-    pub(crate) fn open(path: &Path, global: &GlobalArgs, base: BaseSnapshot) -> Result<Self, Failure> {
+    pub(crate) fn open(
+        path: &Path,
+        global: &GlobalArgs,
+        base: BaseSnapshot,
+    ) -> Result<Self, Failure> {
         if global.as_kafka {
-            return Err(usage_error("--as-kafka simulates a restart and cannot be used with --follow"));
+            return Err(usage_error(
+                "--as-kafka simulates a restart and cannot be used with --follow",
+            ));
         }
         let options = LogOptions { base, ..global.log_options() };
         let live_state = LiveState::new(&global.path_of_best_copy(path)?, options)?;
@@ -48,8 +54,8 @@ impl FollowSession {
     }
 }
 
-/// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the next write, which
-/// would reveal that, may be hours away.
+/// Sleeps until the timeout or a signal. Returns false if stdout was closed, as by `| head`: the
+/// next write, which would reveal that, may be hours away.
 fn sleep_unless_stdout_closes(pause: Duration) -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let stdout = std::io::stdout();

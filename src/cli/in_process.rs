@@ -4,8 +4,8 @@ use super::output::console::Console;
 use std::cell::RefCell;
 use std::ffi::OsString;
 
-/// Runs the arguments after the name of the program. Returns the exit status, and stdout and stderr as a pipe gets them,
-/// or a terminal without colors.
+/// Runs the arguments after the name of the program. Returns the exit status, and stdout and stderr
+/// as a pipe gets them, or a terminal without colors.
 pub fn run_in_process(
     args: impl IntoIterator<Item = impl Into<OsString>>,
     is_terminal: bool,
@@ -14,10 +14,13 @@ pub fn run_in_process(
         /// Building it takes longer than many commands.
         static PROGRAM: RefCell<Option<clap::Command>> = const { RefCell::new(None) };
     }
-    let first: &[&str] = if is_terminal { &["kraftlens", "--no-pager", "--color=never"] } else { &["kraftlens"] };
+    let first: &[&str] =
+        if is_terminal { &["kraftlens", "--no-pager", "--color=never"] } else { &["kraftlens"] };
     let args = first.iter().map(OsString::from).chain(args.into_iter().map(Into::into)).collect();
-    let (mut program, mut out, mut err) = (PROGRAM.take().unwrap_or_else(super::command), Vec::new(), Vec::new());
-    let status = super::run(&mut program, args, &mut Console::new(&mut out, &mut err, is_terminal), false);
+    let (mut program, mut out, mut err) =
+        (PROGRAM.take().unwrap_or_else(super::command), Vec::new(), Vec::new());
+    let status =
+        super::run(&mut program, args, &mut Console::new(&mut out, &mut err, is_terminal), false);
     PROGRAM.set(Some(program));
     (status, out, err)
 }

@@ -8,7 +8,10 @@ use std::path::Path;
 
 #[test]
 fn manifest_schema_matches_type() {
-    check_file("manifest", generator().into_root_schema_for::<crate::evidence::Manifest>().to_value());
+    check_file(
+        "manifest",
+        generator().into_root_schema_for::<crate::evidence::Manifest>().to_value(),
+    );
 }
 
 fn generator() -> SchemaGenerator {
@@ -26,15 +29,22 @@ pub(super) fn check_shared_schema<T: JsonSchema>(name: &str, commands: &str) {
 }
 
 /// The same for the document of a [`RowWriter`](crate::render::formats::rows::RowWriter).
-pub(super) fn check_streamed_schema<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(command: &str, key: &str) {
+pub(super) fn check_streamed_schema<Head: JsonSchema, Item: JsonSchema, Tail: JsonSchema>(
+    command: &str,
+    key: &str,
+) {
     let mut generator = generator();
-    let list = json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});
+    let list =
+        json!({"properties": {key: generator.subschema_for::<Vec<Item>>()}, "required": [key]});
     let tail = Tail::json_schema(&mut generator).to_value();
     let mut schema = generator.into_root_schema_for::<Head>().to_value();
     for part in [list, tail] {
         let properties = part["properties"].as_object().cloned().unwrap_or_default();
         schema["properties"].as_object_mut().unwrap().extend(properties);
-        schema["required"].as_array_mut().unwrap().extend(part["required"].as_array().cloned().unwrap_or_default());
+        schema["required"]
+            .as_array_mut()
+            .unwrap()
+            .extend(part["required"].as_array().cloned().unwrap_or_default());
     }
     check_document(command, command, schema);
 }
@@ -42,7 +52,9 @@ pub(super) fn check_streamed_schema<Head: JsonSchema, Item: JsonSchema, Tail: Js
 fn check_document(name: &str, commands: &str, mut schema: Value) {
     schema["title"] = format!("kraftlens {commands} -o json").into();
     schema["properties"]["version"] = json!({"const": JSON_OUTPUT_VERSION});
-    if let Some(required) = schema["required"].as_array_mut().filter(|all| !all.contains(&"version".into())) {
+    if let Some(required) =
+        schema["required"].as_array_mut().filter(|all| !all.contains(&"version".into()))
+    {
         required.insert(0, "version".into());
     }
     check_file(name, schema);
@@ -51,7 +63,8 @@ fn check_document(name: &str, commands: &str, mut schema: Value) {
 fn check_file(name: &str, mut schema: Value) {
     simplify_schema(&mut schema);
     let text = serde_json::to_string_pretty(&schema).unwrap() + "\n";
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema").join(name).with_extension("json");
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema").join(name).with_extension("json");
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         std::fs::write(&path, &text).unwrap();
     }
@@ -66,20 +79,28 @@ fn simplify_schema(schema: &mut Value) {
             for bound in ["format", "minimum", "maximum", "minItems", "maxItems"] {
                 fields.remove(bound);
             }
-            let is_open = ["oneOf", "anyOf", "additionalProperties"].iter().any(|key| fields.contains_key(*key));
+            let is_open = ["oneOf", "anyOf", "additionalProperties"]
+                .iter()
+                .any(|key| fields.contains_key(*key));
             if fields.get("properties").is_some_and(Value::is_object) && !is_open {
                 fields.insert("additionalProperties".to_owned(), false.into());
             }
             // Keys that are numbers.
             if let Some(value_schema) = fields.remove("patternProperties") {
-                let value_schema = value_schema.as_object().and_then(|all| all.values().next().cloned());
-                fields.insert("additionalProperties".to_owned(), value_schema.unwrap_or(true.into()));
+                let value_schema =
+                    value_schema.as_object().and_then(|all| all.values().next().cloned());
+                fields
+                    .insert("additionalProperties".to_owned(), value_schema.unwrap_or(true.into()));
             }
             let is_flat = fields.contains_key("properties");
             fields.values_mut().for_each(simplify_schema);
             // What one of several forms adds to keys that all have.
-            for variant in
-                fields.get_mut("oneOf").and_then(Value::as_array_mut).into_iter().flatten().filter(|_| is_flat)
+            for variant in fields
+                .get_mut("oneOf")
+                .and_then(Value::as_array_mut)
+                .into_iter()
+                .flatten()
+                .filter(|_| is_flat)
             {
                 variant.as_object_mut().and_then(|variant| variant.remove("additionalProperties"));
             }

@@ -1,7 +1,7 @@
 //! The command line.
 //!
-//! Each command has a file with its arguments (their doc comments are the help) and a function that writes to a
-//! `Console`. Only `exit_status` decides the exit status.
+//! Each command has a file with its arguments (their doc comments are the help) and a function that
+//! writes to a `Console`. Only `exit_status` decides the exit status.
 
 pub(crate) mod args;
 pub mod commands;
@@ -78,18 +78,30 @@ pub fn main() -> ExitCode {
     signal::install_crash_handlers();
     let (stdout, mut stderr) = (std::io::stdout(), std::io::stderr());
     let terminal = stdout.is_terminal();
-    // A pipe that holds whole chunks saves up to a third of the time. This fails harmlessly if stdout is no pipe.
+    // A pipe that holds whole chunks saves up to a third of the time. This fails harmlessly if
+    // stdout is no pipe.
     #[cfg(target_os = "linux")]
-    let _ = rustix::pipe::fcntl_setpipe_size(&stdout, 2 * crate::render::formats::parallel::CHUNK_BYTES);
+    let _ = rustix::pipe::fcntl_setpipe_size(
+        &stdout,
+        2 * crate::render::formats::parallel::CHUNK_BYTES,
+    );
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
     let mut out = BufWriter::with_capacity(1 << 16, stdout);
     let mut console = Console::new(&mut out, &mut stderr, terminal);
     ExitCode::from(run(&mut command(), std::env::args_os().collect(), &mut console, true))
 }
 
-fn run(program: &mut clap::Command, args: Vec<OsString>, console: &mut Console<'_>, exits_after_command: bool) -> u8 {
+fn run(
+    program: &mut clap::Command,
+    args: Vec<OsString>,
+    console: &mut Console<'_>,
+    exits_after_command: bool,
+) -> u8 {
     let tokens: Vec<String> = args.iter().skip(1).map(|arg| arg.to_string_lossy().into()).collect();
-    let name = tokens.iter().find(|token| program.find_subcommand(token).is_some()).map_or("", String::as_str);
+    let name = tokens
+        .iter()
+        .find(|token| program.find_subcommand(token).is_some())
+        .map_or("", String::as_str);
     let matches = program.try_get_matches_from_mut(args);
     let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match parsed {
@@ -97,17 +109,26 @@ fn run(program: &mut clap::Command, args: Vec<OsString>, console: &mut Console<'
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
     cli.global.exits_after_command = exits_after_command;
-    cli.global.properties_paths = given_paths(&matches, "server_properties").map(Path::to_owned).collect();
+    cli.global.properties_paths =
+        given_paths(&matches, "server_properties").map(Path::to_owned).collect();
     console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
-    let resolved =
-        cli.global.load_schemas().map_err(Failure::from).and_then(|()| cli.resolve_at_flag(first_path(&matches)));
+    let resolved = cli
+        .global
+        .load_schemas()
+        .map_err(Failure::from)
+        .and_then(|()| cli.resolve_at_flag(first_path(&matches)));
     let global = cli.global.clone();
     let is_paged = console.is_terminal && !global.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
     global.is_output_discarded.store(global.quiet, Ordering::Relaxed);
-    let ignores_broken_pipe = exit_status::exits_with_verdict(name) && has_finite_output(&matches) || name == "apply";
-    let mut out = DiscardingWriter { out: &mut pager, is_discarded: &global.is_output_discarded, ignores_broken_pipe };
+    let ignores_broken_pipe =
+        exit_status::exits_with_verdict(name) && has_finite_output(&matches) || name == "apply";
+    let mut out = DiscardingWriter {
+        out: &mut pager,
+        is_discarded: &global.is_output_discarded,
+        ignores_broken_pipe,
+    };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(exit_status::usage_error("--at goes after the command")),
@@ -115,10 +136,13 @@ fn run(program: &mut clap::Command, args: Vec<OsString>, console: &mut Console<'
         Err(error) => Err(error),
     };
     let answer = match pager.finish() {
-        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => answer.and(Err(Failure::Write(error))),
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+            answer.and(Err(Failure::Write(error)))
+        }
         _ => answer,
     };
-    let is_usage_error = |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
+    let is_usage_error =
+        |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
     global.print_queued_messages(console.err);
     let status = exit_status::report_result(answer, name, global.strict, console.err);
@@ -134,7 +158,10 @@ impl Cli {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
         self.global.at = when.map(|when| when.resolve(path, &self.global)).transpose()?;
         if let (Some(MomentSpec::Relative(_)), Some(Moment::Time(time))) = (when, self.global.at) {
-            self.global.queue_note(format!("counted from the end of the log, the requested time is {}", Utc(time)));
+            self.global.queue_note(format!(
+                "counted from the end of the log, the requested time is {}",
+                Utc(time)
+            ));
         }
         Ok(())
     }
@@ -143,7 +170,10 @@ impl Cli {
 /// The first input path.
 fn first_path(matches: &ArgMatches) -> &Path {
     // With `shell --snapshot`, what clap takes for PATH is the command.
-    ["snapshot", "path", "paths"].into_iter().find_map(|id| given_paths(matches, id).next()).unwrap_or(Path::new("."))
+    ["snapshot", "path", "paths"]
+        .into_iter()
+        .find_map(|id| given_paths(matches, id).next())
+        .unwrap_or(Path::new("."))
 }
 
 /// The values of the argument `id`, if the command has it.
@@ -153,21 +183,39 @@ fn given_paths<'a>(matches: &'a ArgMatches, id: &str) -> impl Iterator<Item = &'
 }
 
 /// Handles `--help`, `--version` and usage errors.
-fn handle_parse_error(mut error: clap::Error, command_name: &str, tokens: &[String], console: &mut Console<'_>) -> u8 {
+fn handle_parse_error(
+    mut error: clap::Error,
+    command_name: &str,
+    tokens: &[String],
+    console: &mut Console<'_>,
+) -> u8 {
     let answer = match error.kind() {
         ClapErrorKind::DisplayHelp => {
             let is_long = tokens.iter().any(|token| token == "--help");
-            commands::help::command_help(&command(), command_name, is_long).unwrap_or_else(commands::help::program_help)
+            commands::help::command_help(&command(), command_name, is_long)
+                .unwrap_or_else(commands::help::program_help)
         }
         ClapErrorKind::DisplayVersion => error.render().to_string(),
-        ClapErrorKind::UnknownArgument if tokens.iter().any(|token| token.starts_with("--bootstrap-")) => {
-            let _ = writeln!(console.err, "kraftlens: it reads files, and does not connect to a cluster");
-            let _ = writeln!(console.err, "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`");
+        ClapErrorKind::UnknownArgument
+            if tokens.iter().any(|token| token.starts_with("--bootstrap-")) =>
+        {
+            let _ = writeln!(
+                console.err,
+                "kraftlens: it reads files, and does not connect to a cluster"
+            );
+            let _ = writeln!(
+                console.err,
+                "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`"
+            );
             return exit_status::EXIT_ERROR;
         }
         _ => {
-            // clap suggests passing an unknown option as a value, after `--`. Nobody has a file called --json.
-            if error.get(ContextKind::InvalidArg).is_some_and(|arg| arg.to_string().starts_with("--")) {
+            // clap suggests passing an unknown option as a value, after `--`. Nobody has a file
+            // called --json.
+            if error
+                .get(ContextKind::InvalidArg)
+                .is_some_and(|arg| arg.to_string().starts_with("--"))
+            {
                 error.remove(ContextKind::Suggested);
             }
             exit_status::print_clap_error(&error, command_name, console.err);
@@ -176,7 +224,12 @@ fn handle_parse_error(mut error: clap::Error, command_name: &str, tokens: &[Stri
         }
     };
     let written = console.out.write_all(answer.as_bytes()).and_then(|()| console.out.flush());
-    exit_status::report_result(written.map(|()| Outcome::default()).map_err(Failure::Write), "help", false, console.err)
+    exit_status::report_result(
+        written.map(|()| Outcome::default()).map_err(Failure::Write),
+        "help",
+        false,
+        console.err,
+    )
 }
 
 /// Whether the output is finite, so that it can be paged.
@@ -192,7 +245,8 @@ fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> Comm
     if !is_text {
         return dispatch(cli, console);
     }
-    let mut out = WarningsFirstWriter { out: &mut *console.out, warnings: Some(cli.global.warnings.clone()) };
+    let mut out =
+        WarningsFirstWriter { out: &mut *console.out, warnings: Some(cli.global.warnings.clone()) };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = dispatch(cli, &mut inner);
     out.print_warnings()?;

@@ -1,5 +1,6 @@
-//! Handles SIGBUS (a mapped file was truncated) and SIGABRT (out of memory). Otherwise the process would die without a
-//! message, and leave the terminal in raw mode. Also catches Ctrl-C for commands that can stop in an orderly way.
+//! Handles SIGBUS (a mapped file was truncated) and SIGABRT (out of memory). Otherwise the process
+//! would die without a message, and leave the terminal in raw mode. Also catches Ctrl-C for
+//! commands that can stop in an orderly way.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -11,7 +12,8 @@ pub(super) fn set_flag_on_signal(signal: i32, flag: &Arc<AtomicBool>) -> std::io
 }
 
 const FILE_TRUNCATED_MESSAGE: &[u8] =
-    b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, or on a copy\n";
+    b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, \
+     or on a copy\n";
 
 const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
 
@@ -20,12 +22,14 @@ const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran 
 pub(super) fn install_crash_handlers() {
     use signal_hook::consts::{SIGABRT, SIGBUS};
     use signal_hook::low_level::register;
-    // SAFETY: the handlers call dup(2), write(2), close(2), sigaction(2), nanosleep(2), _exit(2) and, when the
-    // browser runs, tcsetattr(3), which are safe in a signal handler: no allocation, no return into the code
-    // whose bytes are gone. Before tcsetattr crossterm takes a lock that is otherwise held only while the
-    // screen is taken or given back. What may be lost is output that is still in the buffer.
-    let installed =
-        unsafe { [register(SIGBUS, exit_on_truncated_input), register(SIGABRT, restore_terminal_on_abort)] };
+    // SAFETY: the handlers call dup(2), write(2), close(2), sigaction(2), nanosleep(2), _exit(2)
+    // and, when the browser runs, tcsetattr(3), which are safe in a signal handler: no allocation,
+    // no return into the code whose bytes are gone. Before tcsetattr crossterm takes a lock that is
+    // otherwise held only while the screen is taken or given back. What may be lost is output that
+    // is still in the buffer.
+    let installed = unsafe {
+        [register(SIGBUS, exit_on_truncated_input), register(SIGABRT, restore_terminal_on_abort)]
+    };
     // If this fails, only the message is lost.
     drop(installed);
 }
@@ -45,8 +49,8 @@ fn exit_on_truncated_input() {
     signal_hook::low_level::exit(i32::from(super::exit_status::EXIT_ERROR));
 }
 
-/// Parks other threads that hit the same fault. Rust's own handler has restored the default action, so a second fault
-/// would kill the process halfway through.
+/// Parks other threads that hit the same fault. Rust's own handler has restored the default action,
+/// so a second fault would kill the process halfway through.
 #[expect(unsafe_code, reason = "signal-hook has no way to take its place again")]
 fn park_threads_on_sigbus() {
     extern "C" fn wait(_: libc::c_int) {

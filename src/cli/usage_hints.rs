@@ -11,7 +11,11 @@ pub(super) fn usage_hint(program: &Command, args: &[String]) -> Option<String> {
     hint_with_path_check(program, args, &|arg| Storage::Disk.size(Path::new(arg)).is_some())
 }
 
-fn hint_with_path_check(program: &Command, args: &[String], exists: &dyn Fn(&str) -> bool) -> Option<String> {
+fn hint_with_path_check(
+    program: &Command,
+    args: &[String],
+    exists: &dyn Fn(&str) -> bool,
+) -> Option<String> {
     let is_command = |arg: &str| program.find_subcommand(arg).is_some();
     let command_flags = program.get_subcommands().flat_map(Command::get_arguments);
     let flags: Vec<_> = program.get_arguments().chain(command_flags).collect();
@@ -36,7 +40,9 @@ fn hint_with_path_check(program: &Command, args: &[String], exists: &dyn Fn(&str
             _ if exists(first) => None,
             Some((_, nearest)) => Some(format!("did you mean the command `{nearest}`?")),
             // A path alone is to be browsed.
-            None => second.is_some().then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
+            None => second
+                .is_some()
+                .then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
         };
     }
     if first == "apply" {
@@ -51,8 +57,10 @@ fn hint_with_path_check(program: &Command, args: &[String], exists: &dyn Fn(&str
         let (path, arg) = (shell_quote(path), shell_quote(arg));
         return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
     }
-    let takes_several =
-        matches!(program.find_subcommand(first)?.get_positionals().next()?.get_action(), ArgAction::Append);
+    let takes_several = matches!(
+        program.find_subcommand(first)?.get_positionals().next()?.get_action(),
+        ArgAction::Append
+    );
     (!takes_several).then(|| format!("{first} takes one PATH; `compare` takes several"))
 }
 
@@ -68,7 +76,10 @@ mod tests {
             ("DIR info", "the command comes first: kraftlens info DIR"),
             ("list --at 7 DIR topics", "KIND comes first: kraftlens list topics DIR"),
             ("list topics DIR", ""),
-            ("history -o json payments-0 DIR", "PATH comes first: kraftlens history DIR payments-0"),
+            (
+                "history -o json payments-0 DIR",
+                "PATH comes first: kraftlens history DIR payments-0",
+            ),
             ("info DIR DIR", ""),
             ("growth DIR DIR", "growth takes one PATH; `compare` takes several"),
             ("diff DIR DIR", ""),

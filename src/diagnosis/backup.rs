@@ -27,37 +27,56 @@ impl BackupStatus {
     /// Assesses the copy that `state` was read from.
     pub fn from_state(state: &State) -> Self {
         let (image, log) = (state.image(), state.image().log());
-        let is_in_snapshot =
-            |problem: &&Defect| log.snapshot().is_some_and(|file| problem.location.file.as_ref() == Some(&file.path));
-        let gap = log.find_record_loss_defect().filter(|problem| problem.code != Code::MissingLogEnd);
-        let lacks_start = gap.is_some_and(|gap| matches!(gap.code, Code::LoneSegment | Code::NoBaseSnapshot))
-            || log.defects().stored().iter().filter(is_in_snapshot).any(|problem| problem.severity == Severity::Error);
-        let first_lost = gap.and_then(|gap| gap.lost_offsets().map(|(first, _)| first).or(gap.location.offset));
-        let end = first_lost.map(|first| first.plus(-1)).into_iter().fold(image.provenance().offset, Offset::min);
+        let is_in_snapshot = |problem: &&Defect| {
+            log.snapshot().is_some_and(|file| problem.location.file.as_ref() == Some(&file.path))
+        };
+        let gap =
+            log.find_record_loss_defect().filter(|problem| problem.code != Code::MissingLogEnd);
+        let lacks_start = gap
+            .is_some_and(|gap| matches!(gap.code, Code::LoneSegment | Code::NoBaseSnapshot))
+            || log
+                .defects()
+                .stored()
+                .iter()
+                .filter(is_in_snapshot)
+                .any(|problem| problem.severity == Severity::Error);
+        let first_lost =
+            gap.and_then(|gap| gap.lost_offsets().map(|(first, _)| first).or(gap.location.offset));
+        let end = first_lost
+            .map(|first| first.plus(-1))
+            .into_iter()
+            .fold(image.provenance().offset, Offset::min);
         let needed = [
             (log.is_masked(), "the original files in place of this masked copy"),
             (log.side_files().meta_properties.is_none(), "meta.properties"),
             (lacks_start, "a complete snapshot"),
             (image.kraft_version_level() == Some(0), "controller.quorum.voters"),
         ];
-        let configs =
-            image.configs().iter().flat_map(|(resource, all)| all.iter().map(|config| (resource.kind, config)));
+        let configs = image
+            .configs()
+            .iter()
+            .flat_map(|(resource, all)| all.iter().map(|config| (resource.kind, config)));
         let secrets = configs.filter(|(kind, (key, record))| {
-            image.config_value(**record).is_some_and(|value| is_secret_config(ConfigResourceType(*kind), key, &value))
+            image
+                .config_value(**record)
+                .is_some_and(|value| is_secret_config(ConfigResourceType(*kind), key, &value))
         });
         Self {
             complete_up_to: (!lacks_start && end >= Offset(0)).then_some(end),
-            missing: needed.into_iter().filter_map(|(is_missing, what)| is_missing.then_some(what)).collect(),
+            missing: needed
+                .into_iter()
+                .filter_map(|(is_missing, what)| is_missing.then_some(what))
+                .collect(),
             secret_configs: if log.is_masked() { 0 } else { secrets.count() },
             scram_credentials: if log.is_masked() { 0 } else { image.scram().len() },
         }
     }
 
     pub(crate) fn describe(&self) -> String {
-        let mut parts = vec![
-            self.complete_up_to
-                .map_or_else(|| "no complete state".to_owned(), |end| format!("complete up to offset {end}")),
-        ];
+        let mut parts = vec![self.complete_up_to.map_or_else(
+            || "no complete state".to_owned(),
+            |end| format!("complete up to offset {end}"),
+        )];
         if !self.missing.is_empty() {
             parts.push(format!("a start also needs {}", join_and(&self.missing)));
         }

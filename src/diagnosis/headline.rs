@@ -12,7 +12,9 @@ impl Diagnosis {
         let Some(first) = self.actionable_causes().next() else {
             return match self.situation {
                 _ if self.has_code(Code::ZookeeperDirectory) => {
-                    "This is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper.".to_owned()
+                    "This is the log directory of a broker in ZooKeeper mode: its topics are in \
+                     ZooKeeper."
+                        .to_owned()
                 }
                 _ if !self.situation.has_cluster_state() => situation,
                 _ => {
@@ -25,7 +27,9 @@ impl Diagnosis {
         };
         let problem = first.describe(cluster, self.offline_partition_count());
         match self.situation {
-            Situation::Stopped { .. } if first.scope == Scope::State => format!("{situation} {problem}"),
+            Situation::Stopped { .. } if first.scope == Scope::State => {
+                format!("{situation} {problem}")
+            }
             _ => problem,
         }
     }
@@ -33,19 +37,24 @@ impl Diagnosis {
     /// What is worth saying instead of "No problem found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
         let mut events = self.startups.iter().flat_map(|startup| &startup.events);
-        let all_down = self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
+        let all_down =
+            self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
         match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {
             Some(event) if event.code == Code::DraftVersion => {
-                Some("Only a development build can start on this log: controllers up to Kafka 4.4 stop.".to_owned())
+                Some("Only a development build can start on this log: controllers up to Kafka 4.4 \
+                     stop.".to_owned())
             }
             Some(_) => {
-                Some("Kafka 4.x cannot start on this log until a snapshot covers its old metadata.version.".to_owned())
+                Some("Kafka 4.x cannot start on this log until a snapshot covers its old \
+                     metadata.version.".to_owned())
             }
             None if self.has_code(Code::DeletedTopicData) => {
-                Some("The messages of a deleted topic are still in -delete directories, for a minute.".to_owned())
+                Some("The messages of a deleted topic are still in -delete directories, for a \
+                     minute.".to_owned())
             }
             None if self.offline_partition_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
-                "The metadata was copied from ZooKeeper; the migration can be finished or rolled back.".to_owned()
+                "The metadata was copied from ZooKeeper; the migration can be finished or rolled \
+                 back.".to_owned()
             }),
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
                 Some("These files do not show the state before that.".to_owned())

@@ -1,6 +1,7 @@
 //! What is wrong with a cluster: every problem of every node, under its cause, ranked once.
 //!
-//! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from its result.
+//! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from
+//! its result.
 
 mod backup;
 mod causes;
@@ -35,10 +36,11 @@ use std::cmp::Reverse;
 /// What a diagnosis takes besides the evidence.
 #[derive(Clone, Debug, Default)]
 pub struct DiagnoseOptions {
-    /// For the rules about the state. Each node's own `server.properties` takes the place of `server_properties`.
+    /// For the rules about the state. Each node's own `server.properties` takes the place of
+    /// `server_properties`.
     pub audit_options: AuditOptions,
-    /// Whether to decode the records and snapshots that Kafka never loads, however large they are. This cannot change
-    /// the plan.
+    /// Whether to decode the records and snapshots that Kafka never loads, however large they are.
+    /// This cannot change the plan.
     pub always_reads_every_record: bool,
 }
 
@@ -55,7 +57,8 @@ impl DiagnoseOptions {
 pub struct Diagnosis {
     /// Whether it ran, was stopped, or never started, according to the copy to keep.
     pub situation: Situation,
-    /// What endangers records first, then what stops a node, then the rest by severity. Includes info-level notes.
+    /// What endangers records first, then what stops a node, then the rest by severity. Includes
+    /// info-level notes.
     pub causes: Vec<Cause>,
     /// What the files could not show, each as a phrase.
     pub evidence_gaps: Vec<String>,
@@ -63,7 +66,8 @@ pub struct Diagnosis {
     pub startups: Vec<StartupPrediction>,
     /// What is in each node's log directories, by [`NodeIndex`].
     pub inventories: Vec<ReplicaInventory>,
-    /// The state that the rules judged. After a shutdown, its brokers and partitions are as they were before.
+    /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
+    /// were before.
     pub audited_state: State,
     /// How many objects the baseline of the rules accepted.
     pub baselined_count: u64,
@@ -72,22 +76,37 @@ pub struct Diagnosis {
 /// Runs every check on a cluster. Returns `None` if `progress` cancels.
 ///
 /// The rules about the state run once, on the copy to keep: in the others it may be out of date.
-pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Diagnosis> {
+pub fn diagnose(
+    cluster: &Cluster,
+    options: &DiagnoseOptions,
+    progress: &dyn Progress,
+) -> Option<Diagnosis> {
     let best = cluster.best_node();
-    let (mut audit, replayed) = audit_longest_replay(best, &audit_options_for(best, options), progress)?;
+    let (mut audit, replayed) =
+        audit_longest_replay(best, &audit_options_for(best, options), progress)?;
     let election = QuorumElection::new(cluster);
     let (mut causes, mut inventories) = (Vec::new(), Vec::new());
-    for (index, (report, mut dir_problems)) in node_files::check_log_dirs(cluster).into_iter().enumerate() {
+    for (index, (report, mut dir_problems)) in
+        node_files::check_log_dirs(cluster).into_iter().enumerate()
+    {
         let node = &cluster.nodes[index];
         let own = (index != cluster.best_node_index)
             .then(|| metadata_files::reopen_from_earliest(&node.log).map(State::read));
-        let file_problems =
-            metadata_files::check_files(node, own.as_ref().map_or(replayed.as_ref(), Option::as_ref), options);
+        let file_problems = metadata_files::check_files(
+            node,
+            own.as_ref().map_or(replayed.as_ref(), Option::as_ref),
+            options,
+        );
         if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());
-        } else if node.config.is_some() && (cluster.one_copy_per_node().contains(&index) || node.has_foreign_config()) {
-            let problem = rule_runner::check_server_properties(node.state(), &audit_options_for(node, options));
+        } else if node.config.is_some()
+            && (cluster.one_copy_per_node().contains(&index) || node.has_foreign_config())
+        {
+            let problem = rule_runner::check_server_properties(
+                node.state(),
+                &audit_options_for(node, options),
+            );
             dir_problems.push_all(problem);
         }
         causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
@@ -102,10 +121,15 @@ pub fn diagnose(cluster: &Cluster, options: &DiagnoseOptions, progress: &dyn Pro
     causes.extend(misaddressed);
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
     causes.splice(0..0, cross_node::check_quorum(&election));
-    causes.iter_mut().for_each(|cause| severity_ranking::adjust_severity(cause, cluster, &situation));
+    causes
+        .iter_mut()
+        .for_each(|cause| severity_ranking::adjust_severity(cause, cluster, &situation));
     let mut causes = links::move_symptoms_under_causes(causes);
     sort_by_key(&mut causes, |cause| {
-        (Reverse(severity_ranking::severity_for_sorting(cause)), severity_ranking::rank_within_severity(cause))
+        (
+            Reverse(severity_ranking::severity_for_sorting(cause)),
+            severity_ranking::rank_within_severity(cause),
+        )
     });
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
@@ -130,8 +154,8 @@ fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
     audit_options
 }
 
-/// Runs the rules on a node's state. They see as much of its history as is there, unless the newest snapshot contradicts
-/// it. Also returns the state from that longer replay, if there was one.
+/// Runs the rules on a node's state. They see as much of its history as is there, unless the newest
+/// snapshot contradicts it. Also returns the state from that longer replay, if there was one.
 fn audit_longest_replay(
     node: &Node,
     options: &AuditOptions,
@@ -141,8 +165,10 @@ fn audit_longest_replay(
     if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
         let audit = rule_runner::audit_with_progress(&earliest, options, progress)?;
         let state = replayed.insert(audit.state.clone());
-        let has_same_end = state.image().provenance().offset == node.state().image().provenance().offset;
-        let agrees = || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
+        let has_same_end =
+            state.image().provenance().offset == node.state().image().provenance().offset;
+        let agrees =
+            || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
         if has_same_end && !metadata_files::has_damaged_records(state.defects()) && agrees() {
             return Some((audit, replayed));
         }
@@ -159,12 +185,18 @@ fn node_causes(
     dir_problems: &Problems,
 ) -> Vec<Cause> {
     let in_files = metadata_files::apply_startup_effects(file_problems, election, node);
-    let in_dirs = sorted_by_key(dir_problems.stored().to_vec(), |problem| Reverse(problem.severity)).into_iter();
+    let in_dirs =
+        sorted_by_key(dir_problems.stored().to_vec(), |problem| Reverse(problem.severity))
+            .into_iter();
     let file_causes = in_files.into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
-    let mut causes = cause::group_by_cause(file_causes.chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node]))));
+    let mut causes = cause::group_by_cause(
+        file_causes.chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node]))),
+    );
     for problems in [file_problems, dir_problems] {
         for (code, severity, _) in problems.counts() {
-            if let Some(cause) = causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code)) {
+            if let Some(cause) =
+                causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code))
+            {
                 cause.omitted_count += problems.unstored_count((code, severity));
             }
         }

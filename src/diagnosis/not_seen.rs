@@ -22,23 +22,35 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
     "split-brain",
 ];
 
-pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
+pub(super) fn find_evidence_gaps(
+    cluster: &Cluster,
+    audit: &Audit,
+    causes: &[Cause],
+) -> Vec<String> {
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!("the masked values, for which {} were not checked", join_and(CHECKS_SKIPPED_IF_MASKED)));
+        phrases.push(format!(
+            "the masked values, for which {} were not checked",
+            join_and(CHECKS_SKIPPED_IF_MASKED)
+        ));
     }
     // The only secret that a check reads is the login with the user who must be in super.users.
     let is_checked = |key: &str| {
-        !bundle_masks_config(ConfigResourceType::BROKER, key, "text") || key.ends_with(".plain.sasl.jaas.config")
+        !bundle_masks_config(ConfigResourceType::BROKER, key, "text")
+            || key.ends_with(".plain.sasl.jaas.config")
     };
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    let unknown =
-        configs.clone().flat_map(|file| file.entries()).filter(|(_, value)| is_masked_or_from_provider(Some(value)));
-    let mut unknown: BTreeSet<&str> = unknown.map(|(key, _)| key).filter(|key| is_checked(key)).collect();
+    let unknown = configs
+        .clone()
+        .flat_map(|file| file.entries())
+        .filter(|(_, value)| is_masked_or_from_provider(Some(value)));
+    let mut unknown: BTreeSet<&str> =
+        unknown.map(|(key, _)| key).filter(|key| is_checked(key)).collect();
     // These may come from `--override`, so their absence is no problem.
     for file in configs.filter(|file| file.get("zookeeper.connect").is_none()) {
-        unknown.extend(["node.id", "process.roles"].into_iter().filter(|key| file.get(key).is_none()));
+        unknown
+            .extend(["node.id", "process.roles"].into_iter().filter(|key| file.get(key).is_none()));
     }
     if !unknown.is_empty() {
         phrases.push(format!("{} in server.properties", join_and(unknown)));
@@ -52,47 +64,70 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
         phrases.push(format!("the metadata of {}", join_with_noun("voter", &absent)));
     }
     let has_partitions = |id: i32| {
-        let mut nodes = cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
+        let mut nodes =
+            cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
         nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.partitions.is_empty()))
     };
-    let brokers: Vec<i32> = image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
+    let brokers: Vec<i32> =
+        image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
     if !brokers.is_empty() && !image.topics().is_empty() {
         phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
     }
     let lacks_dirs = |index: &NodeIndex| {
-        let (node, own) = (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
+        let (node, own) =
+            (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
         own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
-            || node.config.as_ref().is_some_and(|file| file.metadata_and_log_dirs().len() > node.log_dirs.len().max(1))
+            || node
+                .config
+                .as_ref()
+                .is_some_and(|file| file.metadata_and_log_dirs().len() > node.log_dirs.len().max(1))
     };
-    let partial = cluster.node_indexes().filter(lacks_dirs).filter_map(|node| Some(cluster.nodes[node].id()?.0));
+    let partial = cluster
+        .node_indexes()
+        .filter(lacks_dirs)
+        .filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
     if !partial.is_empty() {
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
     }
-    let renamed =
-        cluster.nodes.iter().filter(|node| has_no_dir_named_in_config(node)).filter_map(|node| Some(node.id()?.0));
+    let renamed = cluster
+        .nodes
+        .iter()
+        .filter(|node| has_no_dir_named_in_config(node))
+        .filter_map(|node| Some(node.id()?.0));
     let renamed: Vec<i32> = renamed.dedup().collect();
     if !renamed.is_empty() {
-        phrases.push(format!("whether log.dirs leads to the files of {}", join_with_noun("node", &renamed)));
+        phrases.push(format!(
+            "whether log.dirs leads to the files of {}",
+            join_with_noun("node", &renamed)
+        ));
     }
     let mut partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
-    if partitions.any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink)) {
+    if partitions
+        .any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink))
+    {
         phrases.push("the partition directories that are links or not readable".to_owned());
     }
     if cluster.log_dirs().any(|dir| dir.has_other_owner_than_its_files()) {
         phrases.push(
-            "whether Kafka's user may write to its files (they and their directory have different owners)".to_owned(),
+            "whether Kafka's user may write to its files (they and their directory have \
+             different owners)"
+                .to_owned(),
         );
     }
-    let with_messages = || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
+    let with_messages =
+        || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
         phrases.push("the segments of some partitions".to_owned());
     } else if with_messages().any(|dir| dir.loaded_summary().is_none()) {
-        phrases.push("the segments of some partitions (run `verify` with read access to them)".to_owned());
+        phrases.push(
+            "the segments of some partitions (run `verify` with read access to them)".to_owned(),
+        );
     } else if with_messages().next().is_some() {
         phrases.push("the topics' messages, except the last few of each partition".to_owned());
     }
-    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none()) {
+    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none())
+    {
         phrases.push("meta.properties".to_owned());
     }
     if cluster.nodes.iter().all(|node| node.config.is_none()) {
@@ -101,7 +136,8 @@ pub(super) fn find_evidence_gaps(cluster: &Cluster, audit: &Audit, causes: &[Cau
     phrases
 }
 
-/// Whether its configuration has only other names than its log directories: a renamed copy, or a typo.
+/// Whether its configuration has only other names than its log directories: a renamed copy, or a
+/// typo.
 fn has_no_dir_named_in_config(node: &Node) -> bool {
     let is_own = |named: &&Path| {
         is_masked_or_from_provider(named.to_str())

@@ -24,7 +24,8 @@ pub enum Situation {
         /// The last record that is left.
         last: PointInTime,
     },
-    /// This node ran without an active controller: elections kept failing, or too few voters were left.
+    /// This node ran without an active controller: elections kept failing, or too few voters were
+    /// left.
     NoLeader {
         /// The last record; null if there never was a leader.
         last: Option<PointInTime>,
@@ -62,7 +63,8 @@ pub enum Situation {
         last: PointInTime,
         /// How many brokers were up.
         brokers_up: usize,
-        /// Whether this node closed its log cleanly. If not, it was copied while running, or killed.
+        /// Whether this node closed its log cleanly. If not, it was copied while running, or
+        /// killed.
         #[serde(rename = "closed")]
         stopped_cleanly: bool,
         /// Whether the log continues past `last`, because an earlier state was requested.
@@ -86,13 +88,21 @@ impl Situation {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.
-        let is_unnamed = matches!(log.snapshot().map(|file| file.kind), Some(FileKind::SnapshotWithoutId { .. }));
+        let is_unnamed = matches!(
+            log.snapshot().map(|file| file.kind),
+            Some(FileKind::SnapshotWithoutId { .. })
+        );
         if provenance.offset < Offset(0) && !is_unnamed {
             let has_log = |dir: &Path| {
                 let is_bundled = file_name(dir).ends_with(SINGLE_FILES_SUFFIX);
-                is_bundled || dir.ends_with(METADATA_DIR) || log.storage().is_dir(&dir.join(METADATA_DIR))
+                is_bundled
+                    || dir.ends_with(METADATA_DIR)
+                    || log.storage().is_dir(&dir.join(METADATA_DIR))
             };
-            if log.dir().is_none() && log.segments().is_empty() && log.path().parent().is_some_and(has_log) {
+            if log.dir().is_none()
+                && log.segments().is_empty()
+                && log.path().parent().is_some_and(has_log)
+            {
                 return Self::BootstrapFileOnly;
             }
             // Formatting writes neither a segment nor quorum-state.
@@ -114,13 +124,25 @@ impl Situation {
         }
         let brokers_up = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
         let stopped_cleanly = NodeExit::detect(log) == NodeExit::CleanlyStopped;
-        Self::Running { last, brokers_up, stopped_cleanly, has_later_records: log.has_records_past_cutoff() }
+        Self::Running {
+            last,
+            brokers_up,
+            stopped_cleanly,
+            has_later_records: log.has_records_past_cutoff(),
+        }
     }
 
     /// Whether there is more than what formatting wrote.
     pub(crate) fn has_cluster_state(&self) -> bool {
         use Situation::{AwaitingLeader, BootstrapFileOnly, LogMissing, NeverStarted, NoLeader};
-        !matches!(self, LogMissing | NeverStarted | BootstrapFileOnly | AwaitingLeader | NoLeader { last: None })
+        !matches!(
+            self,
+            LogMissing
+                | NeverStarted
+                | BootstrapFileOnly
+                | AwaitingLeader
+                | NoLeader { last: None }
+        )
     }
 
     /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
@@ -139,16 +161,22 @@ impl Situation {
     pub fn describe(&self) -> String {
         match self {
             Self::LogMissing => "The metadata log is gone.".to_owned(),
-            Self::LogTruncated { last } => format!("What is left of the log ends {}.", format_date_and_time(last)),
+            Self::LogTruncated { last } => {
+                format!("What is left of the log ends {}.", format_date_and_time(last))
+            }
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
             Self::NoLeader { last: Some(last) } => {
                 format!("This node has had no active controller since {}.", Utc(last.time))
             }
-            Self::NeverStarted => "Formatted, but never started: there is no cluster state here yet.".to_owned(),
+            Self::NeverStarted => {
+                "Formatted, but never started: there is no cluster state here yet.".to_owned()
+            }
             Self::BootstrapFileOnly => {
-                "This file has only what formatting asked for. The node's state is in __cluster_metadata-0.".to_owned()
+                "This file has only what formatting asked for. The node's state is in \
+                 __cluster_metadata-0."
+                    .to_owned()
             }
             Self::AwaitingLeader => {
                 "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
@@ -157,11 +185,15 @@ impl Situation {
                 format!("This is the state {}.", format_date_and_time(last))
             }
             Self::SingleFile { last } => {
-                format!("This is the state {} (up to offset {}).", format_date_and_time(last), last.offset)
+                format!(
+                    "This is the state {} (up to offset {}).",
+                    format_date_and_time(last),
+                    last.offset
+                )
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
-                "A shutdown began {}, but this node was killed or copied before it ended. Kafka recovers its logs at \
-                 the next start.",
+                "A shutdown began {}, but this node was killed or copied before it ended. Kafka \
+                 recovers its logs at the next start.",
                 format_date_and_time(since)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
@@ -176,7 +208,10 @@ impl Situation {
                 format!("Stopped {}.", format_date_and_time(since))
             }
             Self::Starting { since } => {
-                format!("The cluster was starting {}: no broker was serving clients yet.", format_date_and_time(since))
+                format!(
+                    "The cluster was starting {}: no broker was serving clients yet.",
+                    format_date_and_time(since)
+                )
             }
             Self::Running { last, brokers_up: 0, has_later_records: false, .. } => {
                 format!("The log ends {}.", format_date_and_time(last))
@@ -199,10 +234,13 @@ impl Situation {
 
 /// The last record of any kind. The provenance of an image ignores elections.
 fn last_record_point(log: &Log) -> Option<PointInTime> {
-    let batch =
-        log.batches().rev().find(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.last_offset()))?;
+    let batch = log
+        .batches()
+        .rev()
+        .find(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.last_offset()))?;
     let header = &batch.header;
-    (!batch.in_snapshot()).then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
+    (!batch.in_snapshot())
+        .then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
 }
 
 /// `on 2026-01-01 at 00:30:05 UTC`.

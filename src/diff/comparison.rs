@@ -5,7 +5,9 @@ use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
 use super::risk::RiskAssessor;
 use super::summary::{SummaryBuilder, SummaryRow};
-use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference};
+use super::{
+    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference,
+};
 use crate::image::State;
 use crate::model::{Kind, Object};
 use std::collections::BTreeMap;
@@ -34,7 +36,10 @@ impl Totals {
             DifferenceOutcome::HiddenByDamage => self.hidden_by_damage += 1,
             DifferenceOutcome::Change(change) => {
                 self.changes += 1;
-                *self.by_kind.entry((change.difference.kind(), change.difference.action)).or_default() += 1;
+                *self
+                    .by_kind
+                    .entry((change.difference.kind(), change.difference.action))
+                    .or_default() += 1;
                 if let Some(level) = change.worst_risk_level() {
                     *self.by_risk_level.entry(level).or_default() += 1;
                 }
@@ -46,7 +51,10 @@ impl Totals {
     }
 }
 
-#[allow(clippy::large_enum_variant, reason = "most are changes, and only a thousand exist at a time")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "most are changes, and only a thousand exist at a time"
+)]
 enum DifferenceOutcome {
     Change(AssessedDifference),
     Unselected,
@@ -67,7 +75,12 @@ impl<'a> Comparison<'a> {
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
         let assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
-        Self { images: ImagePair { before: before.image(), after: after.image() }, selection, assessor, losses }
+        Self {
+            images: ImagePair { before: before.image(), after: after.image() },
+            selection,
+            assessor,
+            losses,
+        }
     }
 
     /// Also reports the differences that unreadable records may have caused.
@@ -79,27 +92,43 @@ impl<'a> Comparison<'a> {
     ///
     /// # Errors
     /// Stops at the first error from `emit` and returns it.
-    pub fn run<E>(&self, emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>) -> Result<Totals, E> {
+    pub fn run<E>(
+        &self,
+        emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
+    ) -> Result<Totals, E> {
         let assess = |difference: Difference, object: &Object<'_>| {
             let is_change = self.selection.include_volatile || !difference.is_volatile();
             let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
             match self.selection.narrow(difference, object) {
                 None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
                 Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-                Some(difference) => Some(DifferenceOutcome::Change(self.assessor.assess(difference))),
+                Some(difference) => {
+                    Some(DifferenceOutcome::Change(self.assessor.assess(difference)))
+                }
             }
         };
         let mut totals = Totals::default();
-        for_each_difference(self.images, self.selection.is_cross_cluster, |_| true, assess, &mut |outcome| {
-            totals.add(&outcome);
-            if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
-        })?;
+        for_each_difference(
+            self.images,
+            self.selection.is_cross_cluster,
+            |_| true,
+            assess,
+            &mut |outcome| {
+                totals.add(&outcome);
+                if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
+            },
+        )?;
         Ok(totals)
     }
 
-    /// The changes in a few rows, ordered by kind, with identical changes grouped. No change of high risk is left out.
-    /// Returns `None` if `should_continue`, which is asked after every change, returns false.
-    pub fn summary(&self, reveal: bool, should_continue: &dyn Fn() -> bool) -> Option<(Vec<SummaryRow>, Totals)> {
+    /// The changes in a few rows, ordered by kind, with identical changes grouped. No change of
+    /// high risk is left out. Returns `None` if `should_continue`, which is asked after every
+    /// change, returns false.
+    pub fn summary(
+        &self,
+        reveal: bool,
+        should_continue: &dyn Fn() -> bool,
+    ) -> Option<(Vec<SummaryRow>, Totals)> {
         let mut summary = SummaryBuilder::new(self.describer(reveal));
         let totals = self.run(&mut |change| {
             summary.add(&change);
@@ -122,6 +151,11 @@ impl<'a> Comparison<'a> {
 
     fn describer(&self, reveals_secrets: bool) -> Describer<'a> {
         let ImagePair { before, after } = self.images;
-        Describer { before, after, reveals_secrets, is_cross_cluster: self.selection.is_cross_cluster }
+        Describer {
+            before,
+            after,
+            reveals_secrets,
+            is_cross_cluster: self.selection.is_cross_cluster,
+        }
     }
 }

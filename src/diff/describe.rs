@@ -13,13 +13,15 @@ use itertools::Itertools as _;
 pub(super) const PARTITION_LOSS_RISKS: [RiskCode; 3] =
     [RiskCode::TopicRecreated, RiskCode::TopicRemoved, RiskCode::PartitionRemoved];
 
-/// Describes the changes between two images. Equal changes get equal messages, so that they can be grouped.
+/// Describes the changes between two images. Equal changes get equal messages, so that they can be
+/// grouped.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Describer<'a> {
     pub(super) before: &'a Image,
     pub(super) after: &'a Image,
     pub(super) reveals_secrets: bool,
-    /// Whether the images are from different clusters, so that a missing object does not mean a deletion.
+    /// Whether the images are from different clusters, so that a missing object does not mean a
+    /// deletion.
     pub(super) is_cross_cluster: bool,
 }
 
@@ -29,28 +31,42 @@ impl Describer<'_> {
         let difference = &change.difference;
         match (&difference.id, difference.action) {
             (Id::Topic(id), _) => self.describe_topic(*id, difference),
-            (Id::Partition(..), Action::Changed) => {
-                self.describe_partition(change, true).into_iter().map(|(_, message)| message).join("; ")
-            }
+            (Id::Partition(..), Action::Changed) => self
+                .describe_partition(change, true)
+                .into_iter()
+                .map(|(_, message)| message)
+                .join("; "),
             (Id::Partition(..), action) => self.describe_partition_presence(action).to_owned(),
-            (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => "in the quorum".to_owned(),
+            (Id::Voter(_), Action::Added | Action::Removed) if self.is_cross_cluster => {
+                "in the quorum".to_owned()
+            }
             (_, Action::Removed) if self.is_cross_cluster => {
                 let mut added = Difference { action: Action::Added, ..difference.clone() };
                 added.fields.iter_mut().for_each(|field| field.after = field.before.take());
                 self.describe_non_topic(&added)
             }
-            (Id::Acl(_), Action::Removed) => format!("removed: {}", self.describe_non_topic(difference)),
+            (Id::Acl(_), Action::Removed) => {
+                format!("removed: {}", self.describe_non_topic(difference))
+            }
             _ => self.describe_non_topic(difference),
         }
     }
 
-    /// What to say instead of each key, if a broker reports its static configs in only one of the images.
+    /// What to say instead of each key, if a broker reports its static configs in only one of the
+    /// images.
     pub(super) fn describe_static_config_reporting(self, broker: i32) -> Option<&'static str> {
         let reports = |image: &Image| {
-            image.cluster().brokers().get(&broker).and_then(|broker| image.records().static_configs(broker)).is_some()
+            image
+                .cluster()
+                .brokers()
+                .get(&broker)
+                .and_then(|broker| image.records().static_configs(broker))
+                .is_some()
         };
         match (reports(self.before), reports(self.after), self.is_cross_cluster) {
-            (false, true, false) => Some("static configs are now reported; the earlier values are unknown"),
+            (false, true, false) => {
+                Some("static configs are now reported; the earlier values are unknown")
+            }
             (true, false, false) => Some("static configs are no longer reported"),
             (false, true, true) => Some("static configs are reported only in the second"),
             (true, false, true) => Some("static configs are reported only in the first"),
@@ -69,8 +85,9 @@ impl Describer<'_> {
     }
 
     fn describe_topic(self, id: Uuid, difference: &Difference) -> String {
-        let size =
-            |image: &Image, id| Thousands(image.topics().by_id(id).map_or(0, |topic| topic.partitions().len() as u64));
+        let size = |image: &Image, id| {
+            Thousands(image.topics().by_id(id).map_or(0, |topic| topic.partitions().len() as u64))
+        };
         let former = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(id);
         let former_size = counted(size(self.before, former), "partition", "partitions");
         match difference.action {
@@ -79,9 +96,14 @@ impl Describer<'_> {
             Action::Removed => format!("deleted, with {former_size}"),
             Action::Recreated => {
                 let size = size(self.after, id);
-                format!("deleted and created again: {former_size} before, {size} now; its records are lost")
+                format!(
+                    "deleted and created again: {former_size} before, {size} now; its records \
+                     are lost"
+                )
             }
-            Action::Changed if difference.former_id.is_some() => "the name now belongs to a different topic".to_owned(),
+            Action::Changed if difference.former_id.is_some() => {
+                "the name now belongs to a different topic".to_owned()
+            }
             Action::Changed | Action::IdChanged => self.describe_fields(difference),
         }
     }
@@ -92,25 +114,38 @@ impl Describer<'_> {
         let Some(topic) = image.topics().by_id(id) else {
             return "created".to_owned();
         };
-        let mut message = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
+        let mut message =
+            counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
         match topic.partitions() {
             [one] => {
-                let replicas = Vec::from_iter(image.partition_view(one).replicas.iter().map(i64::from));
+                let replicas =
+                    Vec::from_iter(image.partition_view(one).replicas.iter().map(i64::from));
                 message += &format!(" on {}", format_brokers(&replicas));
             }
-            [first, ..] => message += &format!(", {} each", counted(first.replica_count(), "replica", "replicas")),
+            [first, ..] => {
+                message +=
+                    &format!(", {} each", counted(first.replica_count(), "replica", "replicas"))
+            }
             [] => {}
         }
-        let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
+        let resource =
+            ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
         // Internal topics have the same configs everywhere.
-        let Some(configs) = image.configs().get(&resource).filter(|_| !topic.name().starts_with("__")) else {
+        let Some(configs) =
+            image.configs().get(&resource).filter(|_| !topic.name().starts_with("__"))
+        else {
             return message;
         };
         for (key, record) in configs.iter().take(MAX_CONFIGS) {
-            let config =
-                Object::new(image.log(), Id::Config(resource.clone(), key.clone()), ObjectData::SingleRecord(*record));
-            message +=
-                &format!(", {key}={}", self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).to_line());
+            let config = Object::new(
+                image.log(),
+                Id::Config(resource.clone(), key.clone()),
+                ObjectData::SingleRecord(*record),
+            );
+            message += &format!(
+                ", {key}={}",
+                self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).to_line()
+            );
         }
         match configs.len().saturating_sub(MAX_CONFIGS) {
             0 => message,
@@ -118,18 +153,26 @@ impl Describer<'_> {
         }
     }
 
-    /// Each thing that happened to a partition, with its worst risk. Without `is_in_both_states`, as for a partition of
-    /// a new topic, only the high risks.
+    /// Each thing that happened to a partition, with its worst risk. Without `is_in_both_states`,
+    /// as for a partition of a new topic, only the high risks.
     pub(super) fn describe_partition(
         self,
         AssessedDifference { difference, risks }: &AssessedDifference,
         is_in_both_states: bool,
     ) -> Vec<(Option<RiskCode>, String)> {
-        let events = if is_in_both_states { self.describe_partition_events(difference) } else { Vec::new() };
-        let worst = |codes: &[RiskCode]| risks.iter().map(|risk| risk.code).find(|code| codes.contains(code));
-        let mut all: Vec<_> = events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
-        for code in risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High) {
-            if !PARTITION_LOSS_RISKS.contains(&code) && all.iter().all(|(other, _)| *other != Some(code)) {
+        let events =
+            if is_in_both_states { self.describe_partition_events(difference) } else { Vec::new() };
+        let worst = |codes: &[RiskCode]| {
+            risks.iter().map(|risk| risk.code).find(|code| codes.contains(code))
+        };
+        let mut all: Vec<_> =
+            events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
+        for code in
+            risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High)
+        {
+            if !PARTITION_LOSS_RISKS.contains(&code)
+                && all.iter().all(|(other, _)| *other != Some(code))
+            {
                 let message = match code {
                     RiskCode::PartitionOffline => "offline",
                     RiskCode::UnderMinIsr => "too few in-sync replicas",
@@ -140,20 +183,28 @@ impl Describer<'_> {
         }
         if all.is_empty() && is_in_both_states {
             let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
-            all.push((risks.first().map(|risk| risk.code), format!("{} changed", join_and(&names))));
+            all.push((
+                risks.first().map(|risk| risk.code),
+                format!("{} changed", join_and(&names)),
+            ));
         }
         all
     }
 
     /// Messages about a partition that is in both images, each with the risks that it expresses.
-    fn describe_partition_events(self, difference: &Difference) -> Vec<(&'static [RiskCode], String)> {
+    fn describe_partition_events(
+        self,
+        difference: &Difference,
+    ) -> Vec<(&'static [RiskCode], String)> {
         use RiskCode as R;
         let mut events: Vec<(&[R], String)> = Vec::new();
         let mut is_offline = false;
         if difference.field("leader").is_some() {
             let [old, new] = difference.old_and_new_numbers("leader");
             let message = match (old, new) {
-                (Some(old), Some(new)) => format!("leader {old} -> {new}{}", self.leader_loss_cause(old)),
+                (Some(old), Some(new)) => {
+                    format!("leader {old} -> {new}{}", self.leader_loss_cause(old))
+                }
                 (Some(old), None) => format!("offline{}", self.leader_loss_cause(old)),
                 (None, new) => format!("online again, leader {}", new.unwrap_or(-1)),
             };
@@ -164,13 +215,16 @@ impl Describer<'_> {
             let message = match removed_and_added(difference, "replicas") {
                 // Placement is not comparable across clusters.
                 _ if self.is_cross_cluster => {
-                    let [old, new] = difference.old_and_new("replicas").map(|value| sorted_ids(value).len());
+                    let [old, new] =
+                        difference.old_and_new("replicas").map(|value| sorted_ids(value).len());
                     format!("replication factor {old} -> {new}")
                 }
                 (old, new) if old.is_empty() && new.is_empty() => "replicas reordered".to_owned(),
                 (old, new) if old.is_empty() => format!("also on {}", format_brokers(&new)),
                 (old, new) if new.is_empty() => format!("no longer on {}", format_brokers(&old)),
-                (old, new) => format!("moved from {} to {}", format_brokers(&old), format_brokers(&new)),
+                (old, new) => {
+                    format!("moved from {} to {}", format_brokers(&old), format_brokers(&new))
+                }
             };
             events.push((&[R::ReplicasReduced, R::AllReplicasReplaced, R::IsrShrunk], message));
         } else {
@@ -182,9 +236,12 @@ impl Describer<'_> {
                 events.push((&[], format!("in sync again on {}", format_brokers(&new))));
             }
             if let Some(field) = difference.field("directories") {
-                let is_lost =
-                    matches!(&field.after, Some(Value::List(all)) if all.contains(&Value::Directory(Uuid::LOST)));
-                let message = if is_lost { "in a log directory that failed" } else { "in another log directory" };
+                let is_lost = matches!(&field.after, Some(Value::List(all)) if all.contains(&Value::Directory(Uuid::LOST)));
+                let message = if is_lost {
+                    "in a log directory that failed"
+                } else {
+                    "in another log directory"
+                };
                 events.push((&[R::ReplicaDirectoryLost], message.to_owned()));
             }
         }
@@ -192,7 +249,9 @@ impl Describer<'_> {
         if !adding.is_empty() {
             events.push((&[], format!("being copied to {}", format_brokers(&adding))));
         }
-        if difference.old_and_new("leaderRecoveryState")[1].and_then(Value::as_text) == Some("RECOVERING") {
+        if difference.old_and_new("leaderRecoveryState")[1].and_then(Value::as_text)
+            == Some("RECOVERING")
+        {
             events.push((&[R::UncleanElection], "unclean election: records are lost".to_owned()));
         }
         events
@@ -200,7 +259,8 @@ impl Describer<'_> {
 
     /// Why a broker no longer leads, if the second image shows that.
     fn leader_loss_cause(self, leader: i64) -> String {
-        let broker = i32::try_from(leader).ok().and_then(|id| self.after.cluster().brokers().get(&id));
+        let broker =
+            i32::try_from(leader).ok().and_then(|id| self.after.cluster().brokers().get(&id));
         let cause = match broker.map(|broker| (broker.fenced, broker.in_controlled_shutdown)) {
             Some((false, false)) => return String::new(),
             Some((false, true)) => "is shutting down",
@@ -215,12 +275,16 @@ impl Describer<'_> {
     fn describe_non_topic(self, difference: &Difference) -> String {
         let text = |name: &str| {
             let [before, after] = difference.old_and_new(name);
-            after.or(before).map(|value| self.reveal_if_allowed(value).to_line()).unwrap_or_default()
+            after
+                .or(before)
+                .map(|value| self.reveal_if_allowed(value).to_line())
+                .unwrap_or_default()
         };
         let setting = |key: &str| self.describe_values(key, difference.old_and_new("value"));
         match (&difference.id, difference.action) {
             (Id::Feature(feature), _) => {
-                let [old, new] = difference.old_and_new_numbers("level").map(|level| level.unwrap_or(0));
+                let [old, new] =
+                    difference.old_and_new_numbers("level").map(|level| level.unwrap_or(0));
                 let name = |level: i64| {
                     let known = i16::try_from(level).ok().and_then(levels::level);
                     known
@@ -229,10 +293,12 @@ impl Describer<'_> {
                 };
                 if old == 0 { name(new) } else { format!("{} -> {}", name(old), name(new)) }
             }
-            (Id::Broker(_) | Id::Controller(_), Action::Added) => match old_and_new_releases(difference) {
-                [_, Some(release)] => format!("registered, Kafka {release}"),
-                [_, None] => "registered".to_owned(),
-            },
+            (Id::Broker(_) | Id::Controller(_), Action::Added) => {
+                match old_and_new_releases(difference) {
+                    [_, Some(release)] => format!("registered, Kafka {release}"),
+                    [_, None] => "registered".to_owned(),
+                }
+            }
             (Id::Broker(_) | Id::Controller(_), Action::Removed) => "unregistered".to_owned(),
             (Id::Voter(_), Action::Added) => "added to the quorum".to_owned(),
             (Id::Voter(_), Action::Removed) => "removed from the quorum".to_owned(),
@@ -242,15 +308,30 @@ impl Describer<'_> {
             (Id::Broker(_) | Id::Controller(_) | Id::Voter(_), _) => self.describe_node(difference),
             (Id::Config(_, key), _) => setting(key),
             (Id::StaticConfig(_, key), _) => format!("in its configuration file: {}", setting(key)),
-            (Id::Quota(entity, key), _) => format!("{}: {}", quota_entity_name(entity), setting(key)),
+            (Id::Quota(entity, key), _) => {
+                format!("{}: {}", quota_entity_name(entity), setting(key))
+            }
             (Id::ProducerIds, _) => format!("allocated up to {}", text("nextProducerId")),
             (Id::Acl(_), Action::IdChanged) => "unchanged except for its id".to_owned(),
             (Id::Acl(_), Action::Added | Action::Removed) => {
-                let permission = if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
+                let permission =
+                    if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
                 let wildcard = if text("patternType") == "PREFIXED" { "*" } else { "" };
-                let resource = format!("{} {}{wildcard}", text("resourceType").to_lowercase(), text("resourceName"));
-                let host = if text("host") == "*" { String::new() } else { format!(" from {}", text("host")) };
-                format!("{} {permission} {} on {resource}{host}", text("principal"), text("operation"))
+                let resource = format!(
+                    "{} {}{wildcard}",
+                    text("resourceType").to_lowercase(),
+                    text("resourceName")
+                );
+                let host = if text("host") == "*" {
+                    String::new()
+                } else {
+                    format!(" from {}", text("host"))
+                };
+                format!(
+                    "{} {permission} {} on {resource}{host}",
+                    text("principal"),
+                    text("operation")
+                )
             }
             (Id::Scram(mechanism, _), action) => {
                 let verb = match action {
@@ -261,10 +342,15 @@ impl Describer<'_> {
                 format!("{verb} {}", ScramMechanism(*mechanism).display_name())
             }
             (Id::Token(_), Action::Added) => format!("issued to {}", text("owner")),
-            (Id::Token(_), Action::Removed) => format!("removed; it was issued to {}", text("owner")),
-            (Id::ZkMigration, _) => {
-                difference.old_and_new("state").into_iter().flatten().map(Value::to_line).join(" -> ")
+            (Id::Token(_), Action::Removed) => {
+                format!("removed; it was issued to {}", text("owner"))
             }
+            (Id::ZkMigration, _) => difference
+                .old_and_new("state")
+                .into_iter()
+                .flatten()
+                .map(Value::to_line)
+                .join(" -> "),
             _ => self.describe_fields(difference),
         }
     }
@@ -275,22 +361,35 @@ impl Describer<'_> {
         if let Id::Broker(id) = difference.id
             && difference.field("fenced").or(difference.field("inControlledShutdown")).is_some()
         {
-            parts.extend(self.after.cluster().brokers().get(&id).map(|broker| describe_new_status(broker).to_owned()));
+            parts.extend(
+                self.after
+                    .cluster()
+                    .brokers()
+                    .get(&id)
+                    .map(|broker| describe_new_status(broker).to_owned()),
+            );
         }
         if difference.field("decommissioned").is_some() {
-            let no_longer = if difference.became_true("decommissioned") { "" } else { "no longer " };
+            let no_longer =
+                if difference.became_true("decommissioned") { "" } else { "no longer " };
             parts.push(format!("{no_longer}decommissioned"));
         }
         let status_parts = parts.len();
         if let [Some(old), Some(new)] = old_and_new_releases(difference) {
-            parts.push(if old == new { format!("Kafka {new}") } else { format!("Kafka {old} -> {new}") });
+            parts.push(if old == new {
+                format!("Kafka {new}")
+            } else {
+                format!("Kafka {old} -> {new}")
+            });
         }
         for field in &difference.fields {
             match &*field.name {
                 "fenced" | "inControlledShutdown" | "decommissioned" => {}
                 name if name.starts_with("features.") && parts.len() > status_parts => {}
                 "logDirs" => parts.push("different log directories".to_owned()),
-                name => parts.push(self.describe_field(name.strip_prefix("endpoints.").unwrap_or(name), field)),
+                name => parts.push(
+                    self.describe_field(name.strip_prefix("endpoints.").unwrap_or(name), field),
+                ),
             }
         }
         parts.join(", ")
@@ -318,7 +417,9 @@ impl Describer<'_> {
 /// `broker 2`, `brokers 3 and 1` or `brokers 1 to 50`.
 pub(crate) fn format_ids(noun: &str, ids: &[i64]) -> String {
     match ids {
-        [first, _, _, .., last] if ids.iter().copied().eq(*first..=*last) => format!("{noun}s {first} to {last}"),
+        [first, _, _, .., last] if ids.iter().copied().eq(*first..=*last) => {
+            format!("{noun}s {first} to {last}")
+        }
         _ => join_with_noun(noun, ids),
     }
 }
@@ -336,7 +437,9 @@ fn sorted_ids(value: Option<&Value>) -> Vec<i64> {
 /// The ids that are only in the old list of a field, and those only in the new one.
 fn removed_and_added(difference: &Difference, field: &str) -> (Vec<i64>, Vec<i64>) {
     let [old, new] = difference.old_and_new(field).map(sorted_ids);
-    let only = |a: &[i64], b: &[i64]| a.iter().copied().filter(|id| b.binary_search(id).is_err()).collect();
+    let only = |a: &[i64], b: &[i64]| {
+        a.iter().copied().filter(|id| b.binary_search(id).is_err()).collect()
+    };
     (only(&old, &new), only(&new, &old))
 }
 
@@ -360,8 +463,13 @@ pub(super) fn format_subject(kind: Kind, name: &str) -> String {
 }
 
 /// Describes a change in one sentence, without a full stop. Not for topics or partitions.
-pub(crate) fn describe_as_sentence(difference: &Difference, image: &Image, reveals_secrets: bool) -> String {
-    let describer = Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
+pub(crate) fn describe_as_sentence(
+    difference: &Difference,
+    image: &Image,
+    reveals_secrets: bool,
+) -> String {
+    let describer =
+        Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
     let message = describer.describe_non_topic(difference);
     let subject = format_subject(difference.kind(), &object_name(difference));
     match (difference.kind(), difference.action) {
@@ -376,10 +484,17 @@ pub(crate) fn describe_as_sentence(difference: &Difference, image: &Image, revea
 /// The object's name, without its kind. Empty if the description of the change names the object.
 pub(super) fn object_name(difference: &Difference) -> String {
     match &difference.id {
-        Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => resource.name.to_string(),
+        Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => {
+            resource.name.to_string()
+        }
         Id::Config(resource, _) => {
-            let kind = ConfigResourceType(resource.kind).display_name().to_lowercase().replace('_', " ");
-            if resource.name.is_empty() { format!("of every {kind}") } else { format!("{kind} {}", resource.name) }
+            let kind =
+                ConfigResourceType(resource.kind).display_name().to_lowercase().replace('_', " ");
+            if resource.name.is_empty() {
+                format!("of every {kind}")
+            } else {
+                format!("{kind} {}", resource.name)
+            }
         }
         Id::StaticConfig(broker, _) => broker.to_string(),
         Id::Scram(_, user) => user.to_string(),
@@ -410,7 +525,11 @@ pub(crate) fn format_setting_value(key: &str, value: &Value) -> String {
 }
 
 /// `retention.ms 604800000 (7 days) -> 86400000 (1 day)`.
-pub(crate) fn describe_setting_change(key: &str, old: Option<&Value>, new: Option<&Value>) -> String {
+pub(crate) fn describe_setting_change(
+    key: &str,
+    old: Option<&Value>,
+    new: Option<&Value>,
+) -> String {
     let text = |value: &Value| format_setting_value(key, value);
     match (old.map(text), new.map(text)) {
         (Some(old), Some(new)) if old == new => format!("{key} changed"),
@@ -423,7 +542,9 @@ pub(crate) fn describe_setting_change(key: &str, old: Option<&Value>, new: Optio
 /// A node's old and new release, inferred from its supported levels, if these differ.
 fn old_and_new_releases(difference: &Difference) -> [Option<String>; 2] {
     difference.old_and_new(&format!("features.{METADATA_VERSION}")).map(|range| match range {
-        Some(Value::LevelRange(_, max)) => levels::first_production_release(*max).map(|release| release.to_string()),
+        Some(Value::LevelRange(_, max)) => {
+            levels::first_production_release(*max).map(|release| release.to_string())
+        }
         _ => None,
     })
 }

@@ -31,7 +31,10 @@ pub(super) struct ImagePair<'a> {
 type TopicPair<'a> = (Option<&'a Arc<Topic>>, Option<&'a Arc<Topic>>);
 
 impl<'a> ObjectPair<'a> {
-    fn from_sides(before: Option<(Id, ObjectData<'a>)>, after: Option<(Id, ObjectData<'a>)>) -> Option<Self> {
+    fn from_sides(
+        before: Option<(Id, ObjectData<'a>)>,
+        after: Option<(Id, ObjectData<'a>)>,
+    ) -> Option<Self> {
         let (old, before) = before.unzip();
         let (new, after) = after.unzip();
         Some(match new {
@@ -46,13 +49,15 @@ impl<'a> ObjectPair<'a> {
     }
 }
 
-/// A static quorum may or may not have a record that sets kraft.version to 0, and that is no difference.
+/// A static quorum may or may not have a record that sets kraft.version to 0, and that is no
+/// difference.
 pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> bool {
     matches!((id, part), (Id::Feature(name), Some(ObjectData::FeatureLevel(None | Some(0), _))) if **name == *KRAFT_VERSION)
 }
 
 impl<'a> ImagePair<'a> {
-    /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their topic.
+    /// The pairs of these kinds that may differ, ordered by kind and id. Partitions follow their
+    /// topic.
     pub(super) fn candidate_pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = ObjectPair<'a>> {
         let has = |kind| kinds.contains(&kind);
         let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
@@ -67,10 +72,16 @@ impl<'a> ImagePair<'a> {
         })
     }
 
-    /// Whether a single record defines the object in each state, and the two records are byte-identical.
+    /// Whether a single record defines the object in each state, and the two records are
+    /// byte-identical.
     #[inline(always)]
-    pub(super) fn have_identical_record(self, before: ObjectData<'_>, after: ObjectData<'_>) -> bool {
-        let (Some(old), Some(new)) = (before.sole_defining_record(), after.sole_defining_record()) else {
+    pub(super) fn have_identical_record(
+        self,
+        before: ObjectData<'_>,
+        after: ObjectData<'_>,
+    ) -> bool {
+        let (Some(old), Some(new)) = (before.sole_defining_record(), after.sole_defining_record())
+        else {
             return false;
         };
         let old = self.before.log().record_value(old);
@@ -82,15 +93,19 @@ impl<'a> ImagePair<'a> {
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {
         let parts = |image: &'a Image| {
             let ids = ids_in_image(image, kind).into_par_iter().with_min_len(MIN_ITEMS_PER_TASK);
-            let mut parts: Vec<_> =
-                ids.filter_map(|id| find_data_in_image(image, &id).map(|part| (id, part))).collect();
+            let mut parts: Vec<_> = ids
+                .filter_map(|id| find_data_in_image(image, &id).map(|part| (id, part)))
+                .collect();
             parts.sort_by(|(a, _), (b, _)| a.cmp(b));
             parts.into_iter()
         };
         let pairs = merge_join_by(parts(self.before), parts(self.after), |(a, _), (b, _)| a.cmp(b));
-        let pairs = pairs.map(|sides| sides.left_and_right()).filter_map(|(old, new)| ObjectPair::from_sides(old, new));
+        let pairs = pairs
+            .map(|sides| sides.left_and_right())
+            .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
         pairs.filter(|pair| {
-            !(is_unset_kraft_version(&pair.id, pair.before) && is_unset_kraft_version(&pair.id, pair.after))
+            !(is_unset_kraft_version(&pair.id, pair.before)
+                && is_unset_kraft_version(&pair.id, pair.after))
         })
     }
 
@@ -108,14 +123,16 @@ impl<'a> ImagePair<'a> {
         };
         let mut pairs: Vec<ObjectPair<'a>> = self.pairs_of_kind(Kind::Acl).collect();
         let mut removed: HashMap<_, Vec<usize>> = HashMap::new();
-        for (index, pair) in pairs.iter().enumerate().rev().filter(|(_, pair)| pair.after.is_none()) {
+        for (index, pair) in pairs.iter().enumerate().rev().filter(|(_, pair)| pair.after.is_none())
+        {
             if let Some(rule) = rule(self.before, pair.before) {
                 removed.entry(rule).or_default().push(index);
             }
         }
         let new = pairs.iter().enumerate().filter(|(_, pair)| pair.before.is_none());
-        let same =
-            new.filter_map(|(index, pair)| Some((removed.get_mut(&rule(self.after, pair.after)?)?.pop()?, index)));
+        let same = new.filter_map(|(index, pair)| {
+            Some((removed.get_mut(&rule(self.after, pair.after)?)?.pop()?, index))
+        });
         for (old, new) in same.collect::<Vec<_>>() {
             pairs[new].former_id = Some(pairs[old].id.clone());
             pairs[new].before = pairs[old].before.take();
@@ -131,7 +148,10 @@ impl<'a> ImagePair<'a> {
     ) -> impl Iterator<Item = ObjectPair<'a>> {
         let (before, after) = (self.before.topics(), self.after.topics());
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
-        let new = after.iter().filter(|topic| before.by_id(topic.id()).is_none()).map(|topic| (None, Some(topic)));
+        let new = after
+            .iter()
+            .filter(|topic| before.by_id(topic.id()).is_none())
+            .map(|topic| (None, Some(topic)));
         let all: Vec<TopicPair<'a>> = old.chain(new).collect();
         let mut all: Vec<TopicPair<'a>> = all
             .into_par_iter()
@@ -140,7 +160,8 @@ impl<'a> ImagePair<'a> {
             .collect();
         // A removed and an added topic with the same name are one recreated topic.
         let removed = all.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
-        let mut removed: HashMap<&str, &Arc<Topic>> = removed.map(|topic| (&**topic.name(), topic)).collect();
+        let mut removed: HashMap<&str, &Arc<Topic>> =
+            removed.map(|topic| (&**topic.name(), topic)).collect();
         let mut recreated: HashSet<Uuid> = HashSet::new();
         for (old, new) in &mut all {
             if let (None, Some(topic)) = (&old, new) {
@@ -148,7 +169,9 @@ impl<'a> ImagePair<'a> {
                 recreated.extend(old.map(|old| old.id()));
             }
         }
-        all.retain(|(old, new)| new.is_some() || old.is_none_or(|old| !recreated.contains(&old.id())));
+        all.retain(|(old, new)| {
+            new.is_some() || old.is_none_or(|old| !recreated.contains(&old.id()))
+        });
         all.sort_by_key(|(old, new)| new.or(*old).map(|topic| (topic.name(), topic.id())));
         let reassigned = if includes_topics { self.reused_name_pairs(&all) } else { Vec::new() };
         let partitions_of = move |topic: Option<&'a Arc<Topic>>| {
@@ -157,15 +180,20 @@ impl<'a> ImagePair<'a> {
                 let id = topic.id();
                 let partitions = topic.partitions().iter();
                 partitions.map(move |partition| {
-                    (Id::Partition(id, partition.id()), ObjectData::Partition(Some(topic), partition))
+                    (
+                        Id::Partition(id, partition.id()),
+                        ObjectData::Partition(Some(topic), partition),
+                    )
                 })
             })
         };
         let number = |id: &Id| if let Id::Partition(_, number) = id { *number } else { -1 };
         let regular = all.into_iter().flat_map(move |pair| {
-            let partitions = merge_join_by(partitions_of(pair.0), partitions_of(pair.1), move |(a, _), (b, _)| {
-                number(a).cmp(&number(b))
-            });
+            let partitions = merge_join_by(
+                partitions_of(pair.0),
+                partitions_of(pair.1),
+                move |(a, _), (b, _)| number(a).cmp(&number(b)),
+            );
             let partitions = partitions
                 .map(|sides| sides.left_and_right())
                 .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
@@ -178,21 +206,31 @@ impl<'a> ImagePair<'a> {
         let (Some(old), Some(new)) = pair else {
             return false;
         };
-        let object = |image: &'a Image, topic| Object::new(image.log(), Id::Topic(old.id()), ObjectData::Topic(topic));
+        let object = |image: &'a Image, topic| {
+            Object::new(image.log(), Id::Topic(old.id()), ObjectData::Topic(topic))
+        };
         let is_same = || {
             (old.mirror_record().or(new.mirror_record()).is_none()
                 && self.have_identical_record(
                     ObjectData::SingleRecord(old.record()),
                     ObjectData::SingleRecord(new.record()),
                 ))
-                || diff_fields(Kind::Topic, Some(&object(self.before, old)), Some(&object(self.after, new))).is_empty()
+                || diff_fields(
+                    Kind::Topic,
+                    Some(&object(self.before, old)),
+                    Some(&object(self.after, new)),
+                )
+                .is_empty()
         };
         let mut partitions = old.partitions().iter().zip(new.partitions());
         Arc::ptr_eq(old, new)
             || (old.partitions().len() == new.partitions().len()
                 && partitions.all(|(a, b)| {
                     a.id() == b.id()
-                        && self.have_identical_record(ObjectData::Partition(None, a), ObjectData::Partition(None, b))
+                        && self.have_identical_record(
+                            ObjectData::Partition(None, a),
+                            ObjectData::Partition(None, b),
+                        )
                 })
                 && is_same())
     }
@@ -203,11 +241,17 @@ impl<'a> ImagePair<'a> {
         if [before, after].iter().all(|topics| topics.len() == topics.reachable_by_name().count()) {
             return Vec::new();
         }
-        let added_or_removed = differing.iter().filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()));
-        let handled: HashSet<_> =
-            added_or_removed.filter_map(|(old, new)| new.or(*old)).map(|topic| topic.name()).collect();
-        let names: BTreeSet<_> =
-            before.reachable_by_name().chain(after.reachable_by_name()).map(|(name, _)| name).collect();
+        let added_or_removed =
+            differing.iter().filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()));
+        let handled: HashSet<_> = added_or_removed
+            .filter_map(|(old, new)| new.or(*old))
+            .map(|topic| topic.name())
+            .collect();
+        let names: BTreeSet<_> = before
+            .reachable_by_name()
+            .chain(after.reachable_by_name())
+            .map(|(name, _)| name)
+            .collect();
         let pairs = names.into_iter().filter(|name| !handled.contains(name));
         let pairs = pairs.map(|name| (before.by_name(name), after.by_name(name)));
         let replaced = pairs.filter(|(old, new)| old.map(|t| t.id()) != new.map(|t| t.id()));

@@ -1,6 +1,7 @@
 //! Compares two states, object by object and field by field.
 //!
-//! Equal objects need only a byte comparison, so comparing two large, similar snapshots is faster than reading them.
+//! Equal objects need only a byte comparison, so comparing two large, similar snapshots is faster
+//! than reading them.
 
 mod comparison;
 mod cross_cluster;
@@ -14,7 +15,9 @@ mod summary;
 
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
-pub(crate) use describe::{describe_as_sentence, describe_setting_change, format_ids, format_setting_value};
+pub(crate) use describe::{
+    describe_as_sentence, describe_setting_change, format_ids, format_setting_value,
+};
 pub(crate) use record_losses::damage_defects;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
@@ -23,7 +26,9 @@ pub use summary::SummaryRow;
 
 use crate::base::text::named;
 use crate::image::{self, Image, State};
-use crate::model::{self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_changed_object};
+use crate::model::{
+    self, FieldChange, Id, Kind, Object, ObjectData, Value, for_each_changed_object,
+};
 use crate::source::RecordRef;
 use matching::{ImagePair, ObjectPair};
 use rayon::prelude::*;
@@ -39,7 +44,8 @@ named! {
         Removed = "removed" => "removed",
         /// Both states have it, with different fields.
         Changed = "changed" => "changed",
-        /// The topic, or the topic of this partition, was deleted and created again under the same name.
+        /// The topic, or the topic of this partition, was deleted and created again under the same
+        /// name.
         Recreated = "recreated" => "deleted and created again",
         /// The same ACL under another id: no permission changed.
         IdChanged = "renumbered" => "unchanged except for its id",
@@ -51,7 +57,8 @@ named! {
 pub struct Difference {
     /// The id in the second state, or in the first if the object was removed.
     pub id: Id,
-    /// The id in the first state, if different: for a recreated topic, its partitions, or a renumbered ACL.
+    /// The id in the first state, if different: for a recreated topic, its partitions, or a
+    /// renumbered ACL.
     pub former_id: Option<Id>,
     /// The topic's name, if that name resolves to this topic.
     pub topic_name: Option<String>,
@@ -113,7 +120,8 @@ impl Difference {
     }
 }
 
-/// Calls `emit` for every selected difference, ordered by kind, then by name or number. Partitions follow their topic.
+/// Calls `emit` for every selected difference, ordered by kind, then by name or number. Partitions
+/// follow their topic.
 ///
 /// # Errors
 /// Stops at the first error from `emit` and returns it.
@@ -125,10 +133,17 @@ pub fn diff<E>(
 ) -> Result<(), E> {
     let narrow = |difference, object: &Object<'_>| selection.narrow(difference, object);
     let states = ImagePair { before: before.image(), after: after.image() };
-    for_each_difference(states, selection.is_cross_cluster, |kind| selection.can_select(kind), narrow, emit)
+    for_each_difference(
+        states,
+        selection.is_cross_cluster,
+        |kind| selection.can_select(kind),
+        narrow,
+        emit,
+    )
 }
 
-/// Compares the objects of the wanted kinds. `map` runs on all cores, and `emit` gets its results in order.
+/// Compares the objects of the wanted kinds. `map` runs on all cores, and `emit` gets its results
+/// in order.
 fn for_each_difference<T: Send, E>(
     states: ImagePair<'_>,
     is_cross_cluster: bool,
@@ -138,9 +153,17 @@ fn for_each_difference<T: Send, E>(
 ) -> Result<(), E> {
     /// Pairs per round: enough to keep all cores busy without using much memory.
     const PAIRS_PER_ROUND: usize = 1 << 10;
-    let mut pairs = states.candidate_pairs(compared_kinds().filter(|kind| is_wanted(*kind)).collect());
+    let mut pairs =
+        states.candidate_pairs(compared_kinds().filter(|kind| is_wanted(*kind)).collect());
     let map = |difference, object: &Object<'_>| {
-        map(if is_cross_cluster { cross_cluster::strip_cluster_specific(difference)? } else { difference }, object)
+        map(
+            if is_cross_cluster {
+                cross_cluster::strip_cluster_specific(difference)?
+            } else {
+                difference
+            },
+            object,
+        )
     };
     let mut compared: Vec<Option<T>> = Vec::new();
     loop {
@@ -151,27 +174,47 @@ fn for_each_difference<T: Send, E>(
         }
         // The next round is compared while this one is reported.
         rayon::in_place_scope(|scope| {
-            scope.spawn(|_| compared = round.into_par_iter().map(|pair| compare_pair(pair, states, map)).collect());
+            scope.spawn(|_| {
+                compared =
+                    round.into_par_iter().map(|pair| compare_pair(pair, states, map)).collect()
+            });
             ready.try_for_each(&mut *emit)
         })?;
     }
 }
 
-/// The differences that one record caused, each with whether it is a side effect, such as a config of a deleted topic.
-/// `image` is any image of the same log; with an empty one, topic names are unknown.
-pub(crate) fn for_each_record_diff(change: &image::Change, image: &Image, emit: &mut dyn FnMut(Difference, bool)) {
+/// The differences that one record caused, each with whether it is a side effect, such as a config
+/// of a deleted topic. `image` is any image of the same log; with an empty one, topic names are
+/// unknown.
+pub(crate) fn for_each_record_diff(
+    change: &image::Change,
+    image: &Image,
+    emit: &mut dyn FnMut(Difference, bool),
+) {
     for_each_changed_object(change, image.records(), &mut |change| {
         // A deleted topic has any number of partitions, and they say no more than the topic does.
         if change.is_side_effect && change.id.kind() == Kind::Partition {
             return;
         }
         let removed_topic = match change.before {
-            Some(ObjectData::Topic(topic)) if change.after.is_none() => Some(topic.name().to_string()),
+            Some(ObjectData::Topic(topic)) if change.after.is_none() => {
+                Some(topic.name().to_string())
+            }
             _ => None,
         };
-        let pair = ObjectPair { id: change.id, former_id: None, before: change.before, after: change.after };
-        if let Some(found) = compare_pair(pair, ImagePair { before: image, after: image }, |found, _| Some(found)) {
-            emit(Difference { topic_name: removed_topic.or(found.topic_name), ..found }, change.is_side_effect);
+        let pair = ObjectPair {
+            id: change.id,
+            former_id: None,
+            before: change.before,
+            after: change.after,
+        };
+        if let Some(found) =
+            compare_pair(pair, ImagePair { before: image, after: image }, |found, _| Some(found))
+        {
+            emit(
+                Difference { topic_name: removed_topic.or(found.topic_name), ..found },
+                change.is_side_effect,
+            );
         }
     });
 }
@@ -196,7 +239,9 @@ fn compare_pair<T>(
             Some(Id::Acl(_)) => Action::IdChanged,
             Some(Id::Partition(..)) => Action::Recreated,
             // Two topics with the same name may both still exist.
-            Some(Id::Topic(former_id)) if after.topics().by_id(*former_id).is_none() => Action::Recreated,
+            Some(Id::Topic(former_id)) if after.topics().by_id(*former_id).is_none() => {
+                Action::Recreated
+            }
             _ => Action::Changed,
         },
     };
@@ -206,7 +251,9 @@ fn compare_pair<T>(
     }
     let object = new.as_ref().or(old.as_ref())?;
     let difference = Difference {
-        topic_name: id.topic_name_unless_taken(if new.is_some() { after } else { before }).map(str::to_owned),
+        topic_name: id
+            .topic_name_unless_taken(if new.is_some() { after } else { before })
+            .map(str::to_owned),
         action,
         before_record: old.as_ref().and_then(Object::origin_record),
         after_record: new.as_ref().and_then(Object::origin_record),

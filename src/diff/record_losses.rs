@@ -4,18 +4,26 @@ use super::Difference;
 use crate::base::problem::{Code, Defect, Severity};
 use crate::image::State;
 
-/// The defects that make a state unfit for comparison: damaged files, and records that are missing or not understood.
-/// A half-written last batch is not among them, since every copy of a running node may end in one.
+/// The defects that make a state unfit for comparison: damaged files, and records that are missing
+/// or not understood. A half-written last batch is not among them, since every copy of a running
+/// node may end in one.
 pub(crate) fn damage_defects(state: &State) -> impl Iterator<Item = &Defect> {
-    let is_error = |defect: &Defect| defect.severity == Severity::Error && defect.code.is_data_damage();
-    state.defects().stored().iter().filter(move |defect| is_error(defect) || loses_records(defect, state))
+    let is_error =
+        |defect: &Defect| defect.severity == Severity::Error && defect.code.is_data_damage();
+    state
+        .defects()
+        .stored()
+        .iter()
+        .filter(move |defect| is_error(defect) || loses_records(defect, state))
 }
 
 fn loses_records(defect: &Defect, state: &State) -> bool {
     match defect.code {
         Code::TruncatedBatch | Code::ZeroTail => defect.severity == Severity::Error,
         // Some types were withdrawn from Kafka and never changed the state.
-        Code::UnknownRecordType | Code::UnknownRecordVersion => state.newer_kafka_records().count > 0,
+        Code::UnknownRecordType | Code::UnknownRecordVersion => {
+            state.newer_kafka_records().count > 0
+        }
         Code::NoFooter
         | Code::EmptySnapshot
         | Code::LoneSegment
@@ -34,9 +42,11 @@ fn loses_records(defect: &Defect, state: &State) -> bool {
 enum LossEffect {
     /// They cause no difference.
     Harmless,
-    /// They were in its snapshot, which has each object once. Objects may be absent, but the others are right.
+    /// They were in its snapshot, which has each object once. Objects may be absent, but the others
+    /// are right.
     MissingObjects,
-    /// They were in its log, so any object may be absent, out of date, or there although it was removed.
+    /// They were in its log, so any object may be absent, out of date, or there although it was
+    /// removed.
     AnyDifference,
 }
 
@@ -57,11 +67,14 @@ impl LossEffect {
                 Self::Harmless
             } else if log.snapshot().is_some_and(|snapshot| Some(&snapshot.path) == file) {
                 Self::MissingObjects
-            } else if file.and_then(|file| file.extension()).is_some_and(|extension| extension == "checkpoint")
+            } else if file
+                .and_then(|file| file.extension())
+                .is_some_and(|extension| extension == "checkpoint")
                 || offsets.is_some_and(|(_, last)| last < log.first_applied_offset())
                 || (is_ordered && first.is_some_and(|first| first > other_end))
             {
-                // A snapshot that was not used, records that the snapshot replaces, or records after the other state.
+                // A snapshot that was not used, records that the snapshot replaces, or records
+                // after the other state.
                 Self::Harmless
             } else {
                 Self::AnyDifference

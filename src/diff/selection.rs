@@ -4,14 +4,16 @@ use super::cross_cluster::{is_comparable_across_clusters, is_cross_cluster_field
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::Image;
-use crate::model::{Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image};
+use crate::model::{
+    Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image,
+};
 use std::str::FromStr;
 
 /// One term of a selection.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SelectionTerm {
-    /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and static configs,
-    /// quotas, ACLs, SCRAM credentials and feature levels.
+    /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and
+    /// static configs, quotas, ACLs, SCRAM credentials and feature levels.
     AdminSettings,
     /// `image`: every field of the objects in Kafka's image tree, except the provenance.
     KafkaImage,
@@ -39,8 +41,14 @@ impl FromStr for SelectionTerm {
         match text.parse::<Selector>()? {
             // Elsewhere a bare word is a topic name, but here it is a field name.
             Selector::Named(Kind::Topic, name) if *name == *text => {}
-            selector if compared_kinds().any(|kind| selector.can_match(kind)) => return Ok(Self::Objects(selector)),
-            _ => return Err(format!("{text} has no object of a cluster; `kraftlens help objects` lists them")),
+            selector if compared_kinds().any(|kind| selector.can_match(kind)) => {
+                return Ok(Self::Objects(selector));
+            }
+            _ => {
+                return Err(format!(
+                    "{text} has no object of a cluster; `kraftlens help objects` lists them"
+                ));
+            }
         }
         let field = Self::Field(text.to_owned());
         if compared_kinds().any(|kind| field.can_match(kind)) {
@@ -49,8 +57,10 @@ impl FromStr for SelectionTerm {
         let kinds = compared_kinds().flat_map(|kind| [kind.name(), kind.plural()]);
         let fields = compared_kinds().flat_map(Kind::diffed_fields).map(|field| field.name);
         let known = kinds.chain(fields).chain(["settings", "image"]);
-        let nearest = known.filter_map(|known| Some((distance_if_similar(text, known)?, known))).min();
-        let hint = nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
+        let nearest =
+            known.filter_map(|known| Some((distance_if_similar(text, known)?, known))).min();
+        let hint =
+            nearest.map_or_else(String::new, |(_, known)| format!("; did you mean {known}?"));
         Err(format!("{text} is neither a kind nor a compared field{hint}; a topic is topic:NAME"))
     }
 }
@@ -76,9 +86,9 @@ impl SelectionTerm {
             ),
             Self::KafkaImage => kind.is_in_kafka_tree(),
             Self::Objects(selector) => selector.can_match(kind),
-            Self::Field(name) => kind
-                .diffed_fields()
-                .any(|field| name == field.name || (field.has_subfields() && is_within_field(name, field.name))),
+            Self::Field(name) => kind.diffed_fields().any(|field| {
+                name == field.name || (field.has_subfields() && is_within_field(name, field.name))
+            }),
         }
     }
 
@@ -92,7 +102,8 @@ impl SelectionTerm {
         }
     }
 
-    /// Whether the term covers a field of an object. `covers_object` is the result of [`Self::covers_object`].
+    /// Whether the term covers a field of an object. `covers_object` is the result of
+    /// [`Self::covers_object`].
     fn covers_field(&self, kind: Kind, field: &str, covers_object: bool) -> bool {
         match self {
             Self::Field(name) => is_within_field(field, name),
@@ -104,7 +115,8 @@ impl SelectionTerm {
         }
     }
 
-    /// Whether the term asks for volatile objects of this kind, and does not just happen to include them.
+    /// Whether the term asks for volatile objects of this kind, and does not just happen to include
+    /// them.
     fn explicitly_targets(&self, kind: Kind) -> bool {
         match self {
             Self::Objects(Selector::Path(path)) => path.len() > 1 && self.can_match(kind),
@@ -114,23 +126,24 @@ impl SelectionTerm {
     }
 }
 
-/// Which objects and fields to include: those that any term of `only` covers and no term of `ignore` does.
+/// Which objects and fields to include: those that any term of `only` covers and no term of
+/// `ignore` does.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
     /// Empty means everything.
     pub only: Vec<SelectionTerm>,
     /// Takes precedence over `only`.
     pub ignore: Vec<SelectionTerm>,
-    /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch leaders and ACL ids.
-    /// Without it they are included only if a term of `only` names them.
+    /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch
+    /// leaders and ACL ids. Without it they are included only if a term of `only` names them.
     pub include_volatile: bool,
     /// Compares by name, as for two different clusters, ignoring ids, epochs and addresses.
     pub is_cross_cluster: bool,
 }
 
 impl Selection {
-    /// Selects everything a snapshot stores: the whole image, the state from its control records, and static broker
-    /// configs.
+    /// Selects everything a snapshot stores: the whole image, the state from its control records,
+    /// and static broker configs.
     pub(crate) fn for_snapshot_contents() -> Self {
         let kinds = [Kind::Quota, Kind::Scram, Kind::Feature, Kind::Voter, Kind::StaticConfig];
         let mut only = Vec::from(kinds.map(|kind| SelectionTerm::Objects(Selector::Kind(kind))));
@@ -138,13 +151,20 @@ impl Selection {
         Self { only, include_volatile: true, ..Self::default() }
     }
 
-    /// Why a comparison of these images cannot find what a term of `only` asks for, even if that has changed.
-    pub(crate) fn unmatchable_reason(&self, term: &SelectionTerm, images: [&Image; 2]) -> Option<&'static str> {
+    /// Why a comparison of these images cannot find what a term of `only` asks for, even if that
+    /// has changed.
+    pub(crate) fn unmatchable_reason(
+        &self,
+        term: &SelectionTerm,
+        images: [&Image; 2],
+    ) -> Option<&'static str> {
         use SelectionTerm::{Field, Objects};
         let kinds = || compared_kinds().filter(|kind| term.can_match(*kind));
         let has_any = |kind, test: &dyn Fn(&Object<'_>) -> bool| {
             images.into_iter().any(|image| {
-                let find = |id: Id| Some(Object::new(image.log(), id.clone(), find_data_in_image(image, &id)?));
+                let find = |id: Id| {
+                    Some(Object::new(image.log(), id.clone(), find_data_in_image(image, &id)?))
+                };
                 ids_in_image(image, kind).into_iter().filter_map(find).any(|object| test(&object))
             })
         };
@@ -153,18 +173,22 @@ impl Selection {
             _ => term == ignored,
         };
         let is_comparable = |kind| {
-            is_comparable_across_clusters(kind) && !matches!(term, Field(name) if !is_cross_cluster_field(kind, name))
+            is_comparable_across_clusters(kind)
+                && !matches!(term, Field(name) if !is_cross_cluster_field(kind, name))
         };
         match term {
             _ if self.ignore.iter().any(is_ignored) => Some("--ignore leaves it out"),
             _ if self.is_cross_cluster && !kinds().any(is_comparable) => {
                 Some("it is not compared between two clusters")
             }
-            Objects(selector) if selector.targets_directly(Kind::Voter) && !has_any(Kind::Voter, &|_| true) => {
+            Objects(selector)
+                if selector.targets_directly(Kind::Voter) && !has_any(Kind::Voter, &|_| true) =>
+            {
                 Some("a static quorum has its voters in server.properties, not in its state")
             }
             Objects(selector)
-                if selector.targets_directly(Kind::StaticConfig) && !has_any(Kind::StaticConfig, &|_| true) =>
+                if selector.targets_directly(Kind::StaticConfig)
+                    && !has_any(Kind::StaticConfig, &|_| true) =>
             {
                 Some("no broker reports its static configs")
             }
@@ -174,7 +198,8 @@ impl Selection {
                     let fields = diff_fields(object.id().kind(), None, Some(object));
                     fields.iter().any(|field| is_within_field(&field.name, name))
                 };
-                (!kinds().any(|kind| has_any(kind, &has_field))).then_some("no object has this field")
+                (!kinds().any(|kind| has_any(kind, &has_field)))
+                    .then_some("no object has this field")
             }
             _ => None,
         }
@@ -191,23 +216,31 @@ impl Selection {
             && !self.ignore.contains(&SelectionTerm::Objects(Selector::Kind(kind)))
     }
 
-    /// Whether it includes the object itself. Fields are not considered: see [`Self::selects_field`].
+    /// Whether it includes the object itself. Fields are not considered: see
+    /// [`Self::selects_field`].
     pub(crate) fn selects_object(&self, subject: &RecordSubject<'_>) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.covers_object(subject)))
             && !self.ignore.iter().any(|term| term.covers_object(subject))
     }
 
-    /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's `replicas`, but not
-    /// its `leader`.
+    /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's
+    /// `replicas`, but not its `leader`.
     pub(crate) fn selects_field(&self, subject: &RecordSubject<'_>, field: &str) -> bool {
         let covers = |term: &SelectionTerm| {
-            subject.kind.is_some_and(|kind| term.covers_field(kind, field, term.covers_object(subject)))
+            subject
+                .kind
+                .is_some_and(|kind| term.covers_field(kind, field, term.covers_object(subject)))
         };
         (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
     }
 
-    /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be from either state.
-    pub(super) fn narrow(&self, mut difference: Difference, object: &Object<'_>) -> Option<Difference> {
+    /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be
+    /// from either state.
+    pub(super) fn narrow(
+        &self,
+        mut difference: Difference,
+        object: &Object<'_>,
+    ) -> Option<Difference> {
         let kind = difference.kind();
         let covers = |term: &SelectionTerm| {
             [Some(&difference.id), difference.former_id.as_ref()]
@@ -215,11 +248,12 @@ impl Selection {
                 .flatten()
                 .any(|id| term.covers_object(&object.subject_with_id(id.clone())))
         };
-        let [only, ignore] =
-            [&self.only, &self.ignore].map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
+        let [only, ignore] = [&self.only, &self.ignore]
+            .map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
         let volatile = self.include_volatile
             || only.contains(&(&SelectionTerm::KafkaImage, true))
-            || (kind.is_volatile() && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
+            || (kind.is_volatile()
+                && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
         // An object that comes or goes is one change, whichever of its fields are selected.
         let is_added_or_removed = difference.action != Action::Changed;
         if (!volatile && (kind.is_volatile() || difference.action == Action::IdChanged))
@@ -238,6 +272,7 @@ impl Selection {
                 && !ignore.iter().any(covers)
         });
         let is_selected = only.is_empty() || only.iter().any(|(_, covers)| *covers);
-        ((is_added_or_removed && is_selected) || !difference.fields.is_empty()).then_some(difference)
+        ((is_added_or_removed && is_selected) || !difference.fields.is_empty())
+            .then_some(difference)
     }
 }

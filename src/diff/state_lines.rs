@@ -7,17 +7,19 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::escape;
 use crate::image::Image;
 use crate::model::{
-    FieldChange, Id, Kind, Object, Value, ValueFormat, ValueWriter, WriteValue as _, diff_fields, find_data_in_image,
-    ids_in_image,
+    FieldChange, Id, Kind, Object, Value, ValueFormat, ValueWriter, WriteValue as _, diff_fields,
+    find_data_in_image, ids_in_image,
 };
 use itertools::Itertools as _;
 use rayon::prelude::*;
 
-/// Passes the selected facts of `image` to `write`, some complete lines at a time, sorted by their bytes.
+/// Passes the selected facts of `image` to `write`, some complete lines at a time, sorted by their
+/// bytes.
 ///
-/// A line is `OBJECT FIELD=VALUE`, or only `OBJECT` if none of its selected fields has a value. Since ACLs are compared
-/// by content, an ACL is one line with all its fields. Two images give the same lines exactly when [`diff`](super::diff)
-/// with this selection finds no difference in what they show: not in masked secrets, or the id of an unselected topic.
+/// A line is `OBJECT FIELD=VALUE`, or only `OBJECT` if none of its selected fields has a value.
+/// Since ACLs are compared by content, an ACL is one line with all its fields. Two images give the
+/// same lines exactly when [`diff`](super::diff) with this selection finds no difference in what
+/// they show: not in masked secrets, or the id of an unselected topic.
 ///
 /// # Errors
 /// Stops at the first error from `write` and returns it.
@@ -28,7 +30,10 @@ pub fn write_state_lines<E>(
     write: &mut dyn FnMut(&str) -> Result<(), E>,
 ) -> Result<(), E> {
     const OBJECTS_PER_ROUND: usize = 1 << 12;
-    let kinds = sorted_by_key(compared_kinds().filter(|kind| selection.can_select(*kind)), |kind| kind.name());
+    let kinds =
+        sorted_by_key(compared_kinds().filter(|kind| selection.can_select(*kind)), |kind| {
+            kind.name()
+        });
     for kind in kinds {
         // Labels have no spaces or control characters, so their order is that of their lines.
         let mut objects: Vec<(Box<str>, Id)> = ids_in_image(image, kind)
@@ -41,7 +46,9 @@ pub fn write_state_lines<E>(
         while runs.peek().is_some() {
             let round: Vec<_> = runs.by_ref().take(OBJECTS_PER_ROUND).collect();
             let text = round.into_par_iter().map(|run| {
-                let objects = run.iter().filter_map(|(label, id)| object_lines(image, label, id, selection, reveal));
+                let objects = run
+                    .iter()
+                    .filter_map(|(label, id)| object_lines(image, label, id, selection, reveal));
                 objects.flatten().sorted_unstable().map(|line| line + "\n").collect::<String>()
             });
             write(&text.collect::<String>())?;
@@ -54,7 +61,9 @@ fn object_label(image: &Image, id: &Id) -> String {
     let label = match (id, find_data_in_image(image, id)) {
         (Id::Acl(_), Some(part)) => {
             let acl = Object::new(image.log(), id.clone(), part);
-            let text = |field| acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned();
+            let text = |field| {
+                acl.get(field).as_ref().and_then(Value::as_text).unwrap_or_default().to_owned()
+            };
             format!("acl:{}:{}", text("resourceType").to_lowercase(), text("resourceName"))
         }
         _ => id.selector_text(id.topic_name_unless_taken(image)),
@@ -62,8 +71,15 @@ fn object_label(image: &Image, id: &Id) -> String {
     escape(&label).replace(' ', "\\x20")
 }
 
-fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reveal: bool) -> Option<Vec<String>> {
-    let part = find_data_in_image(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
+fn object_lines(
+    image: &Image,
+    label: &str,
+    id: &Id,
+    selection: &Selection,
+    reveal: bool,
+) -> Option<Vec<String>> {
+    let part =
+        find_data_in_image(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
     let object = Object::new(image.log(), id.clone(), part);
     let fields = || diff_fields(id.kind(), None, Some(&object));
     let added = Difference {
@@ -78,17 +94,30 @@ fn object_lines(image: &Image, label: &str, id: &Id, selection: &Selection, reve
     let selected = selection.narrow(added, &object)?.fields;
     let fact = |field: &FieldChange| {
         // The lists of a partition are never null, and most are empty.
-        let is_unset = |value: &&Value| **value == Value::Null || (id.kind() == Kind::Partition && value.is_empty());
+        let is_unset = |value: &&Value| {
+            **value == Value::Null || (id.kind() == Kind::Partition && value.is_empty())
+        };
         let value = field.after.as_ref().filter(|value| !is_unset(value))?;
         let mut fact = format!(" {}=", escape(&field.name));
         value.put(&mut ValueWriter::new(&mut fact, ValueFormat::MachineReadable, reveal));
         Some(fact)
     };
     let mut facts: Vec<String> = if id.kind() == Kind::Acl {
-        vec![fields().iter().filter(|field| !field.name.starts_with("resource")).filter_map(fact).collect()]
+        vec![
+            fields()
+                .iter()
+                .filter(|field| !field.name.starts_with("resource"))
+                .filter_map(fact)
+                .collect(),
+        ]
     } else {
-        let is_name_in_label = id.kind() == Kind::Topic && id.topic_name_unless_taken(image).is_some();
-        selected.iter().filter(|field| !is_name_in_label || field.name != "name").filter_map(fact).collect()
+        let is_name_in_label =
+            id.kind() == Kind::Topic && id.topic_name_unless_taken(image).is_some();
+        selected
+            .iter()
+            .filter(|field| !is_name_in_label || field.name != "name")
+            .filter_map(fact)
+            .collect()
     };
     if facts.is_empty() {
         facts.push(String::new());

@@ -1,6 +1,8 @@
 //! Groups identical changes into rows.
 
-use super::describe::{Describer, PARTITION_LOSS_RISKS, format_ids, format_subject, kind_nouns, object_name};
+use super::describe::{
+    Describer, PARTITION_LOSS_RISKS, format_ids, format_subject, kind_nouns, object_name,
+};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::sort::sort_by_key;
 use crate::base::text::Thousands;
@@ -37,7 +39,8 @@ const MAX_LISTED: usize = 20;
 /// The most groups of a class that are kept while the largest are not known yet.
 const MAX_GROUPS_PER_CLASS: usize = 1000;
 
-/// Changes that compete for rows. Routine changes cannot crowd out risky ones, which are in a different class.
+/// Changes that compete for rows. Routine changes cannot crowd out risky ones, which are in a
+/// different class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct GroupClass {
     kind: Kind,
@@ -74,7 +77,8 @@ struct GroupMember {
     first_change: AssessedDifference,
 }
 
-/// Partitions of one topic that were added, removed or recreated, where the topic itself has no row.
+/// Partitions of one topic that were added, removed or recreated, where the topic itself has no
+/// row.
 #[derive(Debug)]
 struct TopicResize {
     first_change: AssessedDifference,
@@ -85,9 +89,11 @@ struct TopicResize {
 #[derive(Debug)]
 pub(super) struct SummaryBuilder<'a> {
     describer: Describer<'a>,
-    /// Topics that were created or deleted. Their partitions and configs get rows only for their risks.
+    /// Topics that were created or deleted. Their partitions and configs get rows only for their
+    /// risks.
     created_or_deleted_topics: HashSet<String>,
-    /// Brokers that began or ceased to report static configs. Each gets one row, not one for every key.
+    /// Brokers that began or ceased to report static configs. Each gets one row, not one for every
+    /// key.
     reporting_changed_brokers: HashSet<i32>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
@@ -116,25 +122,37 @@ impl<'a> SummaryBuilder<'a> {
             Id::Partition(_, number) => {
                 // Match by name: the old partitions of a recreated topic have a different topic id.
                 let is_implied = !self.created_or_deleted_topics.is_empty()
-                    && topic_name(difference).is_some_and(|name| self.created_or_deleted_topics.contains(&name));
+                    && topic_name(difference)
+                        .is_some_and(|name| self.created_or_deleted_topics.contains(&name));
                 if !is_implied && action != Action::Changed {
                     self.track_resize(change, *number);
                 }
                 let is_in_both_states = !is_implied && action == Action::Changed;
-                for (risk, message) in self.describer.describe_partition(change, is_in_both_states) {
-                    self.add_to_group(GroupClass { kind, action: Action::Changed, risk }, message, change);
+                for (risk, message) in self.describer.describe_partition(change, is_in_both_states)
+                {
+                    self.add_to_group(
+                        GroupClass { kind, action: Action::Changed, risk },
+                        message,
+                        change,
+                    );
                 }
                 return;
             }
             Id::StaticConfig(broker, _) => {
                 if let Some(message) = self.describer.describe_static_config_reporting(*broker) {
                     if self.reporting_changed_brokers.insert(*broker) {
-                        self.add_to_group(GroupClass { kind, action, risk: None }, message.to_owned(), change);
+                        self.add_to_group(
+                            GroupClass { kind, action, risk: None },
+                            message.to_owned(),
+                            change,
+                        );
                     }
                     return;
                 }
             }
-            Id::Topic(_) if action != Action::Changed => self.created_or_deleted_topics.extend(topic_name(difference)),
+            Id::Topic(_) if action != Action::Changed => {
+                self.created_or_deleted_topics.extend(topic_name(difference))
+            }
             Id::Config(resource, _)
                 if change.risks.is_empty()
                     && resource.kind == ConfigResourceType::TOPIC.0
@@ -150,18 +168,26 @@ impl<'a> SummaryBuilder<'a> {
     }
 
     fn track_resize(&mut self, change: &AssessedDifference, number: i32) {
-        let key = |change: &AssessedDifference| (change.difference.id.topic(), change.difference.action);
-        if self.pending_resize.as_ref().is_some_and(|resize| key(&resize.first_change) != key(change)) {
+        let key =
+            |change: &AssessedDifference| (change.difference.id.topic(), change.difference.action);
+        if self
+            .pending_resize
+            .as_ref()
+            .is_some_and(|resize| key(&resize.first_change) != key(change))
+        {
             self.flush_resize();
         }
-        let resize = self
-            .pending_resize
-            .get_or_insert_with(|| TopicResize { first_change: change.clone(), partition_ids: Vec::new() });
+        let resize = self.pending_resize.get_or_insert_with(|| TopicResize {
+            first_change: change.clone(),
+            partition_ids: Vec::new(),
+        });
         resize.partition_ids.push(number.into());
     }
 
     fn flush_resize(&mut self) {
-        let Some(TopicResize { first_change, partition_ids }) = self.pending_resize.take() else { return };
+        let Some(TopicResize { first_change, partition_ids }) = self.pending_resize.take() else {
+            return;
+        };
         let action = first_change.difference.action;
         let risk = first_change.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
         let message = format!(
@@ -182,15 +208,24 @@ impl<'a> SummaryBuilder<'a> {
             }
         }
         let index = *self.group_indexes.entry(key).or_insert_with_key(|(_, message)| {
-            self.groups.push(Group { class, message: message.clone(), count: 0, members: Vec::new() });
+            self.groups.push(Group {
+                class,
+                message: message.clone(),
+                count: 0,
+                members: Vec::new(),
+            });
             self.groups.len() - 1
         });
         let group = &mut self.groups[index];
         group.count += 1;
         let has_room = group.members.len() < MAX_LISTED || class.has_row_per_object();
-        let is_same_topic =
-            |last: &&mut GroupMember| last.first_change.difference.id.topic() == change.difference.id.topic();
-        if let Some(last) = group.members.last_mut().filter(|last| class.kind == Kind::Partition && is_same_topic(last))
+        let is_same_topic = |last: &&mut GroupMember| {
+            last.first_change.difference.id.topic() == change.difference.id.topic()
+        };
+        if let Some(last) = group
+            .members
+            .last_mut()
+            .filter(|last| class.kind == Kind::Partition && is_same_topic(last))
         {
             last.count += 1;
         } else if has_room {
@@ -217,7 +252,8 @@ impl<'a> SummaryBuilder<'a> {
                 listed.push(group);
             } else if let Some(rest) = rest.map(|index| &mut listed[index]) {
                 rest.count += group.count;
-                rest.members.extend(group.members.into_iter().take(MAX_LISTED - rest.members.len()));
+                rest.members
+                    .extend(group.members.into_iter().take(MAX_LISTED - rest.members.len()));
             } else {
                 *rest = Some(listed.len());
                 listed.push(Group { message: None, ..group });
@@ -234,13 +270,18 @@ fn topic_name(difference: &Difference) -> Option<String> {
 
 impl Group {
     fn is_about_nodes(&self) -> bool {
-        matches!(self.class.kind, Kind::Broker | Kind::Controller | Kind::Voter | Kind::StaticConfig)
+        matches!(
+            self.class.kind,
+            Kind::Broker | Kind::Controller | Kind::Voter | Kind::StaticConfig
+        )
     }
 
     fn has_row_per_member(&self) -> bool {
-        let is_grouped =
-            self.class.kind == Kind::Partition || (self.is_about_nodes() && !self.class.has_row_per_object());
-        self.message.is_some() && self.count == self.members.len() as u64 && (self.count == 1 || !is_grouped)
+        let is_grouped = self.class.kind == Kind::Partition
+            || (self.is_about_nodes() && !self.class.has_row_per_object());
+        self.message.is_some()
+            && self.count == self.members.len() as u64
+            && (self.count == 1 || !is_grouped)
     }
 
     fn into_rows(self) -> Vec<SummaryRow> {
@@ -258,27 +299,46 @@ impl Group {
         if self.has_row_per_member() {
             let message = self.message.unwrap_or_default();
             let single = |member: GroupMember| {
-                row(format_subject(kind, &member.name), message.clone(), 1, vec![member.first_change])
+                row(
+                    format_subject(kind, &member.name),
+                    message.clone(),
+                    1,
+                    vec![member.first_change],
+                )
             };
             return self.members.into_iter().map(single).collect();
         }
         let (singular, plural) = kind_nouns(kind);
         let names =
-            self.format_member_names(if self.class.is_high_risk() || self.is_about_nodes() { MAX_LISTED } else { 3 });
-        let with_names =
-            |message: &str| if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") };
+            self.format_member_names(if self.class.is_high_risk() || self.is_about_nodes() {
+                MAX_LISTED
+            } else {
+                3
+            });
+        let with_names = |message: &str| {
+            if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") }
+        };
         let (subject, message) = match (&self.message, format!("{plural} {names}")) {
-            (Some(message), subject) if self.is_about_nodes() && subject.len() <= MAX_SUBJECT_LEN => {
+            (Some(message), subject)
+                if self.is_about_nodes() && subject.len() <= MAX_SUBJECT_LEN =>
+            {
                 (subject, message.clone())
             }
-            (Some(message), _) => (format!("{} {plural}", Thousands(self.count)), with_names(message)),
+            (Some(message), _) => {
+                (format!("{} {plural}", Thousands(self.count)), with_names(message))
+            }
             (None, _) => {
                 let risk = risk.map_or_else(String::new, |risk| format!(" ({})", risk.name()));
                 let message = with_names(&format!("{singular} changes{risk}"));
                 (format!("{} more", Thousands(self.count)), message.trim().to_owned())
             }
         };
-        vec![row(subject, message, self.count, self.members.into_iter().map(|member| member.first_change).collect())]
+        vec![row(
+            subject,
+            message,
+            self.count,
+            self.members.into_iter().map(|member| member.first_change).collect(),
+        )]
     }
 
     /// `orders (6), pinned-0 and 12 more`. Empty for objects without names, such as ACLs.

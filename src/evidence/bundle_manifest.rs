@@ -14,7 +14,8 @@ use std::path::{Path, PathBuf};
 /// How far above a path the manifest of its bundle is searched for.
 const MAX_BUNDLE_DEPTH: usize = 6;
 
-/// The last member of a bundle. It detects accidents: it is not signed, so whoever changes a file can change it too.
+/// The last member of a bundle. It detects accidents: it is not signed, so whoever changes a file
+/// can change it too.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -25,21 +26,29 @@ pub(crate) struct Manifest {
     pub kraftlens_version: String,
     /// When it was packed, as in RFC 3339.
     pub created: String,
-    /// Whether secrets and unreadable bytes were left out. Only a bundle that is not masked is a backup.
+    /// Whether secrets and unreadable bytes were left out. Only a bundle that is not masked is a
+    /// backup.
     pub masked: bool,
-    /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that could not be read, and
-    /// for a directory, whose path ends in a slash.
+    /// The SHA-256 of each file as packed, by its path from the manifest. Null for a file that
+    /// could not be read, and for a directory, whose path ends in a slash.
     pub files: BTreeMap<String, Option<String>>,
-    /// For each log directory that has no identity or does not exist, the first log directory of its node.
+    /// For each log directory that has no identity or does not exist, the first log directory of
+    /// its node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disk_owners: BTreeMap<String, String>,
 }
 
-/// Refuses a bundle whose archive is damaged: what it lacks would be reported as missing on the nodes.
-pub(crate) fn open_unless_damaged_bundle(path: &Path, options: &LogOptions) -> Result<Storage, Error> {
+/// Refuses a bundle whose archive is damaged: what it lacks would be reported as missing on the
+/// nodes.
+pub(crate) fn open_unless_damaged_bundle(
+    path: &Path,
+    options: &LogOptions,
+) -> Result<Storage, Error> {
     let files = options.open_storage(path)?;
     let is_bundle = files.archive().is_some_and(|archive| archive.is_bundle);
-    let Some(damage) = is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten() else {
+    let Some(damage) =
+        is_bundle.then(|| files.archive_defects(path).stored().first().cloned()).flatten()
+    else {
         return Ok(files);
     };
     let message = format!("{}; copy or pack the bundle again", damage.summary);
@@ -53,31 +62,45 @@ pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
 impl Manifest {
     pub(crate) const VERSION: u32 = 1;
 
-    /// The key of a path in `files`. Bytes that are not UTF-8 are escaped, so that different names stay different.
+    /// The key of a path in `files`. Bytes that are not UTF-8 are escaped, so that different names
+    /// stay different.
     pub(crate) fn file_key(name: &Path) -> String {
-        name.to_str().map_or_else(|| name.as_os_str().as_encoded_bytes().escape_ascii().to_string(), str::to_owned)
+        name.to_str().map_or_else(
+            || name.as_os_str().as_encoded_bytes().escape_ascii().to_string(),
+            str::to_owned,
+        )
     }
 
     /// Where the manifest has to be, if `path` is inside a bundle or is a link into one.
     pub(crate) fn find_above(files: &Storage, path: &Path) -> Option<PathBuf> {
-        let parents =
-            |path: &Path| std::iter::successors(files.parent(path), |dir| files.parent(dir)).take(MAX_BUNDLE_DEPTH);
+        let parents = |path: &Path| {
+            std::iter::successors(files.parent(path), |dir| files.parent(dir))
+                .take(MAX_BUNDLE_DEPTH)
+        };
         let mut all = parents(path).chain(parents(&files.canonical(path)));
-        let top = all.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))))?;
+        let top =
+            all.find(|dir| BUNDLE_TOP_FILES.iter().any(|name| files.is_file(&dir.join(name))))?;
         Some(default_to_current_dir(&top).join(BUNDLE_MANIFEST))
     }
 
-    /// Fails with a message if a file beside or below the manifest at `path` was changed, removed or added.
+    /// Fails with a message if a file beside or below the manifest at `path` was changed, removed
+    /// or added.
     pub(crate) fn load_and_verify_files(files: &Storage, path: &Path) -> Result<Self, String> {
         if files.is_missing(path) {
-            return Err("the bundle is cut short: its manifest is missing; copy or pack it again".to_owned());
+            return Err("the bundle is cut short: its manifest is missing; copy or pack it again"
+                .to_owned());
         }
-        let unchecked = |error| format!("the bundle cannot be checked against its manifest: {error}");
+        let unchecked =
+            |error| format!("the bundle cannot be checked against its manifest: {error}");
         let mut manifest = Self::load(files, path).map_err(unchecked)?;
         let changes = manifest.find_changes(files, path).map_err(unchecked)?;
         if !changes.is_empty() {
-            let advice = "copy it again; to read it as it is, delete kraftlens-manifest.* from the unpacked bundle";
-            return Err(format!("the bundle differs from its manifest: {}; {advice}", join_and(&changes)));
+            let advice = "copy it again; to read it as it is, delete kraftlens-manifest.* from the \
+                 unpacked bundle";
+            return Err(format!(
+                "the bundle differs from its manifest: {}; {advice}",
+                join_and(&changes)
+            ));
         }
         Ok(manifest)
     }
@@ -86,7 +109,10 @@ impl Manifest {
         const MAX_BYTES: u64 = 256 << 20;
         let manifest: Self = serde_json::from_slice(&files.head_and_size(path, MAX_BYTES)?.0)?;
         if manifest.version > Self::VERSION {
-            return Err(io::Error::other(format!("it needs kraftlens {}", manifest.kraftlens_version)));
+            return Err(io::Error::other(format!(
+                "it needs kraftlens {}",
+                manifest.kraftlens_version
+            )));
         }
         Ok(manifest)
     }
@@ -110,12 +136,21 @@ impl Manifest {
                 // The Finder leaves this behind. Other hidden files may mean something to Kafka.
                 None if entry.path == own_path || entry.path.ends_with(".DS_Store") => continue,
                 None => "was added".to_owned(),
-                Some(None) if !files.is_file(&entry.path) || files.head_and_size(&entry.path, 1).is_err() => continue,
-                Some(_) if entry.kind != EntryKind::File => "is no longer a regular file".to_owned(),
+                Some(None)
+                    if !files.is_file(&entry.path)
+                        || files.head_and_size(&entry.path, 1).is_err() =>
+                {
+                    continue;
+                }
+                Some(_) if entry.kind != EntryKind::File => {
+                    "is no longer a regular file".to_owned()
+                }
                 Some(expected) => {
                     let source = SourceBuffers::default();
                     match files.load(&source, &entry.path, true, &mut Defects::default()) {
-                        Ok(buffer) if Some(sha256_hex(source.bytes(buffer))) == expected => continue,
+                        Ok(buffer) if Some(sha256_hex(source.bytes(buffer))) == expected => {
+                            continue;
+                        }
                         Ok(_) => "was changed".to_owned(),
                         Err(error) => format!("cannot be read ({})", error.kind()),
                     }

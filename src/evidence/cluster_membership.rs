@@ -1,5 +1,5 @@
-//! Groups nodes by cluster. The records decide, and cluster.id is only a fallback: ids get copied from web pages,
-//! reused when a cluster is reformatted, and written in different forms.
+//! Groups nodes by cluster. The records decide, and cluster.id is only a fallback: ids get copied
+//! from web pages, reused when a cluster is reformatted, and written in different forms.
 
 use super::{Cluster, Node, normalize_cluster_id};
 use crate::base::ids::{NodeId, Offset};
@@ -52,7 +52,8 @@ fn cluster_id(node: &Node) -> Option<&str> {
     normalize_cluster_id(node.cluster_id()?)
 }
 
-/// Groups nodes by cluster. Clusters with an id come first, and the nodes of each are sorted by id and path.
+/// Groups nodes by cluster. Clusters with an id come first, and the nodes of each are sorted by id
+/// and path.
 pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     if nodes.len() < 2 {
         return nodes.into_iter().map(|node| vec![node]).collect();
@@ -61,14 +62,24 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     sort_by_key(&mut nodes, |node| (cluster_id(node).is_none(), !node.has_records()));
     let mut groups: Vec<NodeGroup> = Vec::new();
     for node in nodes {
-        let named = groups.iter().filter(|group| group.iter().any(|other| cluster_id(other).is_some())).count();
-        let verdicts =
-            groups.iter().map(|group| group.iter().find_map(|other| is_same_cluster_by_records(&node, other)));
+        let named = groups
+            .iter()
+            .filter(|group| group.iter().any(|other| cluster_id(other).is_some()))
+            .count();
+        let verdicts = groups
+            .iter()
+            .map(|group| group.iter().find_map(|other| is_same_cluster_by_records(&node, other)));
         let verdicts: Vec<Option<bool>> = verdicts.collect();
         let by_id = || {
-            let shares_id = |group: &NodeGroup| group.iter().any(|other| cluster_id(other) == cluster_id(&node));
-            let matches = |group: &NodeGroup| shares_id(group) || cluster_id(&node).is_none() && named <= 1;
-            groups.iter().zip(&verdicts).position(|(group, verdict)| verdict.is_none() && matches(group))
+            let shares_id = |group: &NodeGroup| {
+                group.iter().any(|other| cluster_id(other) == cluster_id(&node))
+            };
+            let matches =
+                |group: &NodeGroup| shares_id(group) || cluster_id(&node).is_none() && named <= 1;
+            groups
+                .iter()
+                .zip(&verdicts)
+                .position(|(group, verdict)| verdict.is_none() && matches(group))
         };
         match verdicts.iter().position(|verdict| *verdict == Some(true)).or_else(by_id) {
             Some(index) => groups[index].push(node),
@@ -93,19 +104,22 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
     groups
 }
 
-/// Whether the records of two nodes show one cluster or two. `None` if they have no offset in common.
+/// Whether the records of two nodes show one cluster or two. `None` if they have no offset in
+/// common.
 fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
     let shared = overlap(&one.log, &other.log);
     let ids = cluster_id(one).zip(cluster_id(other));
     let diverge = shared.first_difference.is_some() || shared.first_harmless_difference.is_some();
     match shared.first_difference {
-        // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are two clusters.
+        // Different ids alone may be a wrong meta.properties. If the logs also diverge, these are
+        // two clusters.
         _ if diverge && ids.is_some_and(|(one, other)| one != other) => Some(false),
         _ if shared.common_record_count > 0 => Some(true),
         // Nodes of one quorum may each have continued alone from the start.
         Some(difference) if difference.offset == Offset(0) => {
             let times = one.time_span().zip(other.time_span());
-            let is_apart = times.is_some_and(|((from, to), (since, until))| to < since || until < from);
+            let is_apart =
+                times.is_some_and(|((from, to), (since, until))| to < since || until < from);
             Some(!is_apart && initial_voters(one) == initial_voters(other))
         }
         _ => None,
@@ -121,8 +135,12 @@ fn initial_voters(node: &Node) -> BTreeSet<NodeId> {
 fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
     let mut clusters: Vec<Vec<NodeGroup>> = Vec::new();
     for history in split_lineages(&nodes).0 {
-        let history: NodeGroup = history.into_iter().map(|index| Arc::clone(&nodes[index])).collect();
-        match clusters.iter_mut().find(|cluster| !cluster.iter().any(|other| are_clones(other, &history))) {
+        let history: NodeGroup =
+            history.into_iter().map(|index| Arc::clone(&nodes[index])).collect();
+        match clusters
+            .iter_mut()
+            .find(|cluster| !cluster.iter().any(|other| are_clones(other, &history)))
+        {
             Some(cluster) => cluster.push(history),
             None => clusters.push(vec![history]),
         }
@@ -130,10 +148,13 @@ fn split_clones(nodes: NodeGroup) -> Vec<NodeGroup> {
     clusters.into_iter().map(|cluster| cluster.concat()).collect()
 }
 
-/// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id say otherwise. That
-/// is how a node looks that was formatted again.
+/// Whether `cluster` is waiting for exactly these nodes, although their records or their cluster.id
+/// say otherwise. That is how a node looks that was formatted again.
 fn are_reformatted_members(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
-    let Some(newest) = cluster.iter().filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| node.log_end())
+    let Some(newest) = cluster
+        .iter()
+        .filter(|node| !node.voter_ids().is_empty())
+        .max_by_key(|node| node.log_end())
     else {
         return false;
     };
@@ -145,20 +166,31 @@ fn are_reformatted_members(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
         if node.has_records() {
             let own = admin_endpoints(node.state().image()).controllers;
             let has_same_addresses = !own.is_empty() && own == admin_endpoints(image).controllers;
-            return is_missing_voter && (cluster_id(node) == cluster_id(newest) || has_same_addresses);
+            return is_missing_voter
+                && (cluster_id(node) == cluster_id(newest) || has_same_addresses);
         }
-        let is_registered = node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
+        let is_registered =
+            node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
         let is_same_quorum = newest.has_records() || node.voter_ids() == newest.voter_ids();
-        node.damage_error_and_warning_counts().0 == 0 && (is_registered || is_missing_voter && is_same_quorum)
+        node.damage_error_and_warning_counts().0 == 0
+            && (is_registered || is_missing_voter && is_same_quorum)
     })
 }
 
 /// Finds the clusters that share an id, or a beginning.
 pub(super) fn find_id_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
-    clusters.iter().enumerate().tuple_combinations().filter_map(|(one, other)| find_collision(one, other)).collect()
+    clusters
+        .iter()
+        .enumerate()
+        .tuple_combinations()
+        .filter_map(|(one, other)| find_collision(one, other))
+        .collect()
 }
 
-fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize, &Cluster)) -> Option<IdCollision> {
+fn find_collision(
+    (index, one): (usize, &Cluster),
+    (other_index, other): (usize, &Cluster),
+) -> Option<IdCollision> {
     let id = one.id().and_then(normalize_cluster_id);
     if id != other.id().and_then(normalize_cluster_id) {
         return None;
@@ -167,16 +199,23 @@ fn find_collision((index, one): (usize, &Cluster), (other_index, other): (usize,
         let times = cluster.nodes.iter().filter_map(|node| node.time_span());
         times.reduce(|all, own| (all.0.min(own.0), all.1.max(own.1)))
     };
-    let ids = |cluster: &Cluster| cluster.nodes.iter().filter_map(|node| node.id()).collect::<BTreeSet<_>>();
+    let ids = |cluster: &Cluster| {
+        cluster.nodes.iter().filter_map(|node| node.id()).collect::<BTreeSet<_>>()
+    };
     let (time_span, other_time_span) = (time_span(one)?, time_span(other)?);
-    let last_common = overlap(&one.best_node().log, &other.best_node().log).last_common.map(|(offset, _)| offset);
+    let last_common =
+        overlap(&one.best_node().log, &other.best_node().log).last_common.map(|(offset, _)| offset);
     if id.is_none() && last_common.is_none() {
         return None;
     }
-    let is_first =
-        if last_common.is_some() { time_span.1 <= other_time_span.1 } else { time_span.0 <= other_time_span.0 };
+    let is_first = if last_common.is_some() {
+        time_span.1 <= other_time_span.1
+    } else {
+        time_span.0 <= other_time_span.0
+    };
     let (older, newer) = if is_first { (index, other_index) } else { (other_index, index) };
-    let has_ended = if is_first { time_span.1 < other_time_span.0 } else { other_time_span.1 < time_span.0 };
+    let has_ended =
+        if is_first { time_span.1 < other_time_span.0 } else { other_time_span.1 < time_span.0 };
     let (ids, other_ids) = (ids(one), ids(other));
     let relation = if last_common.is_some() {
         ClusterRelation::Cloned

@@ -21,7 +21,8 @@ pub(crate) struct CopyIdentity {
     pub offset: Offset,
     pub epoch: Epoch,
     pub time: Timestamp,
-    /// Records of a newer Kafka that could not be applied: this is not the state of the cluster. Absent when there are none.
+    /// Records of a newer Kafka that could not be applied: this is not the state of the cluster.
+    /// Absent when there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<IncompleteState>,
 }

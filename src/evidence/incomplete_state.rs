@@ -35,14 +35,19 @@ impl IncompleteState {
             return None;
         }
         let log = state.image().log();
-        let described: Vec<_> =
-            unapplied.first_records.iter().filter_map(|&record| describe_object(state, record)).collect();
+        let described: Vec<_> = unapplied
+            .first_records
+            .iter()
+            .filter_map(|&record| describe_object(state, record))
+            .collect();
         let all_read = described.len() as u64 == unapplied.count;
         let objects: Vec<String> = described.into_iter().sorted().dedup().collect();
         let count = counted(Thousands(unapplied.count), "unknown record", "unknown records");
-        let level =
-            unapplied.metadata_version.map_or_else(String::new, |level| format!(" at metadata.version {level}"));
-        let more = (objects.len() > MAX_LISTED).then(|| format!("{} more", objects.len() - MAX_LISTED));
+        let level = unapplied
+            .metadata_version
+            .map_or_else(String::new, |level| format!(" at metadata.version {level}"));
+        let more =
+            (objects.len() > MAX_LISTED).then(|| format!("{} more", objects.len() - MAX_LISTED));
         let named: Vec<_> = objects.iter().take(MAX_LISTED).chain(&more).collect();
         let (changes, them, last) = match unapplied.count {
             1 => ("It changes", "it", "it"),
@@ -60,10 +65,16 @@ impl IncompleteState {
         };
         let mut help = match log.schemas().supplied() {
             _ if unapplied.first_records.iter().any(is_named) => {
-                format!("The given schemas describe {them}, but this version of kraftlens does not know what they do")
+                format!(
+                    "The given schemas describe {them}, but this version of kraftlens does not \
+                     know what they do"
+                )
             }
             [] => format!("To read {them}, add --schema with the kafka-metadata jar of that Kafka"),
-            _ => format!("The given schemas do not describe {them}: use the jar of the Kafka that wrote {them}"),
+            _ => format!(
+                "The given schemas do not describe {them}: use the jar of the Kafka that wrote \
+                 {them}"
+            ),
         };
         if all_read {
             help.push_str(", or add --assume-compatible");
@@ -73,8 +84,11 @@ impl IncompleteState {
             format!("{changes}; {last} was written{level}."),
             help + ".",
         ];
-        let first_offset =
-            unapplied.first_records.first().and_then(|&reference| log.origin(reference)).map(|origin| origin.offset);
+        let first_offset = unapplied
+            .first_records
+            .first()
+            .and_then(|&reference| log.origin(reference))
+            .map(|origin| origin.offset);
         Some(Self {
             unapplied_count: unapplied.count,
             first_offset,

@@ -1,7 +1,9 @@
-//! What is on the disks: every node in the given paths, grouped into clusters, and how their logs relate.
+//! What is on the disks: every node in the given paths, grouped into clusters, and how their logs
+//! relate.
 //!
-//! This is the first stage of a diagnosis. It states facts and gives no advice. The result depends only on the files
-//! that are found, not on whether they arrive as one directory, as several paths or in an archive.
+//! This is the first stage of a diagnosis. It states facts and gives no advice. The result depends
+//! only on the files that are found, not on whether they arrive as one directory, as several paths
+//! or in an archive.
 
 mod bundle_manifest;
 mod cluster_membership;

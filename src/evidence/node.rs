@@ -22,7 +22,8 @@ pub(crate) type LogEnd = (Epoch, Offset);
 pub struct Node {
     /// Its copy of the metadata. It has no files if the node has none.
     pub log: Arc<Log>,
-    /// Its log directories, first the one that has or would have the metadata. Empty if only the metadata is here.
+    /// Its log directories, first the one that has or would have the metadata. Empty if only the
+    /// metadata is here.
     pub log_dirs: Vec<LogDir>,
     /// Its `server.properties`, if one was given or lies beside a log directory.
     pub config: Option<ServerProperties>,
@@ -46,10 +47,17 @@ impl Node {
     }
 
     /// Opens the metadata at `metadata`, or else what formatting left in the first log directory.
-    pub(super) fn load(metadata: Option<&Path>, log_dirs: Vec<LogDir>, options: &LogOptions) -> Result<Self> {
+    pub(super) fn load(
+        metadata: Option<&Path>,
+        log_dirs: Vec<LogDir>,
+        options: &LogOptions,
+    ) -> Result<Self> {
         let log = match metadata {
             Some(path) => Log::open(path, options)?,
-            None => Log::open_without_metadata_dir(log_dirs.first().map_or(Path::new(""), |dir| &dir.path), options)?,
+            None => Log::open_without_metadata_dir(
+                log_dirs.first().map_or(Path::new(""), |dir| &dir.path),
+                options,
+            )?,
         };
         Ok(Self { log_dirs, ..Self::from_log(Arc::new(log)) })
     }
@@ -59,14 +67,26 @@ impl Node {
     /// # Errors
     /// As [`Log::open`].
     pub(crate) fn reload(&self, options: &LogOptions) -> Result<Self> {
-        let log_dirs = self.log_dirs.iter().map(|dir| LogDir::read(&dir.path, options)).collect::<Result<Vec<_>>>()?;
+        let log_dirs = self
+            .log_dirs
+            .iter()
+            .map(|dir| LogDir::read(&dir.path, options))
+            .collect::<Result<Vec<_>>>()?;
         let own = self.metadata_dir().or_else(|| Some(self.log.path().to_owned()));
-        let exists = |path: &PathBuf| options.open_storage(path).is_ok_and(|files| files.is_dir(path));
-        let metadata = log_dirs.first().and_then(|dir| dir.metadata_dir.clone()).or(own.filter(exists));
+        let exists =
+            |path: &PathBuf| options.open_storage(path).is_ok_and(|files| files.is_dir(path));
+        let metadata =
+            log_dirs.first().and_then(|dir| dir.metadata_dir.clone()).or(own.filter(exists));
         if metadata.is_none() && log_dirs.is_empty() {
-            return Ok(Self::from_log(Arc::new(Log::open_without_metadata_dir(self.path(), options)?)));
+            return Ok(Self::from_log(Arc::new(Log::open_without_metadata_dir(
+                self.path(),
+                options,
+            )?)));
         }
-        Ok(Self { config: self.config.clone(), ..Self::load(metadata.as_deref(), log_dirs, options)? })
+        Ok(Self {
+            config: self.config.clone(),
+            ..Self::load(metadata.as_deref(), log_dirs, options)?
+        })
     }
 
     /// Its log directory, or its metadata directory or file if that is all there is.
@@ -82,7 +102,9 @@ impl Node {
 
     /// Its further log directories that have no identity, if its first has one.
     pub(crate) fn unformatted_extra_disks(&self) -> impl Iterator<Item = &LogDir> {
-        self.log_dirs.iter().filter(|dir| dir.properties().is_none() && self.log_dirs[0].properties().is_some())
+        self.log_dirs
+            .iter()
+            .filter(|dir| dir.properties().is_none() && self.log_dirs[0].properties().is_some())
     }
 
     /// Where a bundle keeps the `server.properties` that was given for it.
@@ -90,7 +112,8 @@ impl Node {
         self.log_dirs.first().map(|dir| &*dir.path).or(self.log.dir()).or(self.path().parent())
     }
 
-    /// Where its metadata log is, or would be. `None` for a single file, on which no node can start.
+    /// Where its metadata log is, or would be. `None` for a single file, on which no node can
+    /// start.
     pub(crate) fn metadata_dir(&self) -> Option<PathBuf> {
         let expected = || Some(self.log_dirs.first()?.path.join(METADATA_DIR));
         self.log.dir().map(Path::to_owned).or_else(expected)
@@ -105,7 +128,8 @@ impl Node {
         })
     }
 
-    /// Supplies [`Node::state`], with the defects of `check_epochs`, from a replay that was needed anyway.
+    /// Supplies [`Node::state`], with the defects of `check_epochs`, from a replay that was needed
+    /// anyway.
     pub(crate) fn cache_state(&self, state: &State) {
         self.state.get_or_init(|| state.clone());
     }
@@ -127,7 +151,9 @@ impl Node {
 
     /// `node.id`, from `meta.properties`, or from `server.properties` if the disk is not formatted.
     pub fn id(&self) -> Option<NodeId> {
-        self.meta_properties().and_then(|file| file.node_id).or_else(|| self.config.as_ref()?.node_id().map(NodeId))
+        self.meta_properties()
+            .and_then(|file| file.node_id)
+            .or_else(|| self.config.as_ref()?.node_id().map(NodeId))
     }
 
     pub(crate) fn cluster_id(&self) -> Option<&str> {
@@ -148,15 +174,21 @@ impl Node {
         self.config.as_ref().is_some_and(|file| file.get("process.roles").is_some())
     }
 
-    /// Whether its `server.properties` is that of another node, as when one disk is a clone of another.
+    /// Whether its `server.properties` is that of another node, as when one disk is a clone of
+    /// another.
     pub(crate) fn has_foreign_config(&self) -> bool {
-        self.config.as_ref().and_then(ServerProperties::node_id).is_some_and(|id| self.id() != Some(NodeId(id)))
+        self.config
+            .as_ref()
+            .and_then(ServerProperties::node_id)
+            .is_some_and(|id| self.id() != Some(NodeId(id)))
     }
 
     /// The user that Kafka seems to run as, unless that is root.
     pub(crate) fn kafka_user(&self) -> Option<FilePermissions> {
         let owner = self.log.dir().and_then(|dir| self.log.storage().permissions(dir));
-        owner.filter(|owner| owner.uid != 0).or_else(|| self.log_dirs.iter().find_map(|dir| dir.kafka_user))
+        owner
+            .filter(|owner| owner.uid != 0)
+            .or_else(|| self.log_dirs.iter().find_map(|dir| dir.kafka_user))
     }
 
     /// Whether it has any record of a cluster, as opposed to what formatting wrote.
@@ -197,7 +229,9 @@ impl Node {
     /// The number of errors and of warnings about damaged files.
     pub(crate) fn damage_error_and_warning_counts(&self) -> (u64, u64) {
         let (mut errors, mut warnings) = (0, 0);
-        for (code, severity, count) in self.defects().counts().filter(|(code, ..)| code.is_data_damage()) {
+        for (code, severity, count) in
+            self.defects().counts().filter(|(code, ..)| code.is_data_damage())
+        {
             // A snapshot with a wrong end offset in its name makes the copy seem further ahead.
             if severity == Severity::Error || code == Code::SnapshotIdMismatch {
                 errors += count;
@@ -227,10 +261,12 @@ impl Node {
     }
 }
 
-/// The records from offset `from` on that change the state: all but control records and `NoOpRecord`s.
+/// The records from offset `from` on that change the state: all but control records and
+/// `NoOpRecord`s.
 pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
     let batches = log.applicable_batches();
-    let batches = batches.filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
+    let batches = batches
+        .filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
     let records = batches.flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset >= from && !record.is_no_op())
 }

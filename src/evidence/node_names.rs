@@ -32,9 +32,14 @@ impl Cluster {
     }
 }
 
-/// `path` without the leading directories that it shares with all of `others`, or in full if nothing would be left.
-pub(crate) fn strip_common_prefix<'a>(path: &Path, others: impl Iterator<Item = &'a Path>) -> String {
+/// `path` without the leading directories that it shares with all of `others`, or in full if
+/// nothing would be left.
+pub(crate) fn strip_common_prefix<'a>(
+    path: &Path,
+    others: impl Iterator<Item = &'a Path>,
+) -> String {
     let shared = |other: &Path| path.iter().zip(other).take_while(|(a, b)| a == b).count();
-    let rest: std::path::PathBuf = path.iter().skip(others.map(shared).min().unwrap_or(0)).collect();
+    let rest: std::path::PathBuf =
+        path.iter().skip(others.map(shared).min().unwrap_or(0)).collect();
     if rest == Path::new("") { path } else { &rest }.to_string_lossy().into_owned()
 }

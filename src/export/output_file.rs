@@ -17,7 +17,8 @@ pub struct OutputOptions {
 
 /// A buffered file that gets its name in [`commit`](Self::commit).
 ///
-/// Until then it is `.kraftlens-XXXXXX.partial` in the same directory. Dropping it removes that file; a kill leaves it.
+/// Until then it is `.kraftlens-XXXXXX.partial` in the same directory. Dropping it removes that
+/// file; a kill leaves it.
 #[derive(Debug)]
 pub struct OutputFile {
     writer: BufWriter<NamedTempFile>,
@@ -26,9 +27,11 @@ pub struct OutputFile {
 }
 
 impl OutputFile {
-    /// Starts writing. Fails if the directory is not writable, or if `path` exists and may not be replaced.
+    /// Starts writing. Fails if the directory is not writable, or if `path` exists and may not be
+    /// replaced.
     pub fn create(path: &Path, options: OutputOptions) -> Result<Self> {
-        if Storage::Disk.size(path).is_some() && !(options.overwrite && Storage::Disk.is_file(path)) {
+        if Storage::Disk.size(path).is_some() && !(options.overwrite && Storage::Disk.is_file(path))
+        {
             return Err(already_exists(path));
         }
         let mut builder = tempfile::Builder::new();
@@ -39,7 +42,9 @@ impl OutputFile {
         let file = builder.prefix(".kraftlens-").suffix(".partial").tempfile_in(dir);
         // The kind alone, because the message of `tempfile` names the temporary file.
         let file = file.map_err(|error| match error.kind() {
-            kind @ io::ErrorKind::NotFound => write_error(io::Error::new(kind, "no such directory"), dir),
+            kind @ io::ErrorKind::NotFound => {
+                write_error(io::Error::new(kind, "no such directory"), dir)
+            }
             kind => write_error(kind.into(), dir),
         })?;
         Ok(Self {
@@ -54,21 +59,25 @@ impl OutputFile {
         write_error(error, &self.path)
     }
 
-    /// Syncs the file and renames it. Fails if the disk is full, or if the name was taken in the meantime.
+    /// Syncs the file and renames it. Fails if the disk is full, or if the name was taken in the
+    /// meantime.
     pub fn commit(self) -> Result<()> {
         let Self { writer, path, overwrite } = self;
-        let file = writer.into_inner().map_err(|error| write_error(error.error().kind().into(), &path))?;
+        let file =
+            writer.into_inner().map_err(|error| write_error(error.error().kind().into(), &path))?;
         file.as_file().sync_all().map_err(|error| write_error(error, &path))?;
         let renamed = if overwrite { file.persist(&path) } else { file.persist_noclobber(&path) };
         match renamed {
             Ok(_) => Ok(()),
-            Err(failed) if failed.error.kind() == io::ErrorKind::AlreadyExists => Err(already_exists(&path)),
+            Err(failed) if failed.error.kind() == io::ErrorKind::AlreadyExists => {
+                Err(already_exists(&path))
+            }
             Err(failed) => Err(write_error(failed.error, &path)),
         }
     }
 
-    /// Commits files of which the last marks all as complete. An old marker goes first, or a kill would leave it on a
-    /// mix of old and new files.
+    /// Commits files of which the last marks all as complete. An old marker goes first, or a kill
+    /// would leave it on a mix of old and new files.
     pub fn commit_with_marker_last(files: Vec<Self>) -> Result<()> {
         if let Some(marker) = files.last().filter(|marker| marker.overwrite)
             && let Err(error) = std::fs::remove_file(&marker.path)
@@ -91,7 +100,11 @@ impl Write for OutputFile {
 }
 
 fn already_exists(path: &Path) -> Error {
-    let advice = if Storage::Disk.is_file(path) { "choose another name, or add --force" } else { "name a new file" };
+    let advice = if Storage::Disk.is_file(path) {
+        "choose another name, or add --force"
+    } else {
+        "name a new file"
+    };
     Error::new(ErrorKind::Usage(format!("already exists: {advice}")), Location::file(path))
 }
 

@@ -7,7 +7,8 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diff::Selection;
 
-/// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since its time is unknown.
+/// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since
+/// its time is unknown.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClusterHistory {
     /// In log order. Restarts and bursts of similar events are folded.
@@ -25,7 +26,8 @@ pub struct ClusterHistory {
 pub struct HistoryOptions {
     /// Which part of the log it covers.
     pub bounds: HistoryBounds,
-    /// If it selects partitions, only these are counted, and the broker events that affected them are included.
+    /// If it selects partitions, only these are counted, and the broker events that affected them
+    /// are included.
     pub selection: Selection,
     /// Whether secrets are shown.
     pub reveals_secrets: bool,
@@ -64,7 +66,8 @@ pub enum IntervalKind {
         /// Whether it was up, and if not, why.
         state: BrokerPhase,
     },
-    /// Partitions that went offline for one cause, until the last of them has a leader. These may overlap.
+    /// Partitions that went offline for one cause, until the last of them has a leader. These may
+    /// overlap.
     PartitionsOffline {
         /// How many went offline.
         partition_count: u64,
@@ -76,7 +79,8 @@ pub enum IntervalKind {
         /// The most partitions at any one time.
         peak_partition_count: u64,
     },
-    /// Records are missing, or there was no leader for long. Other intervals that span this time assume no change.
+    /// Records are missing, or there was no leader for long. Other intervals that span this time
+    /// assume no change.
     ClusterStateUnknown,
 }
 
@@ -150,8 +154,9 @@ impl ClusterHistory {
         fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
             let started = &events[..events.partition_point(|event| event.start.offset <= offset)];
             let mut spanning = started.iter().rev().filter(|event| offset <= event.end.offset);
-            spanning
-                .find_map(|event| if event.is_aggregate() { containing(&event.children, offset) } else { Some(event) })
+            spanning.find_map(|event| {
+                if event.is_aggregate() { containing(&event.children, offset) } else { Some(event) }
+            })
         }
         let has_cause = !interval.began_before_log && interval.kind != IntervalKind::NoQuorumLeader;
         containing(&self.events, interval.start.offset).filter(|_| has_cause)

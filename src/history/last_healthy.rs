@@ -17,25 +17,31 @@ pub(crate) enum ProblemOnset<'a> {
     BeforeLog(&'a Interval),
 }
 
-/// Reads the longest history of the directory of `log` and returns `ClusterHistory::last_healthy_offset`. Also `None`
-/// if it is canceled, or the files can no longer be read.
+/// Reads the longest history of the directory of `log` and returns
+/// `ClusterHistory::last_healthy_offset`. Also `None` if it is canceled, or the files can no longer
+/// be read.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
     let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeleted).ok()?);
     ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
 }
 
 impl ClusterHistory {
-    /// Finds the beginning of the problems that last until the end of the log: brokers that are not up and offline
-    /// partitions, or else replicas out of sync. A problem that overlaps one of these belongs to the same incident. One
-    /// that is older than the log is ignored if there are others.
+    /// Finds the beginning of the problems that last until the end of the log: brokers that are not
+    /// up and offline partitions, or else replicas out of sync. A problem that overlaps one of
+    /// these belongs to the same incident. One that is older than the log is ignored if there are
+    /// others.
     pub(crate) fn problem_onset(&self) -> ProblemOnset<'_> {
         let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_before_log);
         for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
-            let Some(mut first) = started_in_log().find(|interval| interval.is_ongoing && is_problem(interval)) else {
+            let Some(mut first) =
+                started_in_log().find(|interval| interval.is_ongoing && is_problem(interval))
+            else {
                 continue;
             };
             for earlier in started_in_log().rev().filter(|interval| is_problem(interval)) {
-                if earlier.start.offset <= first.start.offset && first.start.offset <= earlier.end.offset {
+                if earlier.start.offset <= first.start.offset
+                    && first.start.offset <= earlier.end.offset
+                {
                     first = earlier;
                 }
             }
@@ -43,19 +49,26 @@ impl ClusterHistory {
                 matches!(other.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
                     && (other.began_before_log || other.start.offset < first.start.offset)
             };
-            let onset =
-                if self.intervals.iter().any(was_up) { ProblemOnset::StartedWith } else { ProblemOnset::BeforeLog };
+            let onset = if self.intervals.iter().any(was_up) {
+                ProblemOnset::StartedWith
+            } else {
+                ProblemOnset::BeforeLog
+            };
             return onset(first);
         }
         let mut ongoing = self.intervals.iter().filter(|interval| interval.is_ongoing);
-        let preexisting = ongoing.find(|interval| interval.is_outage() || interval.is_out_of_sync());
+        let preexisting =
+            ongoing.find(|interval| interval.is_outage() || interval.is_out_of_sync());
         preexisting.map_or(ProblemOnset::NoProblem, ProblemOnset::BeforeLog)
     }
 
-    /// The last offset before the [`Self::problem_onset`], or the end of `log` if there is no problem.
+    /// The last offset before the [`Self::problem_onset`], or the end of `log` if there is no
+    /// problem.
     pub(crate) fn last_healthy_offset(&self, log: &Log) -> Option<Offset> {
         match self.problem_onset() {
-            ProblemOnset::NoProblem => log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1))),
+            ProblemOnset::NoProblem => {
+                log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)))
+            }
             ProblemOnset::StartedWith(first) => Some(first.start.offset.plus(-1)),
             ProblemOnset::BeforeLog(_) => None,
         }

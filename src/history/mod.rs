@@ -1,9 +1,10 @@
-//! What happened, from one pass over the log: to the cluster ([`ClusterHistory`], events and intervals), or to selected
-//! objects record by record ([`ObjectHistory`]).
+//! What happened, from one pass over the log: to the cluster ([`ClusterHistory`], events and
+//! intervals), or to selected objects record by record ([`ObjectHistory`]).
 //!
-//! A history starts where replay can start: at offset 0, or at a snapshot, which does not record when its objects were
-//! set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`] for the longest history. Records that had
-//! no effect, later snapshots and missing offsets are also events.
+//! A history starts where replay can start: at offset 0, or at a snapshot, which does not record
+//! when its objects were set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`]
+//! for the longest history. Records that had no effect, later snapshots and missing offsets are
+//! also events.
 
 mod cluster;
 mod events;
@@ -18,8 +19,8 @@ pub(crate) use cluster::{BrokerPhase, Interval};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::event::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects, PointInTime,
-    ReleaseChange, TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects,
+    PointInTime, ReleaseChange, TopicChange,
 };
 pub(crate) use last_healthy::ProblemOnset;
 pub use last_healthy::find_last_healthy;
@@ -47,7 +48,8 @@ impl HistoryBounds {
             Moment::Offset(bound) => Some(offset.cmp(&bound)),
             Moment::Time(bound) => Some(time?.cmp(&bound)),
         };
-        self.from.and_then(compare).is_none_or(Ordering::is_ge) && self.to.and_then(compare).is_none_or(Ordering::is_le)
+        self.from.and_then(compare).is_none_or(Ordering::is_ge)
+            && self.to.and_then(compare).is_none_or(Ordering::is_le)
     }
 
     /// Whether anything between two points is within the bounds.

@@ -4,12 +4,15 @@ use super::log_events::log_events;
 use super::{HistoryBounds, ObjectEvent, ObjectEventKind};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::Defect;
-use crate::image::{Change, DecodedRecord, Image, Observer, Progress, RecordResolver, ReplayPass, State, Transaction};
+use crate::image::{
+    Change, DecodedRecord, Image, Observer, Progress, RecordResolver, ReplayPass, State,
+    Transaction,
+};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
-    FieldChange, Id, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames, diff_fields,
-    for_each_changed_object,
+    FieldChange, Id, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames,
+    diff_fields, for_each_changed_object,
 };
 use crate::record::schema::Schemas;
 use crate::record::{self, MetadataRecord};
@@ -42,32 +45,43 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             bounds,
             topic_names: TopicNames::default(),
             leaders: HashMap::new(),
-            log_events: log_events(log, log.ignored_files(), Offset(i64::MIN)).into_iter().peekable(),
+            log_events: log_events(log, log.ignored_files(), Offset(i64::MIN))
+                .into_iter()
+                .peekable(),
             sink,
             skips_unselected_partitions: false,
             seen_event_count: 0,
         }
     }
 
-    /// Resumes after the log has grown. `before` is the previous image, `new_ignored_files` the range of new entries in
-    /// [`Log::ignored_files`], and `event_count` the number of events so far.
-    pub(crate) fn resume_from(mut self, before: &'a Image, new_ignored_files: Range<usize>, event_count: u64) -> Self {
+    /// Resumes after the log has grown. `before` is the previous image, `new_ignored_files` the
+    /// range of new entries in [`Log::ignored_files`], and `event_count` the number of events so
+    /// far.
+    pub(crate) fn resume_from(
+        mut self,
+        before: &'a Image,
+        new_ignored_files: Range<usize>,
+        event_count: u64,
+    ) -> Self {
         let files = self.log.ignored_files().get(new_ignored_files).unwrap_or_default();
-        self.log_events = log_events(self.log, files, before.provenance().offset).into_iter().peekable();
+        self.log_events =
+            log_events(self.log, files, before.provenance().offset).into_iter().peekable();
         self.topic_names = TopicNames::from_image(before);
-        self.leaders = before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();
+        self.leaders =
+            before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();
         self.seen_event_count = event_count;
         self
     }
 
-    /// Skips unselected partitions, for callers that need only the events. The resulting image is incomplete and its
-    /// defects are meaningless.
+    /// Skips unselected partitions, for callers that need only the events. The resulting image is
+    /// incomplete and its defects are meaningless.
     pub fn skip_unselected_partitions(mut self) -> Self {
         self.skips_unselected_partitions = true;
         self
     }
 
-    /// Reads all of `log`, which must be the log this history was created for. Returns `None` if cancelled.
+    /// Reads all of `log`, which must be the log this history was created for. Returns `None` if
+    /// cancelled.
     pub fn read(self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
         let mut pass = ReplayPass::new(log, self.emit_pre_snapshot_records());
         if !pass.read_unless_canceled(0..log.batch_count(), progress) {
@@ -75,7 +89,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let pending = pass.replay().pending_records().to_vec();
         let history = pass.observer();
-        history.emit_unapplied(ObjectEventKind::InOpenTransaction, &pending, "its transaction has not ended");
+        history.emit_unapplied(
+            ObjectEventKind::InOpenTransaction,
+            &pending,
+            "its transaction has not ended",
+        );
         history.finish();
         Some(pass.finish_with_observer())
     }
@@ -96,7 +114,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if log.snapshot().is_none() {
             return self;
         }
-        let batches = log.batches().filter(|b| !b.in_snapshot() && b.may_be_applied() && !b.header.is_control());
+        let batches = log
+            .batches()
+            .filter(|b| !b.in_snapshot() && b.may_be_applied() && !b.header.is_control());
         for record in batches.flat_map(|batch| batch.records().map_while(Result::ok)) {
             if record.offset >= log.first_applied_offset() {
                 break;
@@ -104,7 +124,12 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             if let Some(decoded) = DecodedRecord::decode(log, &record).parsed() {
                 self.topic_names.insert(&decoded.record);
                 let note = "older than the snapshot that this history starts from";
-                self.emit_with_note(ObjectEventKind::BeforeSnapshot, record.reference, &decoded.record, note);
+                self.emit_with_note(
+                    ObjectEventKind::BeforeSnapshot,
+                    record.reference,
+                    &decoded.record,
+                    note,
+                );
             }
         }
         self
@@ -119,7 +144,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Those before the first object event are dropped.
     fn emit_log_events(&mut self, up_to: Option<Offset>) {
-        while let Some(note) = self.log_events.next_if(|note| up_to.is_none_or(|up_to| note.offset <= up_to)) {
+        while let Some(note) =
+            self.log_events.next_if(|note| up_to.is_none_or(|up_to| note.offset <= up_to))
+        {
             if self.seen_event_count > 0 && self.bounds.contains(note.offset, note.time) {
                 (self.sink)(&note);
             }
@@ -135,7 +162,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         note: Option<String>,
     ) {
         let origin = self.log.origin(record_ref);
-        let (offset, time) = origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
+        let (offset, time) =
+            origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
         // Snapshot records precede all log events, so there is nothing to emit before them.
         if origin.as_ref().is_none_or(|o| !o.in_snapshot) {
             self.emit_log_events(Some(offset));
@@ -144,8 +172,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if !self.bounds.contains(offset, time) {
             return;
         }
-        let quorum_leader =
-            origin.as_ref().filter(|o| !o.in_snapshot).and_then(|o| self.leaders.get(&o.epoch).copied());
+        let quorum_leader = origin
+            .as_ref()
+            .filter(|o| !o.in_snapshot)
+            .and_then(|o| self.leaders.get(&o.epoch).copied());
         let record_type = record_type_name(self.log, record_ref);
         (self.sink)(&ObjectEvent {
             kind,
@@ -205,17 +235,26 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits an event for a change to an object.
-    fn emit_change<'c>(&mut self, record_ref: RecordRef, subject: RecordSubject<'a>, change: &ObjectChange<'c>)
-    where
+    fn emit_change<'c>(
+        &mut self,
+        record_ref: RecordRef,
+        subject: RecordSubject<'a>,
+        change: &ObjectChange<'c>,
+    ) where
         'a: 'c,
     {
         let log: &'c Log = self.log;
         let side = |part: Option<ObjectData<'c>>| Some(Object::new(log, change.id.clone(), part?));
-        let fields = diff_fields(change.id.kind(), side(change.before).as_ref(), side(change.after).as_ref());
+        let fields = diff_fields(
+            change.id.kind(),
+            side(change.before).as_ref(),
+            side(change.after).as_ref(),
+        );
         if change.is_side_effect && fields.is_empty() {
             return;
         }
-        let is_in_snapshot = self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot());
+        let is_in_snapshot =
+            self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot());
         let kind = match (change.before, change.after) {
             _ if is_in_snapshot => ObjectEventKind::InSnapshot,
             (None, _) => ObjectEventKind::Created,
@@ -230,7 +269,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 /// Kafka's name of a metadata.version.
 fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<String> {
     match (id, after) {
-        (Id::Feature(name), Some(ObjectData::FeatureLevel(Some(level), _))) if **name == *METADATA_VERSION => {
+        (Id::Feature(name), Some(ObjectData::FeatureLevel(Some(level), _)))
+            if **name == *METADATA_VERSION =>
+        {
             levels::level(level).map(|known| known.name.to_owned())
         }
         _ => None,
@@ -240,14 +281,21 @@ fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<Strin
 impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     fn on_batch(&mut self, batch: &Batch<'_>) {
         // Fetch the batch from the log again to get the longer lifetime.
-        let Some(batch) = self.log.batch(batch.index).filter(|b| !b.may_be_applied() && !b.header.is_control()) else {
+        let Some(batch) =
+            self.log.batch(batch.index).filter(|b| !b.may_be_applied() && !b.header.is_control())
+        else {
             return;
         };
         for record in batch.records().map_while(Result::ok) {
             if let Some(decoded) = DecodedRecord::decode(self.log, &record).parsed() {
                 self.topic_names.insert_if_absent(&decoded.record);
                 let note = "its batch is damaged, and is not applied";
-                self.emit_with_note(ObjectEventKind::InDamagedBatch, record.reference, &decoded.record, note);
+                self.emit_with_note(
+                    ObjectEventKind::InDamagedBatch,
+                    record.reference,
+                    &decoded.record,
+                    note,
+                );
             }
         }
     }
@@ -260,7 +308,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
         let records = RecordResolver::from_log(self.log);
         match change {
-            Change::Topic { .. } => records.read(record_ref).iter().for_each(|record| self.topic_names.insert(record)),
+            Change::Topic { .. } => {
+                records.read(record_ref).iter().for_each(|record| self.topic_names.insert(record))
+            }
             Change::QuorumLeader { after } => {
                 self.leaders.insert(after.epoch, after.leader);
             }
@@ -281,15 +331,24 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn on_conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
-        let kind = if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
+        let kind =
+            if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
         if let Some(record) = RecordResolver::from_log(self.log).read(record_ref) {
-            self.emit_with_note(kind, record_ref, &record, &format!("{} [{}]", defect.summary, defect.code));
+            self.emit_with_note(
+                kind,
+                record_ref,
+                &record,
+                &format!("{} [{}]", defect.summary, defect.code),
+            );
         }
     }
 
     fn on_undecodable(&mut self, record_ref: RecordRef, defect: &Defect) {
         // Only the bytes before the leftover show what the record is about.
-        let record = self.log.record(record_ref).map(|record| record::read(record.value.unwrap_or_default()));
+        let record = self
+            .log
+            .record(record_ref)
+            .map(|record| record::read(record.value.unwrap_or_default()));
         if let Some(Err(record::ParseError::TrailingBytes(_, partial, _))) = record {
             let note = format!("{} [{}]", defect.summary, defect.code);
             self.emit_with_note(ObjectEventKind::Undecoded, record_ref, &partial, &note);
@@ -298,7 +357,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
     fn on_abort(&mut self, transaction: &Transaction, held_records: &[RecordRef]) {
         let name = transaction.name.as_deref().unwrap_or("without a name");
-        self.emit_unapplied(ObjectEventKind::Aborted, held_records, &format!("its transaction {name:?} was aborted"));
+        self.emit_unapplied(
+            ObjectEventKind::Aborted,
+            held_records,
+            &format!("its transaction {name:?} was aborted"),
+        );
     }
 }
 

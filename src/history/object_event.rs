@@ -7,7 +7,8 @@ use crate::model::{FieldChange, ObjectKey, RecordSubject};
 use crate::record::Text;
 
 named! {
-    /// What a record did to an object, or what happened to the log. The label is empty if the note is enough.
+    /// What a record did to an object, or what happened to the log. The label is empty if the note
+    /// is enough.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum ObjectEventKind {
         /// The object is in the initial snapshot, so it is unknown when it was set.
@@ -72,7 +73,10 @@ pub struct ObjectEvent<'a> {
 impl ObjectEvent<'_> {
     /// The object that it is about, if its record names one.
     pub(crate) fn object_key(&self) -> Option<ObjectKey> {
-        Some(ObjectKey::new(self.subject.id.as_ref()?, self.subject.topic.map(Text::to_str).as_deref()))
+        Some(ObjectKey::new(
+            self.subject.id.as_ref()?,
+            self.subject.topic.map(Text::to_str).as_deref(),
+        ))
     }
 
     pub(crate) fn about_log(kind: ObjectEventKind, offset: Offset, note: String) -> Self {

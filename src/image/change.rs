@@ -1,7 +1,7 @@
 //! What a record did to the image: the object, and what was there before and after.
 //!
-//! History, follow mode, growth and the browser all consume this stream. A change holds handles and shared data, so it
-//! is cheap to create. Consumers compare fields themselves if they need to.
+//! History, follow mode, growth and the browser all consume this stream. A change holds handles and
+//! shared data, so it is cheap to create. Consumers compare fields themselves if they need to.
 
 use super::state_machine::cluster::{Broker, Controller};
 use super::state_machine::configs::{ConfigResource, ResourceConfigs};
@@ -85,7 +85,8 @@ pub enum Change {
     Quota { entity: QuotaEntity, key: Arc<str>, before: Option<Quota>, after: Option<Quota> },
     /// The next producer id.
     ProducerIds { before: Option<(i64, RecordRef)>, after: (i64, RecordRef) },
-    /// An object defined by a single record was set or removed: an ACL, a SCRAM credential, a delegation token.
+    /// An object defined by a single record was set or removed: an ACL, a SCRAM credential, a
+    /// delegation token.
     AclScramOrToken {
         /// The record that set it before.
         before: Option<RecordRef>,

@@ -20,8 +20,16 @@ struct ConflictDetails {
 
 impl Conflict {
     pub(crate) fn new(code: Code, record: RecordRef, summary: impl Into<String>) -> Self {
-        let defect = Defect { loads_if_record_skipped: Some(true), ..Defect::new(code, Location::default(), summary) };
-        Self(Box::new(ConflictDetails { defect, record, conflicting_record: None, is_applied: false }))
+        let defect = Defect {
+            loads_if_record_skipped: Some(true),
+            ..Defect::new(code, Location::default(), summary)
+        };
+        Self(Box::new(ConflictDetails {
+            defect,
+            record,
+            conflicting_record: None,
+            is_applied: false,
+        }))
     }
 
     pub(crate) fn expected_found(mut self, expected: impl ToString, found: impl ToString) -> Self {
@@ -30,7 +38,11 @@ impl Conflict {
     }
 
     /// Adds the record that this one conflicts with, and a description of it.
-    pub(crate) fn conflicts_with(mut self, record: RecordRef, description: impl Into<String>) -> Self {
+    pub(crate) fn conflicts_with(
+        mut self,
+        record: RecordRef,
+        description: impl Into<String>,
+    ) -> Self {
         self.0.conflicting_record = Some((record, description.into()));
         self
     }
@@ -99,6 +111,7 @@ impl Conflict {
 
 /// Returns a record's file, byte position and offset.
 pub(crate) fn record_location(log: &Log, record: RecordRef) -> Location {
-    log.origin(record)
-        .map_or_else(Location::default, |origin| Location::new(&origin.file, origin.position, origin.offset))
+    log.origin(record).map_or_else(Location::default, |origin| {
+        Location::new(&origin.file, origin.position, origin.offset)
+    })
 }

@@ -1,4 +1,5 @@
-//! Decodes a metadata record with the typed readers, a user-supplied schema or, on request, the newest known layout.
+//! Decodes a metadata record with the typed readers, a user-supplied schema or, on request, the
+//! newest known layout.
 
 use super::retired_records::{describe_old_layout, describe_retired_type};
 use crate::base::bytes::{CursorError, CursorErrorKind};
@@ -9,8 +10,8 @@ use crate::log::{Log, Record};
 use crate::record::dynamic::{self, DynamicRecord};
 use crate::record::schema::{Field, Schemas, Type};
 use crate::record::{
-    self, EncodeError, Frame, FrameError, MetadataRecord, ParseError, ParsedRecord, decode_with_newest_layout,
-    reencode_as_builtin,
+    self, EncodeError, Frame, FrameError, MetadataRecord, ParseError, ParsedRecord,
+    decode_with_newest_layout, reencode_as_builtin,
 };
 
 /// The result of decoding a metadata record.
@@ -18,10 +19,11 @@ use crate::record::{
 pub(crate) enum DecodedRecord<'a> {
     /// Decoded with the built-in schemas.
     Builtin(ParsedRecord<'a>),
-    /// Decoded with a user-supplied schema. The typed record has the fields common to both schemas, matched by name.
+    /// Decoded with a user-supplied schema. The typed record has the fields common to both schemas,
+    /// matched by name.
     CustomSchema(ParsedRecord<'a>, Box<DynamicRecord<'a>>),
-    /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if the user asked to
-    /// assume compatibility.
+    /// An unknown version that the newest known layout decodes with no trailing bytes. Only used if
+    /// the user asked to assume compatibility.
     AssumedCompatible(ParsedRecord<'a>, Box<DynamicRecord<'a>>, Frame<'a>),
     /// A type that only a user-supplied schema knows. It has no effect on the image.
     CustomSchemaNewType(Box<DynamicRecord<'a>>),
@@ -86,7 +88,9 @@ impl<'a> DecodedRecord<'a> {
     /// The typed record to apply to an image, if any.
     pub(crate) fn parsed(&self) -> Option<&ParsedRecord<'a>> {
         match self {
-            Self::Builtin(parsed) | Self::CustomSchema(parsed, _) | Self::AssumedCompatible(parsed, ..) => Some(parsed),
+            Self::Builtin(parsed)
+            | Self::CustomSchema(parsed, _)
+            | Self::AssumedCompatible(parsed, ..) => Some(parsed),
             _ => None,
         }
     }
@@ -130,7 +134,8 @@ impl<'a> DecodedRecord<'a> {
 
     /// Returns a defect if any part of the record was not understood.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
-        let record = |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
+        let record =
+            |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
         let (code, message) = match self {
             Self::Builtin(_) | Self::CustomSchema(..) | Self::CustomSchemaNewType(_) => {
                 let tags = self.unknown_tag_count();
@@ -138,16 +143,29 @@ impl<'a> DecodedRecord<'a> {
             }
             Self::Undecodable(error) => return Some(parse_error_defect(location(), error)),
             Self::AssumedCompatible(_, decoded, frame) => {
-                let applied = format!("applied with the layout of version {}, as requested", decoded.frame.version);
-                (Code::UnknownRecordVersion, format!("{} is newer than any known version; {applied}", record(frame)))
+                let applied = format!(
+                    "applied with the layout of version {}, as requested",
+                    decoded.frame.version
+                );
+                (
+                    Code::UnknownRecordVersion,
+                    format!("{} is newer than any known version; {applied}", record(frame)),
+                )
             }
             Self::CustomSchemaIncompatible(decoded, error) => (
                 Code::UnknownRecordVersion,
-                format!("{} is described by --schema, but cannot be applied: {error}", record(&decoded.frame)),
+                format!(
+                    "{} is described by --schema, but cannot be applied: {error}",
+                    record(&decoded.frame)
+                ),
             ),
             Self::CustomSchemaTrailingBytes(decoded) => {
-                let (record, bytes) = (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
-                (Code::LeftoverBytes, format!("{record} with {bytes} after its end, according to --schema"))
+                let (record, bytes) =
+                    (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
+                (
+                    Code::LeftoverBytes,
+                    format!("{record} with {bytes} after its end, according to --schema"),
+                )
             }
         };
         Some(Defect::new(code, location(), message))
@@ -196,12 +214,15 @@ const KAFKA_STOPS_EVERY_NODE: &str =
 /// Builds the defect for a record that cannot be decoded.
 pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
     let stops = |defect: Defect, kafka| {
-        Defect { loads_if_record_skipped: Some(true), ..defect }.startup_effect(StartupEffect::FailsAtBatch, kafka)
+        Defect { loads_if_record_skipped: Some(true), ..defect }
+            .startup_effect(StartupEffect::FailsAtBatch, kafka)
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
-            let message = "record of the 2.8 preview format, which Kafka cannot upgrade and no later release reads";
-            Defect::new(Code::PreviewFrame, location, message).expected_found("frame version 1", "frame version 0")
+            let message = "record of the 2.8 preview format, which Kafka cannot upgrade and no later \
+                 release reads";
+            Defect::new(Code::PreviewFrame, location, message)
+                .expected_found("frame version 1", "frame version 0")
         }
         ParseError::Frame(FrameError::Malformed(
             _,
@@ -211,29 +232,40 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let defect = Defect::new(Code::BadValueFrame, location, "a record without a value");
             return stops(defect, "its Raft reader stops at this record");
         }
-        ParseError::Frame(error) => Defect::new(Code::BadValueFrame, location, format!("record value: {error}")),
+        ParseError::Frame(error) => {
+            Defect::new(Code::BadValueFrame, location, format!("record value: {error}"))
+        }
         &ParseError::UnknownType(Frame { api_key, version, .. }) => {
-            let retired = describe_retired_type(api_key).map_or_else(String::new, |text| format!(": {text}"));
+            let retired =
+                describe_retired_type(api_key).map_or_else(String::new, |text| format!(": {text}"));
             let message = format!("unknown record type {api_key} (version {version}){retired}");
             Defect::new(Code::UnknownRecordType, location, message)
         }
         &ParseError::UnknownVersion(Frame { api_key, version, .. }) => {
-            let message =
-                format!("{} has version {version}, which is newer than any known version", type_name(api_key));
-            let defect = Defect::new(Code::UnknownRecordVersion, location, message)
-                .expected_found(format!("version {} at most", highest_version(api_key)), format!("version {version}"));
-            // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested structs only.
+            let message = format!(
+                "{} has version {version}, which is newer than any known version",
+                type_name(api_key)
+            );
+            let defect = Defect::new(Code::UnknownRecordVersion, location, message).expected_found(
+                format!("version {} at most", highest_version(api_key)),
+                format!("version {version}"),
+            );
+            // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested
+            // structs only.
             if !has_untagged_struct_list(api_key) {
-                return defect
-                    .kafka_behavior("reads it as the highest version it knows; a controller stops if that fails");
+                return defect.kafka_behavior(
+                    "reads it as the highest version it knows; a controller stops if that fails",
+                );
             }
             defect
         }
         ParseError::MalformedBody(Frame { api_key, version, .. }, error) => {
             let (name, position) = (type_name(*api_key), error.position);
-            let message = format!("{name} of version {version}: {error}, at byte {position} of its value");
+            let message =
+                format!("{name} of version {version}: {error}, at byte {position} of its value");
             let defect = Defect::new(Code::BadRecord, location, message);
-            // Kafka: the generated readers ignore the size of a known tag and read the value by its type.
+            // Kafka: the generated readers ignore the size of a known tag and read the value by its
+            // type.
             if let CursorErrorKind::TagSizeMismatch { size, used, .. } = error.kind {
                 return defect
                     .expected_found(counted(used, "byte", "bytes"), counted(size, "byte", "bytes"))
@@ -244,9 +276,12 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
         ParseError::TrailingBytes(frame, _, left) => {
             let (name, bytes) = (type_name(frame.api_key), counted(left.len(), "byte", "bytes"));
             let layout = describe_old_layout(frame);
-            let layout = layout.as_deref().unwrap_or("a different layout with the same version number");
-            let message = format!("{name} of version {} with {bytes} after its end: {layout}", frame.version);
-            Defect::new(Code::LeftoverBytes, location, message).expected_found("0 bytes left", format!("{bytes} left"))
+            let layout =
+                layout.as_deref().unwrap_or("a different layout with the same version number");
+            let message =
+                format!("{name} of version {} with {bytes} after its end: {layout}", frame.version);
+            Defect::new(Code::LeftoverBytes, location, message)
+                .expected_found("0 bytes left", format!("{bytes} left"))
         }
     };
     stops(defect, KAFKA_STOPS_EVERY_NODE)
@@ -255,9 +290,14 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
 /// AccessControlRecord is decoded with the schema of 3.3 and 3.4, where it had no effect.
 pub(super) fn retired_acl_record_defect(location: Location) -> Defect {
     let description = describe_retired_type(6).unwrap_or_default();
-    let mut defect =
-        Defect::new(Code::UnknownRecordType, location, format!("record of type 6 version 0: {description}"))
-            .kafka_behavior("up to 3.4 it has no effect; a controller of 3.5 and later stops at this record");
+    let mut defect = Defect::new(
+        Code::UnknownRecordType,
+        location,
+        format!("record of type 6 version 0: {description}"),
+    )
+    .kafka_behavior(
+        "up to 3.4 it has no effect; a controller of 3.5 and later stops at this record",
+    );
     defect.loads_if_record_skipped = Some(true);
     defect
 }

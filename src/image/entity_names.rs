@@ -1,4 +1,5 @@
-//! Names of tree nodes: Kafka's names under `/image`, and our own where Kafka's are unusable or ambiguous.
+//! Names of tree nodes: Kafka's names under `/image`, and our own where Kafka's are unusable or
+//! ambiguous.
 
 use super::{ConfigResource, QuotaEntity};
 use crate::kafka::codes;
@@ -18,7 +19,8 @@ fn escape_parentheses(name: &str) -> Cow<'_, str> {
     name.replace('\\', r"\\").replace('(', r"\(").replace(')', r"\)").into()
 }
 
-/// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names are unique.
+/// Formats an entity as `clientId(x)_user(y)`, and a default part as `user<default>`, so that names
+/// are unique.
 pub(crate) fn quota_shell_name(entity: &QuotaEntity) -> String {
     let mut parts = entity.parts().map(|(kind, name)| {
         let kind = if kind == "client-id" { "clientId" } else { kind };

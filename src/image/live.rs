@@ -12,11 +12,12 @@ use std::time::Duration;
 
 /// The state of a log that a node writes to.
 ///
-/// To show a live state, call [`poll`](Self::poll) every `POLL_INTERVAL`; it never waits. After an update, call
-/// [`apply_new_records`](Self::apply_new_records), whose [`Observer`] sees each change.
+/// To show a live state, call [`poll`](Self::poll) every `POLL_INTERVAL`; it never waits. After an
+/// update, call [`apply_new_records`](Self::apply_new_records), whose [`Observer`] sees each
+/// change.
 ///
-/// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares unchanged data with
-/// the previous one.
+/// Each returned [`State`] is independent and immutable, like one from [`State::read`], and shares
+/// unchanged data with the previous one.
 #[derive(Debug)]
 pub struct LiveState {
     follower: LogFollower,
@@ -35,7 +36,8 @@ pub enum LiveUpdate {
         /// The new snapshots, as indexes into [`Log::ignored_files`].
         snapshots: Range<usize>,
     },
-    /// The whole log is read again, usually because the node truncated or replaced it ([`Divergence::has_truncation_or_gap`]).
+    /// The whole log is read again, usually because the node truncated or replaced it
+    /// ([`Divergence::has_truncation_or_gap`]).
     Reopened(Divergence),
 }
 
@@ -44,14 +46,20 @@ impl LiveState {
     /// (`metadata.max.idle.interval.ms`).
     pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-    /// Opens a log without replaying it. The next [`apply_new_records`](Self::apply_new_records) replays all of it.
+    /// Opens a log without replaying it. The next [`apply_new_records`](Self::apply_new_records)
+    /// replays all of it.
     ///
     /// # Errors
     /// Fails like [`Log::open`], or if the input cannot grow; see [`LogFollower::new`].
     pub fn new(path: &Path, options: LogOptions) -> Result<Self> {
         let options = LogOptions { follow: true, ..options };
         let log = Arc::new(Log::open(path, &options)?);
-        Ok(Self { follower: LogFollower::new(&log, &options)?, paused: PausedPass::new(&log), log, applied_batches: 0 })
+        Ok(Self {
+            follower: LogFollower::new(&log, &options)?,
+            paused: PausedPass::new(&log),
+            log,
+            applied_batches: 0,
+        })
     }
 
     /// The log at the last poll.
@@ -69,8 +77,8 @@ impl LiveState {
         self.paused.clone().resume(&self.log, NoObserver).finish()
     }
 
-    /// Polls for new records, which the next [`apply_new_records`](Self::apply_new_records) applies. Returns `None` if
-    /// nothing changed.
+    /// Polls for new records, which the next [`apply_new_records`](Self::apply_new_records)
+    /// applies. Returns `None` if nothing changed.
     ///
     /// # Errors
     /// On an I/O error, or if the directory no longer exists.

@@ -1,9 +1,9 @@
 //! The cluster image: the only place that knows what a metadata record does (`state_machine`).
 //!
-//! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte handles into it
-//! instead of copies. Clones share topics and registrations. It has the parts of Kafka's `MetadataImage`, plus what
-//! Kafka keeps elsewhere or not at all: the quorum, the ZooKeeper migration, decommissioned controllers, static configs
-//! and transactions.
+//! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte
+//! handles into it instead of copies. Clones share topics and registrations. It has the parts of
+//! Kafka's `MetadataImage`, plus what Kafka keeps elsewhere or not at all: the quorum, the
+//! ZooKeeper migration, decommissioned controllers, static configs and transactions.
 
 mod change;
 mod checks;
@@ -66,7 +66,8 @@ pub struct Provenance {
 
 impl Provenance {
     /// The provenance of an empty image.
-    pub(crate) const EMPTY: Self = Self { offset: Offset(-1), epoch: Epoch(-1), time: Timestamp(-1) };
+    pub(crate) const EMPTY: Self =
+        Self { offset: Offset(-1), epoch: Epoch(-1), time: Timestamp(-1) };
 
     pub(crate) fn in_batch(batch: &Batch<'_>, offset: Offset) -> Self {
         Self { offset, epoch: batch.header.epoch, time: batch.header.max_timestamp }
@@ -150,7 +151,8 @@ impl Image {
         &self.quotas
     }
 
-    /// The next producer id to allocate and the record that set it; `None` if none was ever allocated.
+    /// The next producer id to allocate and the record that set it; `None` if none was ever
+    /// allocated.
     pub(crate) fn next_producer_id(&self) -> Option<(i64, RecordRef)> {
         self.next_producer_id
     }
@@ -170,7 +172,8 @@ impl Image {
         &self.delegation_tokens
     }
 
-    /// Whether the quorum is static or dynamic. Falls back to the node's `quorum-state` if records are missing.
+    /// Whether the quorum is static or dynamic. Falls back to the node's `quorum-state` if records
+    /// are missing.
     pub(crate) fn quorum_kind(&self) -> QuorumKind {
         match (self.quorum.kraft_version(), self.quorum.voters()) {
             (Some((0, _)), None) => return QuorumKind::Static,
@@ -240,7 +243,9 @@ impl Image {
     }
 
     /// Decommissioned controllers by id, each with the record that decommissioned it.
-    pub(crate) fn decommissioned_controllers(&self) -> impl Iterator<Item = (&Arc<Controller>, RecordRef)> {
+    pub(crate) fn decommissioned_controllers(
+        &self,
+    ) -> impl Iterator<Item = (&Arc<Controller>, RecordRef)> {
         self.cluster.controllers().values().filter_map(|c| Some((c, c.decommission_record?)))
     }
 }

@@ -3,12 +3,14 @@
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
 use crate::log::{Log, TrustMode};
-use crate::record::{self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, Text};
+use crate::record::{
+    self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, Text,
+};
 use crate::source::RecordRef;
 use std::borrow::Cow;
 
-/// Resolves record handles. Every handle in an image points to a record that decoded when it was applied. If it no
-/// longer decodes (a mapped file was overwritten), lookups return `None`.
+/// Resolves record handles. Every handle in an image points to a record that decoded when it was
+/// applied. If it no longer decodes (a mapped file was overwritten), lookups return `None`.
 #[derive(Clone, Copy, Debug)]
 pub struct RecordResolver<'a>(&'a Log);
 
@@ -23,7 +25,8 @@ impl<'a> RecordResolver<'a> {
         record::read(value).ok().map(|parsed| parsed.record)
     }
 
-    /// The value of the record at a handle, or the same in a built-in layout if a user-supplied schema decoded it.
+    /// The value of the record at a handle, or the same in a built-in layout if a user-supplied
+    /// schema decoded it.
     #[inline]
     pub(super) fn value(self, handle: RecordRef) -> Option<&'a [u8]> {
         match self.0.reencoded_value(handle) {
@@ -32,14 +35,17 @@ impl<'a> RecordResolver<'a> {
         }
     }
 
-    /// Loads the first `N` bytes of records into the CPU cache. The loop is short enough for many misses to overlap.
+    /// Loads the first `N` bytes of records into the CPU cache. The loop is short enough for many
+    /// misses to overlap.
     pub(super) fn prefetch<const N: usize>(self, all: impl Iterator<Item = RecordRef>) {
         let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
         for handle in all {
             if buffer.replace(handle.buffer()) != Some(handle.buffer()) {
                 bytes = self.0.buffers().bytes(handle.buffer());
             }
-            if let Some(record) = bytes.get(handle.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>) {
+            if let Some(record) =
+                bytes.get(handle.position().0 as usize..).and_then(<[u8]>::first_chunk::<N>)
+            {
                 sum ^= record[0] ^ record[N / 2] ^ record[N - 1];
             }
         }
@@ -55,7 +61,10 @@ impl<'a> RecordResolver<'a> {
     }
 
     /// The controller registration at a handle.
-    pub(crate) fn controller_record(self, handle: RecordRef) -> Option<RegisterControllerRecord<'a>> {
+    pub(crate) fn controller_record(
+        self,
+        handle: RecordRef,
+    ) -> Option<RegisterControllerRecord<'a>> {
         match self.read(handle)? {
             MetadataRecord::RegisterController(record) => Some(record),
             _ => None,
@@ -66,7 +75,9 @@ impl<'a> RecordResolver<'a> {
     pub(crate) fn listener_addresses(self, handle: RecordRef) -> Vec<(String, u16)> {
         let address = |host: Text<'_>, port: u16| (host.to_str().into_owned(), port);
         match self.read(handle) {
-            Some(MetadataRecord::RegisterBroker(r)) => r.end_points.iter().map(|e| address(e.host, e.port)).collect(),
+            Some(MetadataRecord::RegisterBroker(r)) => {
+                r.end_points.iter().map(|e| address(e.host, e.port)).collect()
+            }
             Some(MetadataRecord::RegisterController(r)) => {
                 r.end_points.iter().map(|e| address(e.host, e.port)).collect()
             }
@@ -75,7 +86,10 @@ impl<'a> RecordResolver<'a> {
     }
 
     /// The mirror name and desired state in the record at a handle.
-    pub(crate) fn mirror_name_and_state(self, handle: RecordRef) -> Option<(Cow<'a, str>, MirrorState)> {
+    pub(crate) fn mirror_name_and_state(
+        self,
+        handle: RecordRef,
+    ) -> Option<(Cow<'a, str>, MirrorState)> {
         match self.read(handle)? {
             MetadataRecord::MirrorTopicStateChange(record) => {
                 Some((record.mirror_name?.to_str(), MirrorState(record.desired_state)))
@@ -92,8 +106,8 @@ impl<'a> RecordResolver<'a> {
         levels::first_level_writing(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
     }
 
-    /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their names may be
-    /// corrupt, so none of their values is safe to show.
+    /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their
+    /// names may be corrupt, so none of their values is safe to show.
     pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {
         self.0.trust_mode() != TrustMode::AllReadable
             || self.0.batch_of_record(handle).is_some_and(|batch| batch.has_valid_crc())

@@ -25,7 +25,12 @@ pub(crate) fn describe_old_layout(frame: &Frame<'_>) -> Option<String> {
     let name = Text::new(cursor.take(usize::try_from(length).ok()?).ok()?);
     let (min, max, tags) = (cursor.i16().ok()?, cursor.i16().ok()?, cursor.uvarint().ok()?);
     let fits = tags == 0 && cursor.remaining() == 0;
-    fits.then(|| format!("it matches the layout of 2.8 to 3.2: {} from level {min} to {max}", Quoted(&name.to_str())))
+    fits.then(|| {
+        format!(
+            "it matches the layout of 2.8 to 3.2: {} from level {min} to {max}",
+            Quoted(&name.to_str())
+        )
+    })
 }
 
 #[cfg(test)]

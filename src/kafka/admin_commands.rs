@@ -1,16 +1,19 @@
 //! Command lines for the admin tools in Kafka's `bin` directory. No other module spells them out.
 //!
-//! The options are those of Kafka 4.4. Whether a release has a command at all is for the caller to check.
+//! The options are those of Kafka 4.4. Whether a release has a command at all is for the caller to
+//! check.
 
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::Command;
 
-/// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an unknown address.
+/// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an
+/// unknown address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Endpoints {
     /// A broker, preferably one that is up.
     pub broker: Option<String>,
-    /// The voters. The log has their addresses from Kafka 3.7 on, which also added `--bootstrap-controller` (KIP-919).
+    /// The voters. The log has their addresses from Kafka 3.7 on, which also added
+    /// `--bootstrap-controller` (KIP-919).
     pub controllers: Vec<String>,
 }
 
@@ -37,7 +40,8 @@ pub(crate) enum AdminCommand {
     },
     /// Sets features to these levels.
     UpdateFeatures(UpgradeType, Vec<(String, i16)>),
-    /// Sets all features to those of a release, such as `4.4`. Tools before 4.0 can set only metadata.version that way.
+    /// Sets all features to those of a release, such as `4.4`. Tools before 4.0 can set only
+    /// metadata.version that way.
     UpdateFeaturesToRelease {
         update: UpgradeType,
         version: String,
@@ -59,7 +63,8 @@ pub(crate) enum AdminCommand {
         json_file: String,
     },
     CreateTopic(String, TopicLayout),
-    /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the old partitions too.
+    /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the
+    /// old partitions too.
     AddPartitions {
         topic: String,
         total_partitions: usize,
@@ -88,9 +93,11 @@ pub enum UpgradeType {
 /// The options of `kafka-configs.sh --alter`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ConfigChange {
-    /// Entity types, such as `topics`, each with a name; `None` is the default entity. A quota can have two.
+    /// Entity types, such as `topics`, each with a name; `None` is the default entity. A quota can
+    /// have two.
     pub entity: Vec<(&'static str, Option<String>)>,
-    /// Keys and values. A value with a comma is put in brackets; one with brackets of its own needs `add_config_file`.
+    /// Keys and values. A value with a comma is put in brackets; one with brackets of its own needs
+    /// `add_config_file`.
     pub set: Vec<(String, String)>,
     /// A properties file with keys and values.
     pub add_config_file: Option<String>,
@@ -103,11 +110,20 @@ pub(crate) struct ConfigChange {
 impl ConfigChange {
     /// Deletes one key of an entity.
     pub(crate) fn delete(entity_type: &'static str, name: Option<&str>, key: &str) -> Self {
-        Self { entity: vec![(entity_type, name.map(str::to_owned))], delete: vec![key.to_owned()], ..Self::default() }
+        Self {
+            entity: vec![(entity_type, name.map(str::to_owned))],
+            delete: vec![key.to_owned()],
+            ..Self::default()
+        }
     }
 
     /// Sets one key of an entity.
-    pub(crate) fn set(entity_type: &'static str, name: Option<&str>, key: &str, value: &str) -> Self {
+    pub(crate) fn set(
+        entity_type: &'static str,
+        name: Option<&str>,
+        key: &str,
+        value: &str,
+    ) -> Self {
         let set = vec![(key.to_owned(), value.to_owned())];
         Self { entity: vec![(entity_type, name.map(str::to_owned))], set, ..Self::default() }
     }
@@ -127,7 +143,8 @@ pub(crate) enum TopicLayout {
 /// An ACL in the terms of `kafka-acls.sh`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct AclBinding {
-    /// The option for the resource type, such as `--topic`, and the resource's name. `--cluster` takes no name.
+    /// The option for the resource type, such as `--topic`, and the resource's name. `--cluster`
+    /// takes no name.
     pub resource_option: (&'static str, Option<String>),
     /// Whether the name is a prefix rather than a literal.
     pub is_prefixed: bool,
@@ -146,11 +163,14 @@ impl AdminCommand {
     pub(crate) fn command(&self, endpoints: &Endpoints) -> Command {
         let controllers = endpoints.controllers.join(",");
         let connection = match self {
-            Self::AlterConfigs(change) if change.is_sent_to_controllers => {
-                ["--bootstrap-controller", endpoints.controllers.first().map_or("HOST:9093", String::as_str)]
-            }
+            Self::AlterConfigs(change) if change.is_sent_to_controllers => [
+                "--bootstrap-controller",
+                endpoints.controllers.first().map_or("HOST:9093", String::as_str),
+            ],
             // The brokers may be down, and so may any one voter.
-            Self::AddController | Self::RemoveController { .. } | Self::DescribeQuorum if !controllers.is_empty() => {
+            Self::AddController | Self::RemoveController { .. } | Self::DescribeQuorum
+                if !controllers.is_empty() =>
+            {
                 ["--bootstrap-controller", &controllers]
             }
             _ => ["--bootstrap-server", endpoints.broker.as_deref().unwrap_or("HOST:9092")],
@@ -158,7 +178,8 @@ impl AdminCommand {
         Command { argv: self.argv(&connection), needs_leader: true }
     }
 
-    /// The tool and its arguments, with `connection` where the tool expects `--bootstrap-server HOST:PORT`.
+    /// The tool and its arguments, with `connection` where the tool expects
+    /// `--bootstrap-server HOST:PORT`.
     pub(crate) fn argv(&self, connection: &[&str]) -> Vec<String> {
         let tool = |name| Argv::default().args(&[name]).args(connection);
         let cluster = |action| Argv::default().args(&["kafka-cluster.sh", action]).args(connection);
@@ -177,35 +198,51 @@ impl AdminCommand {
         let argv = match self {
             Self::UnregisterBroker(id) => cluster("unregister").option("--id", id),
             Self::UnregisterController(id) => cluster("unregister-controller").option("--id", id),
-            Self::DecommissionController(id) => cluster("decommission-controller").option("--controller-id", id),
-            Self::AddController => quorum().option("--command-config", "server.properties").args(&["add-controller"]),
+            Self::DecommissionController(id) => {
+                cluster("decommission-controller").option("--controller-id", id)
+            }
+            Self::AddController => {
+                quorum().option("--command-config", "server.properties").args(&["add-controller"])
+            }
             Self::RemoveController { id, directory_id } => quorum()
                 .args(&["remove-controller"])
                 .option("--controller-id", id)
                 .option("--controller-directory-id", directory_id),
             Self::DescribeQuorum => quorum().args(&["describe", "--replication"]),
-            Self::UpgradeMetadataVersion { release } => features(UpgradeType::Upgrade).option("--metadata", release),
+            Self::UpgradeMetadataVersion { release } => {
+                features(UpgradeType::Upgrade).option("--metadata", release)
+            }
             Self::UpdateFeatures(update, levels) => {
                 let argv = features(*update);
-                levels.iter().fold(argv, |argv, (name, level)| argv.option("--feature", format!("{name}={level}")))
+                levels.iter().fold(argv, |argv, (name, level)| {
+                    argv.option("--feature", format!("{name}={level}"))
+                })
             }
-            Self::UpdateFeaturesToRelease { update, version, only_metadata_version } => features(*update)
-                .option(if *only_metadata_version { "--metadata" } else { "--release-version" }, version),
+            Self::UpdateFeaturesToRelease { update, version, only_metadata_version } => {
+                features(*update).option(
+                    if *only_metadata_version { "--metadata" } else { "--release-version" },
+                    version,
+                )
+            }
             Self::AlterConfigs(change) => tool("kafka-configs.sh").config_change(change),
             Self::ElectUnclean { topic, partition } => {
                 election("unclean").option("--topic", topic).option("--partition", partition)
             }
-            Self::ElectPreferred { json_file } => election("preferred").option("--path-to-json-file", json_file),
+            Self::ElectPreferred { json_file } => {
+                election("preferred").option("--path-to-json-file", json_file)
+            }
             Self::ReassignPartitions { json_file } => tool("kafka-reassign-partitions.sh")
                 .args(&["--execute", "--additional"])
                 .option("--reassignment-json-file", json_file),
             Self::CreateTopic(topic, layout) => {
                 let argv = topics("--create").option("--topic", topic);
                 match layout {
-                    TopicLayout::Assignment(brokers) => argv.option("--replica-assignment", brokers),
-                    TopicLayout::Counts { partitions, replicas } => {
-                        argv.option("--partitions", partitions).option("--replication-factor", replicas)
+                    TopicLayout::Assignment(brokers) => {
+                        argv.option("--replica-assignment", brokers)
                     }
+                    TopicLayout::Counts { partitions, replicas } => argv
+                        .option("--partitions", partitions)
+                        .option("--replication-factor", replicas),
                 }
             }
             Self::AddPartitions { topic, total_partitions, assignment } => topics("--alter")
@@ -229,10 +266,15 @@ impl Argv {
         self
     }
 
-    /// A value that starts with `-`, as one id in 64 does, is joined with `=` so that it is not parsed as an option.
+    /// A value that starts with `-`, as one id in 64 does, is joined with `=` so that it is not
+    /// parsed as an option.
     fn option(self, name: &str, value: impl ToString) -> Self {
         let value = value.to_string();
-        if value.starts_with('-') { self.args(&[&format!("{name}={value}")]) } else { self.args(&[name, &value]) }
+        if value.starts_with('-') {
+            self.args(&[&format!("{name}={value}")])
+        } else {
+            self.args(&[name, &value])
+        }
     }
 
     fn option_if_some(self, name: &str, value: Option<impl ToString>) -> Self {
@@ -240,10 +282,15 @@ impl Argv {
     }
 
     fn config_change(self, change: &ConfigChange) -> Self {
-        let argv = change.entity.iter().fold(self.args(&["--alter"]), |argv, (entity_type, name)| match name {
-            Some(name) => argv.option("--entity-type", entity_type).option("--entity-name", name),
-            None => argv.option("--entity-type", entity_type).args(&["--entity-default"]),
-        });
+        let argv =
+            change.entity.iter().fold(self.args(&["--alter"]), |argv, (entity_type, name)| {
+                match name {
+                    Some(name) => {
+                        argv.option("--entity-type", entity_type).option("--entity-name", name)
+                    }
+                    None => argv.option("--entity-type", entity_type).args(&["--entity-default"]),
+                }
+            });
         let pair = |(key, value): &(String, String)| {
             if value.contains(',') { format!("{key}=[{value}]") } else { format!("{key}={value}") }
         };

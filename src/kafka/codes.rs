@@ -147,7 +147,8 @@ code! {
 }
 
 code! {
-    /// A topic's state in its cluster mirror. Only MIRRORING, PAUSED and STOPPED make sense as desired states.
+    /// A topic's state in its cluster mirror. Only MIRRORING, PAUSED and STOPPED make sense as
+    /// desired states.
     // Kafka: a draft of 4.5 (KIP-1279).
     MirrorState(i8), else "UNKNOWN";
     LOG_ALIGNMENT = 0 "LOG_ALIGNMENT";
@@ -165,8 +166,8 @@ code! {
 mod tests {
     use super::*;
 
-    /// Compares with the output of Kafka 4.4.0 for codes -1 to 39, which lacks the additions of 4.5. The file's header
-    /// lists the calls used.
+    /// Compares with the output of Kafka 4.4.0 for codes -1 to 39, which lacks the additions of
+    /// 4.5. The file's header lists the calls used.
     #[test]
     fn codes_match_kafka_enums() {
         let mut seen = 0;

@@ -6,7 +6,8 @@ pub const DECOMMISSIONED_FEATURE: &str = "__decommissioned_controller";
 /// The version range written with the entry.
 pub(crate) const MARKER_VERSION_RANGE: (i16, i16) = (1, 1);
 
-/// Whether these feature names indicate a decommissioned controller. The range and any duplicates are irrelevant.
+/// Whether these feature names indicate a decommissioned controller. The range and any duplicates
+/// are irrelevant.
 pub(crate) fn is_decommissioned<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
     names.into_iter().any(|name| name == DECOMMISSIONED_FEATURE)
 }

@@ -22,15 +22,15 @@ pub struct Feature {
 }
 
 /// A level of a feature above 0.
-// Kafka: KRaftVersion, TransactionVersion, GroupVersion, EligibleLeaderReplicasVersion, ShareVersion,
-// StreamsVersion.
+// Kafka: KRaftVersion, TransactionVersion, GroupVersion, EligibleLeaderReplicasVersion,
+// ShareVersion, StreamsVersion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FeatureLevel {
     /// The number in feature level records.
     pub level: i16,
-    /// The metadata.version from which new clusters get this level by default. This is not a minimum: an existing
-    /// cluster may use the level at a lower metadata.version.
+    /// The metadata.version from which new clusters get this level by default. This is not a
+    /// minimum: an existing cluster may use the level at a lower metadata.version.
     pub bootstrap_metadata_version: i16,
     /// The first release in which this is a production level; `None` if there is none yet.
     pub production_since: Option<Release>,
@@ -38,8 +38,17 @@ pub struct FeatureLevel {
     pub dependencies: &'static [(&'static str, i16)],
 }
 
-const fn feature_level(level: i16, bootstrap_metadata_version: i16, since: Release) -> FeatureLevel {
-    FeatureLevel { level, bootstrap_metadata_version, production_since: Some(since), dependencies: &[] }
+const fn feature_level(
+    level: i16,
+    bootstrap_metadata_version: i16,
+    since: Release,
+) -> FeatureLevel {
+    FeatureLevel {
+        level,
+        bootstrap_metadata_version,
+        production_since: Some(since),
+        dependencies: &[],
+    }
 }
 
 /// Every feature that releases up to 4.5 know above level 0, other than metadata.version.
@@ -47,7 +56,10 @@ const fn feature_level(level: i16, bootstrap_metadata_version: i16, since: Relea
 pub const FEATURES: &[Feature] = &[
     Feature {
         name: ELR_VERSION,
-        levels: &[FeatureLevel { dependencies: &[(METADATA_VERSION, 23)], ..feature_level(1, 26, Release::new(4, 0)) }],
+        levels: &[FeatureLevel {
+            dependencies: &[(METADATA_VERSION, 23)],
+            ..feature_level(1, 26, Release::new(4, 0))
+        }],
     },
     Feature { name: "group.version", levels: &[feature_level(1, 22, Release::new(4, 0))] },
     Feature { name: KRAFT_VERSION, levels: &[feature_level(1, 21, Release::new(3, 9))] },
@@ -63,12 +75,18 @@ pub const FEATURES: &[Feature] = &[
     },
     Feature {
         name: "share.version",
-        levels: &[feature_level(1, 28, Release::new(4, 1)), feature_level(2, 31, Release::new(4, 4))],
+        levels: &[
+            feature_level(1, 28, Release::new(4, 1)),
+            feature_level(2, 31, Release::new(4, 4)),
+        ],
     },
     Feature { name: "streams.version", levels: &[feature_level(1, 29, Release::new(4, 2))] },
     Feature {
         name: "transaction.version",
-        levels: &[feature_level(1, 24, Release::new(4, 0)), feature_level(2, 24, Release::new(4, 0))],
+        levels: &[
+            feature_level(1, 24, Release::new(4, 0)),
+            feature_level(2, 24, Release::new(4, 0)),
+        ],
     },
 ];
 
@@ -81,7 +99,8 @@ impl Feature {
     /// The level that a new cluster formatted at a metadata.version gets.
     // Kafka: Feature.defaultLevel goes up and stops at the first level that is too new.
     pub(crate) fn default_level(&self, metadata_version: i16) -> i16 {
-        let reached = self.levels.iter().take_while(|l| l.bootstrap_metadata_version <= metadata_version);
+        let reached =
+            self.levels.iter().take_while(|l| l.bootstrap_metadata_version <= metadata_version);
         reached.last().map_or(0, |l| l.level)
     }
 }
@@ -91,22 +110,27 @@ pub(crate) fn feature(name: &str) -> Option<&'static Feature> {
     FEATURES.iter().find(|f| f.name == name)
 }
 
-/// The range that a release's registrations list for a feature, metadata.version included. Returns `None` if they do
-/// not list it, which Kafka reads as 0 to 0, or if the release is unknown.
+/// The range that a release's registrations list for a feature, metadata.version included. Returns
+/// `None` if they do not list it, which Kafka reads as 0 to 0, or if the release is unknown.
 // Kafka: QuorumFeatures.defaultSupportedFeatureMap leaves out features whose latest level is 0.
 pub fn supported_range(name: &str, release: Release) -> Option<(i16, i16)> {
     let latest_metadata = levels::latest_production_level(release)?;
     if name == METADATA_VERSION {
         return Some((levels::lowest_supported_level(release), latest_metadata));
     }
-    let released = feature(name)?.levels.iter().filter(|l| l.production_since.is_some_and(|since| since <= release));
+    let released = feature(name)?
+        .levels
+        .iter()
+        .filter(|l| l.production_since.is_some_and(|since| since <= release));
     Some((0, released.map(|l| l.level).max()?))
 }
 
 /// All ranges that a release's registrations list, by name.
 pub fn supported_ranges(release: Release) -> impl Iterator<Item = (&'static str, i16, i16)> {
     let names = FEATURES.iter().map(|f| f.name).chain([METADATA_VERSION]).sorted_unstable();
-    names.filter_map(move |name| supported_range(name, release).map(|(lowest, latest)| (name, lowest, latest)))
+    names.filter_map(move |name| {
+        supported_range(name, release).map(|(lowest, latest)| (name, lowest, latest))
+    })
 }
 
 #[cfg(test)]
@@ -153,7 +177,8 @@ mod tests {
     // Feature.defaultLevel of 4.4.0.
     #[test]
     fn default_levels_match_kafka() {
-        let default = |name, metadata_version| feature(name).map(|f| f.default_level(metadata_version));
+        let default =
+            |name, metadata_version| feature(name).map(|f| f.default_level(metadata_version));
         assert_eq!(default("share.version", 30), Some(1));
         assert_eq!(default("share.version", 33), Some(2));
         assert_eq!(default("transaction.version", 23), Some(0));

@@ -1,7 +1,8 @@
 //! metadata.version: its levels, what each gates, and which release knows it.
 //!
-//! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to 4.4 for which release
-//! calls which level unstable. The data for 4.5 is a draft: see `NEXT_RELEASE`.
+//! Kafka: `MetadataVersion` of 4.4.0 for levels 7 to 34, of 3.9.2 for those below, and of 3.3 to
+//! 4.4 for which release calls which level unstable. The data for 4.5 is a draft: see
+//! `NEXT_RELEASE`.
 
 use super::releases::Release;
 use std::fmt;
@@ -17,16 +18,18 @@ pub struct Level {
     pub level: i16,
     /// Kafka's name: `4.4-IV2`.
     pub name: &'static str,
-    /// Whether Kafka says that it changed metadata records; a downgrade across such a level is refused.
+    /// Whether Kafka says that it changed metadata records; a downgrade across such a level is
+    /// refused.
     pub changes_metadata: bool,
     /// The RegisterBrokerRecord version written at this level.
     pub broker_record_version: i16,
     /// The version of RegisterControllerRecord; controllers do not register below level 15.
     pub controller_record_version: Option<i16>,
-    /// The version of PartitionRecord, and below `EXPLICIT_LEADER_EPOCHS` also of PartitionChangeRecord.
+    /// The version of PartitionRecord, and below `EXPLICIT_LEADER_EPOCHS` also of
+    /// PartitionChangeRecord.
     pub partition_record_version: i16,
-    /// The earlier release that already knows this level as unstable. Its meaning may change before it is released:
-    /// level 22 of 3.9 became level 23 of 4.0.
+    /// The earlier release that already knows this level as unstable. Its meaning may change before
+    /// it is released: level 22 of 3.9 became level 23 of 4.0.
     pub unstable_in: Option<Release>,
     /// A short description of what the level adds.
     pub description: &'static str,
@@ -95,8 +98,8 @@ pub(crate) const LEVELS: &[Level] = &[
     row(35, "4.5-IV1", true, 4, Some(0), 2, None, "leader epochs in changes of partitions, cluster mirroring"),
 ];
 
-/// Each release with its latest production level, oldest first. Levels 1 to 3 come from 3.0 to 3.2, where
-/// metadata.version was not yet a feature.
+/// Each release with its latest production level, oldest first. Levels 1 to 3 come from 3.0 to 3.2,
+/// where metadata.version was not yet a feature.
 const LATEST_LEVEL_BY_RELEASE: &[(Release, i16)] = &[
     (Release::new(3, 0), 1),
     (Release::new(3, 1), 2),
@@ -117,8 +120,8 @@ const LATEST_LEVEL_BY_RELEASE: &[(Release, i16)] = &[
 
 pub(crate) const NEXT_RELEASE: Release = Release::new(4, 5);
 
-/// The candidates for the latest production level of the upcoming release. Nodes support a level above that one only
-/// where `unstable.feature.versions.enable` is set.
+/// The candidates for the latest production level of the upcoming release. Nodes support a level
+/// above that one only where `unstable.feature.versions.enable` is set.
 pub(crate) const NEXT_RELEASE_MAX_LEVELS: &[i16] = &[33, 34, 35];
 
 /// The lowest level that 4.0 and later read: 3.3-IV3.
@@ -151,11 +154,12 @@ pub(crate) const CORDONED_DIRECTORIES: i16 = 30;
 /// From this level on, a controller's registration can be deleted: 4.4-IV2.
 pub(crate) const CONTROLLER_UNREGISTRATION: i16 = 33;
 
-/// From this level on, partition changes carry the leader epoch instead of implying an increment with each leader:
-/// 4.5-IV1.
+/// From this level on, partition changes carry the leader epoch instead of implying an increment
+/// with each leader: 4.5-IV1.
 pub(crate) const EXPLICIT_LEADER_EPOCHS: i16 = 35;
 
-/// From this release on, a feature change requires all live voters to be registered, rather than all static voters.
+/// From this release on, a feature change requires all live voters to be registered, rather than
+/// all static voters.
 // Kafka: KAFKA-20865.
 pub(crate) const LIVE_VOTER_CHECK_SINCE: Release = Release::new(4, 5);
 
@@ -179,7 +183,8 @@ pub(crate) fn max_level_of_release(text: &str) -> Option<i16> {
     text.parse().ok().and_then(latest_production_level)
 }
 
-/// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None` for an unknown release.
+/// The latest production level of a release, or the highest candidate for [`NEXT_RELEASE`]; `None`
+/// for an unknown release.
 pub(crate) fn latest_production_level(release: Release) -> Option<i16> {
     latest_levels_with_upcoming().find(|(known, _)| *known == release).map(|(_, level)| level)
 }
@@ -209,11 +214,12 @@ pub fn latest_level_by_release() -> impl Iterator<Item = (Release, i16)> {
 
 /// Like `latest_level_by_release`, plus the upcoming release with its highest candidate level.
 pub(crate) fn latest_levels_with_upcoming() -> impl Iterator<Item = (Release, i16)> {
-    latest_level_by_release().chain(NEXT_RELEASE_MAX_LEVELS.last().map(|&level| (NEXT_RELEASE, level)))
+    latest_level_by_release()
+        .chain(NEXT_RELEASE_MAX_LEVELS.last().map(|&level| (NEXT_RELEASE, level)))
 }
 
-/// The lowest level above `target` and up to `current` that changed metadata records and so blocks the downgrade.
-/// Returns `None` if the downgrade would be accepted.
+/// The lowest level above `target` and up to `current` that changed metadata records and so blocks
+/// the downgrade. Returns `None` if the downgrade would be accepted.
 // Kafka: MetadataVersion.checkIfMetadataChanged.
 pub(crate) fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Level> {
     LEVELS.iter().find(|l| l.level > target && l.level <= current && l.changes_metadata)
@@ -221,7 +227,11 @@ pub(crate) fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Le
 
 /// The level of any feature as readable text. Only those of metadata.version have names.
 pub(crate) fn format_level(feature: &str, level: i16) -> String {
-    if feature == METADATA_VERSION { MetadataVersionText(level).to_string() } else { level.to_string() }
+    if feature == METADATA_VERSION {
+        MetadataVersionText(level).to_string()
+    } else {
+        level.to_string()
+    }
 }
 
 /// A level as readable text: `4.4-IV2 (33)`, or `unknown level (99)`.
@@ -235,16 +245,16 @@ impl fmt::Display for MetadataVersionText {
     }
 }
 
-/// The lowest level that writes a record of this type (apiKey) in this version; `None` if every level does or no known
-/// level does.
+/// The lowest level that writes a record of this type (apiKey) in this version; `None` if every
+/// level does or no known level does.
 pub(crate) fn first_level_writing(api_key: i16, version: i16) -> Option<&'static Level> {
     let level_writes_record = |row: &&Level| match api_key {
         0 => row.broker_record_version >= version,
         5 if version > 2 => row.level >= EXPLICIT_LEADER_EPOCHS,
         3 | 5 => row.partition_record_version >= version,
         27 => row.controller_record_version.is_some_and(|v| v >= version),
-        // Kafka: isScramSupported, isMetadataTransactionSupported, isDelegationTokenSupported, isElrSupported,
-        // isControllerUnregistrationSupported.
+        // Kafka: isScramSupported, isMetadataTransactionSupported, isDelegationTokenSupported,
+        // isElrSupported, isControllerUnregistrationSupported.
         11 | 22 => row.level >= 11,
         // Kafka: ReplicationControlManager writes version 2 for directories, 3 for cordoned ones.
         17 if version == 2 => row.level >= 17,
@@ -282,7 +292,9 @@ pub(crate) fn release_text_by_max_level(max: i16) -> Option<String> {
     // No release ends at this level: it is a development build, or unstable versions are enabled.
     let (level, first) = (level(max)?, first_release_knowing(max)?.to_string());
     Some(match level.name.split_once("-IV") {
-        Some((level_release, _)) if level_release != first => format!("{first} unstable or {level_release}"),
+        Some((level_release, _)) if level_release != first => {
+            format!("{first} unstable or {level_release}")
+        }
         _ => first,
     })
 }

@@ -1,8 +1,9 @@
-//! Facts about Kafka releases: metadata.version levels, features, config definitions and code names. Also has two rules
-//! shared by all higher layers: what is secret, and when a controller is decommissioned.
+//! Facts about Kafka releases: metadata.version levels, features, config definitions and code
+//! names. Also has two rules shared by all higher layers: what is secret, and when a controller is
+//! decommissioned.
 //!
-//! Facts only. None of these tables reads a log, and none is needed to read one: records are decoded
-//! by the version that each carries.
+//! Facts only. None of these tables reads a log, and none is needed to read one: records are
+//! decoded by the version that each carries.
 
 pub(crate) mod admin_commands;
 pub mod codes;

@@ -45,7 +45,11 @@ impl std::str::FromStr for Release {
         let numbers = text.split_once('-').map_or(text, |(numbers, _)| numbers);
         let mut parts = numbers.split('.').map(|part| {
             let digits = !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
-            if digits { part.parse().map_err(|_| ParseReleaseError) } else { Err(ParseReleaseError) }
+            if digits {
+                part.parse().map_err(|_| ParseReleaseError)
+            } else {
+                Err(ParseReleaseError)
+            }
         });
         let mut next = || parts.next().unwrap_or(Err(ParseReleaseError));
         Ok(Self::new(next()?, next()?))

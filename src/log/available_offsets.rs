@@ -1,5 +1,5 @@
-//! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as the log is
-//! contiguous.
+//! The offsets at which the state can be reconstructed: from offset 0 or a snapshot, for as long as
+//! the log is contiguous.
 
 use super::file_selection::snapshot_probe::{ends_with_footer, read_last_contained_time};
 use super::{FileKind, Log};
@@ -20,8 +20,9 @@ pub struct OffsetRange {
 }
 
 impl Log {
-    /// Returns the sorted, disjoint ranges that are valid for [`LogOptions::at`](super::LogOptions::at). Reads the first and
-    /// last bytes of unused snapshots.
+    /// Returns the sorted, disjoint ranges that are valid for
+    /// [`LogOptions::at`](super::LogOptions::at). Reads the first and last bytes of unused
+    /// snapshots.
     pub fn available_offsets(&self) -> Vec<OffsetRange> {
         let ranges = self.contiguous_ranges();
         let mut all: Vec<OffsetRange> = Vec::new();
@@ -32,9 +33,18 @@ impl Log {
             all.push(*first);
         }
         for (end, time) in self.read_snapshot_ends_and_times() {
-            let point = OffsetRange { first: end.plus(-1), first_time: time, last: end.plus(-1), last_time: time };
+            let point = OffsetRange {
+                first: end.plus(-1),
+                first_time: time,
+                last: end.plus(-1),
+                last_time: time,
+            };
             let log = ranges.iter().find(|range| (range.first..=range.last).contains(&end));
-            all.push(log.map_or(point, |log| OffsetRange { last: log.last, last_time: log.last_time, ..point }));
+            all.push(log.map_or(point, |log| OffsetRange {
+                last: log.last,
+                last_time: log.last_time,
+                ..point
+            }));
         }
         sort_by_key(&mut all, |range| (range.first, std::cmp::Reverse(range.last)));
         let mut merged: Vec<OffsetRange> = Vec::new();
@@ -54,26 +64,35 @@ impl Log {
     fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
         for batch in self.applicable_batches() {
-            let (first, last, time) =
-                (batch.header.base_offset, batch.header.last_offset(), Some(batch.header.max_timestamp));
+            let (first, last, time) = (
+                batch.header.base_offset,
+                batch.header.last_offset(),
+                Some(batch.header.max_timestamp),
+            );
             match ranges.last_mut() {
-                Some(range) if range.last.plus(1) >= first => (range.last, range.last_time) = (last, time),
+                Some(range) if range.last.plus(1) >= first => {
+                    (range.last, range.last_time) = (last, time)
+                }
                 _ => ranges.push(OffsetRange { first, first_time: time, last, last_time: time }),
             }
         }
         ranges
     }
 
-    /// Returns the end offset and header time of the snapshot in use and of the directory's other complete snapshots,
-    /// unordered. Reads only the first and last bytes of the others.
+    /// Returns the end offset and header time of the snapshot in use and of the directory's other
+    /// complete snapshots, unordered. Reads only the first and last bytes of the others.
     pub(crate) fn read_snapshot_ends_and_times(&self) -> Vec<(Offset, Option<Timestamp>)> {
         let has_log = self.segments().iter().any(|file| !file.batch_indexes.is_empty());
-        let used = self.snapshot().and_then(|file| Some((file.kind.snapshot_end()?, file.last_contained_time)));
+        let used = self
+            .snapshot()
+            .and_then(|file| Some((file.kind.snapshot_end()?, file.last_contained_time)));
         let others = self.ignored_files().iter().filter_map(|file| {
             let kind = FileKind::from_finished_snapshot_path(&file.path)?;
-            // The 0-0 snapshot counts only while the log is empty, and `bootstrap.checkpoint` never does.
-            let end =
-                kind.snapshot_end().filter(|_| kind != FileKind::Bootstrap && !(kind.is_bootstrap() && has_log))?;
+            // The 0-0 snapshot counts only while the log is empty, and `bootstrap.checkpoint` never
+            // does.
+            let end = kind
+                .snapshot_end()
+                .filter(|_| kind != FileKind::Bootstrap && !(kind.is_bootstrap() && has_log))?;
             ends_with_footer(&self.storage, &file.path)
                 .ok()?
                 .then(|| (end, read_last_contained_time(&self.storage, &file.path)))

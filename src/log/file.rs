@@ -10,11 +10,12 @@ use std::sync::Arc;
 /// The name that Kafka gives the metadata directory.
 pub(crate) const METADATA_DIR: &str = "__cluster_metadata-0";
 
-/// The file that marks a metadata directory as masked. Kafka refuses to start with it, since it expects an offset in
-/// the name of every `.snapshot`.
+/// The file that marks a metadata directory as masked. Kafka refuses to start with it, since it
+/// expects an offset in the name of every `.snapshot`.
 pub(crate) const MASKED_MARKER_FILE: &str = "masked-do-not-restore.snapshot";
 
-/// How the directory begins in which `apply` keeps a log directory's old files. Kafka skips it, and so does a search.
+/// How the directory begins in which `apply` keeps a log directory's old files. Kafka skips it, and
+/// so does a search.
 pub(crate) const BACKUP_DIR_PREFIX: &str = "__cluster_metadata-0.kraftlens-";
 
 /// What a file of a log is, usually according to its name.
@@ -95,7 +96,8 @@ impl FileKind {
         }
     }
 
-    /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1 past the base offset.
+    /// Whether Kafka can index a batch with this last offset. In a segment it must be 0 to 2^31-1
+    /// past the base offset.
     // Kafka: LogSegment.ensureOffsetInRange.
     pub(crate) fn can_index_offset(self, offset: Offset) -> bool {
         let Self::Segment { base_offset } = self else {
@@ -108,7 +110,8 @@ impl FileKind {
     /// Whether its data is only what `format` wrote: `bootstrap.checkpoint` and the 0-0 snapshot.
     // Kafka: Snapshots.BOOTSTRAP_SNAPSHOT_ID.
     pub(crate) fn is_bootstrap(self) -> bool {
-        self == Self::Bootstrap || self == Self::Snapshot { snapshot_end: Offset(0), epoch: Epoch(0) }
+        self == Self::Bootstrap
+            || self == Self::Snapshot { snapshot_end: Offset(0), epoch: Epoch(0) }
     }
 }
 
@@ -144,20 +147,25 @@ pub(crate) fn has_partition_dir_name(dir: &Path) -> bool {
     file_name(dir).rsplit_once('-').is_some_and(|(_, number)| number.parse::<u32>().is_ok())
 }
 
-/// Parses the offset in a log file's name, as leniently as Kafka does. Returns `Err` if it is invalid, and `None` for
-/// other file types, and for [`MASKED_MARKER_FILE`], which was not on the node.
+/// Parses the offset in a log file's name, as leniently as Kafka does. Returns `Err` if it is
+/// invalid, and `None` for other file types, and for [`MASKED_MARKER_FILE`], which was not on the
+/// node.
 // Kafka: LogLoader, ProducerStateManager.
 pub(crate) fn parse_log_file_offset(name: &str) -> Option<Result<Offset, ()>> {
-    const SUFFIXES: [&str; 7] = [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
-    let digits = name.split('.').next().filter(|_| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
+    const SUFFIXES: [&str; 7] =
+        [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
+    let digits =
+        name.split('.').next().filter(|_| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
     Some(digits.parse().map(Offset).map_err(|_| ())).filter(|_| name != MASKED_MARKER_FILE)
 }
 
-/// Parses the end offset and epoch in the name of a snapshot, finished or not, as leniently as Kafka does. Returns
-/// `Err` if they are invalid, and `None` for other file types.
+/// Parses the end offset and epoch in the name of a snapshot, finished or not, as leniently as
+/// Kafka does. Returns `Err` if they are invalid, and `None` for other file types.
 // Kafka: Snapshots.parse.
 pub(crate) fn parse_snapshot_id(name: &str) -> Option<Result<(Offset, Epoch), ()>> {
-    [".checkpoint", ".checkpoint.part", ".checkpoint.deleted"].iter().find(|suffix| name.ends_with(*suffix))?;
+    [".checkpoint", ".checkpoint.part", ".checkpoint.deleted"]
+        .iter()
+        .find(|suffix| name.ends_with(*suffix))?;
     let end = name.get(..20).and_then(|digits| digits.parse().ok());
     let epoch = name.get(21..31).and_then(|digits| digits.parse().ok());
     Some(end.zip(epoch).map(|(end, epoch)| (Offset(end), Epoch(epoch))).ok_or(()))
@@ -177,7 +185,8 @@ pub struct LogFile {
     pub(crate) bytes: Arc<Bytes>,
     /// Its index range in the batch table.
     pub(crate) batch_indexes: std::ops::Range<usize>,
-    /// The position after its last batch. The rest of the file has no batch reachable through trusted lengths.
+    /// The position after its last batch. The rest of the file has no batch reachable through
+    /// trusted lengths.
     pub(crate) last_batch_end: Position,
     /// LastContainedLogTimestamp of a snapshot's header: the append time of the last log record in
     /// it. 0 in `bootstrap.checkpoint`, the time of formatting in the 0-0 snapshot.

@@ -1,7 +1,7 @@
 //! Follows a live log by reading what was appended since the last poll.
 //!
-//! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second, so notifications
-//! would save no work, and network and container file systems do not deliver them.
+//! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second,
+//! so notifications would save no work, and network and container file systems do not deliver them.
 
 use super::batch::decompression_limits::DecompressionLimits;
 use super::batch::header::HEADER_SIZE;
@@ -33,10 +33,11 @@ pub(crate) struct LogFollower {
 /// What changed since a log was read.
 #[derive(Debug)]
 pub(crate) enum LogUpdate {
-    /// The log grew, or snapshots were taken. Handles into the previous log remain valid in this one.
+    /// The log grew, or snapshots were taken. Handles into the previous log remain valid in this
+    /// one.
     Appended(Log),
-    /// The log was reopened because it was truncated, was replaced (as after fetching a snapshot), or got its first
-    /// data. Handles into the previous log are invalid.
+    /// The log was reopened because it was truncated, was replaced (as after fetching a snapshot),
+    /// or got its first data. Handles into the previous log are invalid.
     Reopened(Log, Divergence),
 }
 
@@ -47,7 +48,8 @@ pub struct Divergence {
     pub old_log_end_offset: Offset,
     /// The logs are identical before this offset.
     pub diverges_at: Offset,
-    /// The new log's first offset, if later than `offset`. The offsets in between are only in a snapshot.
+    /// The new log's first offset, if later than `offset`. The offsets in between are only in a
+    /// snapshot.
     pub start_after_gap: Option<Offset>,
 }
 
@@ -62,7 +64,8 @@ impl LogFollower {
     /// Creates a follower for a log that was opened with `options`.
     ///
     /// # Errors
-    /// When the log cannot grow: it is a snapshot, is in an archive, or was opened at a fixed offset or time.
+    /// When the log cannot grow: it is a snapshot, is in an archive, or was opened at a fixed
+    /// offset or time.
     pub(crate) fn new(log: &Log, options: &LogOptions) -> Result<Self> {
         let usage_error = |what: &str| {
             let kind = ErrorKind::Usage(format!("{what}, so it cannot be followed"));
@@ -77,7 +80,10 @@ impl LogFollower {
         if options.at.is_some() || !options.follow {
             return usage_error("it was opened at a fixed point in time");
         }
-        Ok(Self { limits: DecompressionLimits::new(log.storage(), options), bad_crc_position: None })
+        Ok(Self {
+            limits: DecompressionLimits::new(log.storage(), options),
+            bad_crc_position: None,
+        })
     }
 
     /// Polls once for changes, without waiting. Ignores a partially written batch.
@@ -87,7 +93,9 @@ impl LogFollower {
     pub(crate) fn poll(&mut self, log: &Log) -> Result<Option<LogUpdate>> {
         for _ in 0..MAX_READ_ATTEMPTS {
             match self.poll_once(log) {
-                Err(error) if error.is_not_found() && log.dir().is_none_or(|dir| log.storage().is_dir(dir)) => {}
+                Err(error)
+                    if error.is_not_found()
+                        && log.dir().is_none_or(|dir| log.storage().is_dir(dir)) => {}
                 result => return result,
             }
         }
@@ -106,12 +114,18 @@ impl LogFollower {
             return if is_unchanged { Ok(None) } else { self.reopen(log).map(Some) };
         };
         let mut later = listing.segments;
-        later.retain(|(base, _)| Some(*base) != active.kind.base_offset() && Some(*base) >= log.segments_end());
+        later.retain(|(base, _)| {
+            Some(*base) != active.kind.base_offset() && Some(*base) >= log.segments_end()
+        });
         let mut appended = match self.read_appended(log, active, !later.is_empty()) {
             Ok(appended) => Vec::from_iter(appended),
             Err(error) => match error.kind() {
                 // It was deleted after all of it had been read, and the log continues elsewhere.
-                io::ErrorKind::NotFound if later.first().map(|next| next.0) == log.segments_end() => Vec::new(),
+                io::ErrorKind::NotFound
+                    if later.first().map(|next| next.0) == log.segments_end() =>
+                {
+                    Vec::new()
+                }
                 // It was deleted or rewritten, or outgrew the reserved address space.
                 io::ErrorKind::NotFound | FILE_REWRITTEN_ERROR | io::ErrorKind::StorageFull => {
                     return self.reopen(log).map(Some);
@@ -123,9 +137,20 @@ impl LogFollower {
             let buffer = if index + 1 == later.len() {
                 open_growing(log.buffers(), path)?
             } else {
-                log.storage().load(log.buffers(), path, log.options.mmap, &mut Defects::default())?
+                log.storage().load(
+                    log.buffers(),
+                    path,
+                    log.options.mmap,
+                    &mut Defects::default(),
+                )?
             };
-            appended.push(ScannedFile::scan(log.buffers(), buffer, path, &mut self.limits, (Position(0), None)));
+            appended.push(ScannedFile::scan(
+                log.buffers(),
+                buffer,
+                path,
+                &mut self.limits,
+                (Position(0), None),
+            ));
         }
         if appended.is_empty() && snapshots.is_empty() {
             return Ok(None);
@@ -139,7 +164,11 @@ impl LogFollower {
             return self.reopen(log).map(Some);
         }
         let mut grown = Log { last_record_lookup: Arc::default(), ..log.clone() };
-        check_continuity(log.segment_batches_reversed().next().map(|batch| batch.entry), &appended, &mut grown.defects);
+        check_continuity(
+            log.segment_batches_reversed().next().map(|batch| batch.entry),
+            &appended,
+            &mut grown.defects,
+        );
         grown.add_files(appended);
         grown.ignored_files.extend(snapshots);
         grown.startup_truncation = grown.startup_truncation.or(truncation);
@@ -155,23 +184,38 @@ impl LogFollower {
     /// Reopens the log and finds where it diverges from `before`.
     fn reopen(&mut self, before: &Log) -> Result<LogUpdate> {
         let log = Log::open(before.path(), before.options())?;
-        *self = Self { limits: DecompressionLimits::new(log.storage(), log.options()), bad_crc_position: None };
+        *self = Self {
+            limits: DecompressionLimits::new(log.storage(), log.options()),
+            bad_crc_position: None,
+        };
         let start = log.segments().first().and_then(|file| file.kind.base_offset());
         let old_log_end_offset = before.end_offset().unwrap_or_default();
         // With no batch in common, a snapshot covers everything before the new log's start.
         let diverges_at = common_prefix_end(before, &log)
             .unwrap_or(start.map_or(old_log_end_offset, |start| start.min(old_log_end_offset)));
         let start_after_gap = start.filter(|start| *start > diverges_at);
-        Ok(LogUpdate::Reopened(log, Divergence { old_log_end_offset, diverges_at, start_after_gap }))
+        Ok(LogUpdate::Reopened(
+            log,
+            Divergence { old_log_end_offset, diverges_at, start_after_gap },
+        ))
     }
 
     /// Reads the bytes appended to a file. `is_sealed` means that it will not grow any more.
-    fn read_appended(&mut self, log: &Log, file: &LogFile, is_sealed: bool) -> io::Result<Option<ScannedFile>> {
+    fn read_appended(
+        &mut self,
+        log: &Log,
+        file: &LogFile,
+        is_sealed: bool,
+    ) -> io::Result<Option<ScannedFile>> {
         let mut current = GrowingFile::open(&file.path)?;
         let last = log.file_batches(file).next_back();
-        // A log that was truncated and then appended to can have any length, so compare the last header.
+        // A log that was truncated and then appended to can have any length, so compare the last
+        // header.
         let has_header = |batch: Batch<'_>| {
-            current.has_bytes_at(batch.position().0, &batch.bytes()[..batch.bytes().len().min(HEADER_SIZE)])
+            current.has_bytes_at(
+                batch.position().0,
+                &batch.bytes()[..batch.bytes().len().min(HEADER_SIZE)],
+            )
         };
         if !last.map_or(Ok(true), has_header)? || current.size_at_open < file.size {
             return Err(FILE_REWRITTEN_ERROR.into());
@@ -182,12 +226,23 @@ impl LogFollower {
         }
         let from = Position(file.size);
         let ready = |bytes: &[u8]| {
-            if is_sealed { bytes.len() } else { scannable_length(bytes, from, &mut self.bad_crc_position) }
+            if is_sealed {
+                bytes.len()
+            } else {
+                scannable_length(bytes, from, &mut self.bad_crc_position)
+            }
         };
         let added = current.read_new_bytes_into(log.buffers(), file.buffer, ready)?;
         let previous = last.map(|batch| batch.entry);
-        Ok((added > 0)
-            .then(|| ScannedFile::scan(log.buffers(), file.buffer, &file.path, &mut self.limits, (from, previous))))
+        Ok((added > 0).then(|| {
+            ScannedFile::scan(
+                log.buffers(),
+                file.buffer,
+                &file.path,
+                &mut self.limits,
+                (from, previous),
+            )
+        }))
     }
 }
 
@@ -196,7 +251,9 @@ const FILE_REWRITTEN_ERROR: io::ErrorKind = io::ErrorKind::InvalidData;
 
 /// Snapshots in the directory that the log does not know.
 fn new_snapshots(log: &Log, listing: &DirListing) -> Vec<IgnoredFile> {
-    let known = |path: &Path| log.file(path).is_some() || log.ignored_files().iter().any(|file| *file.path == *path);
+    let known = |path: &Path| {
+        log.file(path).is_some() || log.ignored_files().iter().any(|file| *file.path == *path)
+    };
     let new = listing.snapshots.iter().rev().filter(|(.., path)| !known(path));
     new.map(|(.., path)| IgnoredFile::new(path, "taken while the log was followed")).collect()
 }
@@ -213,11 +270,11 @@ fn common_prefix_end(before: &Log, after: &Log) -> Option<Offset> {
 }
 
 impl Log {
-    /// Whether this log continues `before`. It may have grown, and old segments may have been deleted.
+    /// Whether this log continues `before`. It may have grown, and old segments may have been
+    /// deleted.
     pub(crate) fn is_continuation_of(&self, before: &Self) -> bool {
-        before
-            .segment_batches_reversed()
-            .next()
-            .is_none_or(|last| self.segment_batches_reversed().any(|batch| batch.header == last.header))
+        before.segment_batches_reversed().next().is_none_or(|last| {
+            self.segment_batches_reversed().any(|batch| batch.header == last.header)
+        })
     }
 }

@@ -1,8 +1,8 @@
 //! Reads batches, record frames, files and directories. Higher layers interpret the record values.
 //!
-//! A [`Log`] is everything read for one state: the base snapshot, the segments, a compact table of all batches, and the
-//! defects found. Reading continues past damage: untrusted batches are flagged in the table, and unreachable data is
-//! reported as a defect.
+//! A [`Log`] is everything read for one state: the base snapshot, the segments, a compact table of
+//! all batches, and the defects found. Reading continues past damage: untrusted batches are flagged
+//! in the table, and unreachable data is reported as a defect.
 
 mod available_offsets;
 mod batch;
@@ -31,10 +31,13 @@ pub(crate) use batch::torn_tail::Tail;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::search::{
-    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE,
-    DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX, discover, is_discovery_marker,
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
+    BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX, discover,
+    is_discovery_marker,
 };
-pub(crate) use file::{BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset};
+pub(crate) use file::{
+    BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset,
+};
 pub use file::{FileKind, LogFile};
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
@@ -46,8 +49,8 @@ pub use salvage::trust_mode::TrustMode;
 pub(crate) use side_files::server_properties::{BUNDLED_SERVER_PROPERTIES, STATIC_VOTERS_KEY};
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use side_files::{
-    EMPTY_FILE_MESSAGE, LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError, SideFiles,
-    enclosing_metadata_dir, is_valid_side_file,
+    EMPTY_FILE_MESSAGE, LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError,
+    SideFiles, enclosing_metadata_dir, is_valid_side_file,
 };
 pub use side_files::{MetaProperties, PartitionMetadata};
 
@@ -55,7 +58,9 @@ use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
-use crate::source::{ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Overlay, RecordRef, SourceBuffers, Storage};
+use crate::source::{
+    ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Overlay, RecordRef, SourceBuffers, Storage,
+};
 use batch::chunked_list::ChunkedList;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -63,16 +68,16 @@ use std::sync::{Arc, Mutex, OnceLock};
 /// How a log is opened.
 #[derive(Clone, Debug)]
 pub struct LogOptions {
-    /// Whether to map files of at least 1 MiB. Truncating a mapped file kills the process with SIGBUS, even with a
-    /// private map; reading it into memory is safe.
+    /// Whether to map files of at least 1 MiB. Truncating a mapped file kills the process with
+    /// SIGBUS, even with a private map; reading it into memory is safe.
     pub mmap: bool,
     /// The archives that were opened already.
     pub archives: ArchiveCache,
     /// Maximum decompressed size of one batch's records, in bytes.
     pub max_batch_bytes: u64,
-    /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk adds 128. A record
-    /// costs its size, plus twice its size (at least 1000) for the image. The same applies to everything in a
-    /// compressed archive.
+    /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk
+    /// adds 128. A record costs its size, plus twice its size (at least 1000) for the image. The
+    /// same applies to everything in a compressed archive.
     pub base_decompression_budget: u64,
     /// The offset or time to read up to; `None` means the end.
     pub at: Option<Moment>,
@@ -82,12 +87,15 @@ pub struct LogOptions {
     pub base: BaseSnapshot,
     /// The schemas to decode records with; `None` means the built-in ones.
     pub schemas: Option<Arc<Schemas>>,
-    /// Whether to apply a record of an unknown newer version if the highest known layout consumes all its bytes.
+    /// Whether to apply a record of an unknown newer version if the highest known layout consumes
+    /// all its bytes.
     pub accepts_newer_record_versions: bool,
-    /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped, since the node may
-    /// truncate it, and a partial batch at its end is skipped instead of reported.
+    /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped,
+    /// since the node may truncate it, and a partial batch at its end is skipped instead of
+    /// reported.
     pub follow: bool,
-    /// Whether to read the end of every segment of every partition. Otherwise that is only done in small log directories.
+    /// Whether to read the end of every segment of every partition. Otherwise that is only done in
+    /// small log directories.
     pub reads_all_partition_tails: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
@@ -99,13 +107,16 @@ pub enum BaseSnapshot {
     /// The newest complete snapshot, as in Kafka. This is the fastest way to the final state.
     #[default]
     Newest,
-    /// Replays as much of the log as possible: no snapshot if the log starts at offset 0, otherwise the oldest complete
-    /// one that covers its start. Gives the same state unless records are missing, plus its history.
+    /// Replays as much of the log as possible: no snapshot if the log starts at offset 0, otherwise
+    /// the oldest complete one that covers its start. Gives the same state unless records are
+    /// missing, plus its history.
     Earliest,
-    /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log. [`LogOptions::at`] does that with any
-    /// base, for a moment that needs them. A log that is followed, or read with another [`TrustMode`], never has them.
+    /// Like `Earliest`, but also reads the `*.deleted` files that lead up to the log.
+    /// [`LogOptions::at`] does that with any base, for a moment that needs them. A log that is
+    /// followed, or read with another [`TrustMode`], never has them.
     EarliestWithDeleted,
-    /// The newest complete one that ends at this offset or earlier, so that the log from there on is applied.
+    /// The newest complete one that ends at this offset or earlier, so that the log from there on
+    /// is applied.
     NewestUpTo(Offset),
 }
 
@@ -151,7 +162,8 @@ pub(crate) enum BufferOwner {
     Batch(usize),
 }
 
-/// Everything read for one state. It is immutable: following a log produces a new `Log` that shares the existing data.
+/// Everything read for one state. It is immutable: following a log produces a new `Log` that shares
+/// the existing data.
 #[derive(Clone, Debug)]
 pub struct Log {
     path: PathBuf,
@@ -205,10 +217,12 @@ impl Log {
         Self::open(&self.path, &options)
     }
 
-    /// Opens the `bootstrap.checkpoint` that formatting left beside the metadata directory, if it is there and readable.
+    /// Opens the `bootstrap.checkpoint` that formatting left beside the metadata directory, if it
+    /// is there and readable.
     pub(crate) fn open_bootstrap(&self) -> Option<Self> {
         let path = self.storage().parent(self.dir()?)?.join("bootstrap.checkpoint");
-        let options = LogOptions { archives: self.options.archives.clone(), ..LogOptions::default() };
+        let options =
+            LogOptions { archives: self.options.archives.clone(), ..LogOptions::default() };
         self.storage().is_file(&path).then(|| Self::open(&path, &options).ok())?
     }
 
@@ -222,12 +236,15 @@ impl Log {
         self.dir.as_deref()
     }
 
-    /// Whether it comes from a masked bundle, so that its secrets are gone and Kafka must not run on it.
+    /// Whether it comes from a masked bundle, so that its secrets are gone and Kafka must not run
+    /// on it.
     pub fn is_masked(&self) -> bool {
         let dir = self.dir().or_else(|| self.files.first()?.path.parent());
         *self.is_masked.get_or_init(|| {
             dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER_FILE)))
-                || self.batches().any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
+                || self
+                    .batches()
+                    .any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
         })
     }
 
@@ -246,13 +263,15 @@ impl Log {
         &self.buffers
     }
 
-    /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the snapshot covers are
-    /// included for their history; [`Log::first_applied_offset`] gives the first offset to apply.
+    /// The files used, in reading order: the snapshot, if any, then all segments. Segments that the
+    /// snapshot covers are included for their history; [`Log::first_applied_offset`] gives the
+    /// first offset to apply.
     pub fn files(&self) -> &[LogFile] {
         &self.files
     }
 
-    /// The index of a path in [`Log::files`]. It is a binary search, since an archive can hold very many segments.
+    /// The index of a path in [`Log::files`]. It is a binary search, since an archive can hold very
+    /// many segments.
     pub(crate) fn file_index(&self, path: &Path) -> Option<usize> {
         match self.snapshot() {
             Some(snapshot) if *snapshot.path == *path => Some(0),
@@ -280,9 +299,14 @@ impl Log {
 
     /// The finished snapshots of the directory, the base first.
     pub fn snapshot_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
-        let all =
-            self.snapshot().map(|file| &file.path).into_iter().chain(self.ignored_files.iter().map(|file| &file.path));
-        all.filter(|path| matches!(FileKind::from_finished_snapshot_path(path), Some(FileKind::Snapshot { .. })))
+        let all = self
+            .snapshot()
+            .map(|file| &file.path)
+            .into_iter()
+            .chain(self.ignored_files.iter().map(|file| &file.path));
+        all.filter(|path| {
+            matches!(FileKind::from_finished_snapshot_path(path), Some(FileKind::Snapshot { .. }))
+        })
     }
 
     /// Whether the directory has snapshots other than the base.
@@ -307,8 +331,8 @@ impl Log {
         &self.files[usize::from(self.snapshot().is_some())..]
     }
 
-    /// The first log offset to apply on top of the snapshot. Without a snapshot this is the log start. If Kafka would
-    /// drop the log for a snapshot of a later epoch, it is the log end.
+    /// The first log offset to apply on top of the snapshot. Without a snapshot this is the log
+    /// start. If Kafka would drop the log for a snapshot of a later epoch, it is the log end.
     pub fn first_applied_offset(&self) -> Offset {
         self.first_applied_offset
     }
@@ -320,7 +344,8 @@ impl Log {
 
     /// Whether it has records after the last one that is part of the state.
     pub(crate) fn has_records_past_cutoff(&self) -> bool {
-        self.cutoff.is_some_and(|cutoff| self.segments_end().is_some_and(|end| cutoff.plus(1) < end))
+        self.cutoff
+            .is_some_and(|cutoff| self.segments_end().is_some_and(|end| cutoff.plus(1) < end))
     }
 
     /// How it was opened.
@@ -351,8 +376,8 @@ impl Log {
         self.cutoff.is_none_or(|cutoff| offset <= cutoff)
     }
 
-    /// Returns a view of this log up to `cutoff`, or of all of it, sharing its data. Unlike [`LogOptions::at`], this
-    /// keeps the current base snapshot.
+    /// Returns a view of this log up to `cutoff`, or of all of it, sharing its data. Unlike
+    /// [`LogOptions::at`], this keeps the current base snapshot.
     pub fn with_cutoff(&self, cutoff: Option<Offset>) -> Self {
         let mut log = Self { cutoff, ..self.clone() };
         for file in &mut log.ignored_files {
@@ -361,17 +386,24 @@ impl Log {
         log
     }
 
-    /// Returns the index of the first segment batch that extends past `offset`, and the indexes from there on of
-    /// batches that start at or before it. There is at most one such batch, unless offsets are out of order.
+    /// Returns the index of the first segment batch that extends past `offset`, and the indexes
+    /// from there on of batches that start at or before it. There is at most one such batch, unless
+    /// offsets are out of order.
     pub(crate) fn split_batches_at_offset(&self, offset: Offset) -> (usize, Vec<usize>) {
         let first = self.segments().first().map(|file| file.batch_indexes.start);
         let all = first.unwrap_or(self.batch_entries.len())..self.batch_entries.len();
         let is_included = |entry: &BatchEntry| entry.next_offset() <= offset.plus(1);
-        let straddles = |index: &usize| self.batch_entries.get(*index).is_some_and(|entry| entry.base_offset <= offset);
+        let straddles = |index: &usize| {
+            self.batch_entries.get(*index).is_some_and(|entry| entry.base_offset <= offset)
+        };
         // After an error the offsets may be out of order, which rules out a binary search.
         if self.defects.max_severity() == Some(Severity::Error) {
-            let first_later =
-                all.start + self.batch_entries.range(all.clone()).take_while(|entry| is_included(entry)).count();
+            let first_later = all.start
+                + self
+                    .batch_entries
+                    .range(all.clone())
+                    .take_while(|entry| is_included(entry))
+                    .count();
             return (first_later, (first_later..all.end).filter(straddles).collect());
         }
         let first_later = self.batch_entries.partition_point(all.clone(), is_included);
@@ -385,7 +417,9 @@ impl Log {
 
     /// Resolves the moment to a log offset. Returns `None` for a time before all batches.
     pub(crate) fn last_offset_at(&self, moment: Moment) -> Option<Offset> {
-        moment.last_offset_in(self.segment_batches_reversed().filter(Batch::may_be_applied).map(|b| b.header))
+        moment.last_offset_in(
+            self.segment_batches_reversed().filter(Batch::may_be_applied).map(|b| b.header),
+        )
     }
 
     /// How many batches there are in all files.
@@ -413,35 +447,41 @@ impl Log {
 
     /// The batches of the segments whose records may be applied.
     pub(crate) fn applicable_batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        self.segments().iter().flat_map(|file| self.file_batches(file)).filter(Batch::may_be_applied)
+        self.segments()
+            .iter()
+            .flat_map(|file| self.file_batches(file))
+            .filter(Batch::may_be_applied)
     }
 
-    /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone snapshot whose end is
-    /// unknown.
+    /// The exclusive end offset of the log, or of a snapshot ahead of it. `None` for a standalone
+    /// snapshot whose end is unknown.
     pub fn end_offset(&self) -> Option<Offset> {
         self.snapshot().and_then(|file| file.kind.snapshot_end()).max(self.segments_end())
     }
 
-    /// The offset after the last applicable batch of the segments, or the last segment's base offset if there is no
-    /// such batch. `None` without segments.
+    /// The offset after the last applicable batch of the segments, or the last segment's base
+    /// offset if there is no such batch. `None` without segments.
     pub fn segments_end(&self) -> Option<Offset> {
         let segments = self.segments();
-        let last = segments
-            .iter()
-            .rev()
-            .find_map(|file| self.batch_entries.range(file.batch_indexes.clone()).rev().find(|e| e.may_be_applied()));
+        let last = segments.iter().rev().find_map(|file| {
+            self.batch_entries.range(file.batch_indexes.clone()).rev().find(|e| e.may_be_applied())
+        });
         last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base_offset())
     }
 
     fn buffer_owner(&self, buffer: BufferId) -> Option<BufferOwner> {
-        let index = self.buffer_owners.partition_point(0..self.buffer_owners.len(), |owner| owner.0 < buffer);
+        let index = self
+            .buffer_owners
+            .partition_point(0..self.buffer_owners.len(), |owner| owner.0 < buffer);
         self.buffer_owners.get(index).filter(|owner| owner.0 == buffer).map(|owner| owner.1)
     }
 
     /// The trusted batch of the segments that holds an offset.
     pub(crate) fn trusted_batch_at(&self, offset: Offset) -> Option<Batch<'_>> {
         let first = self.segments().first()?.batch_indexes.start;
-        let after = self.batch_entries.partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
+        let after = self
+            .batch_entries
+            .partition_point(first..self.batch_entries.len(), |e| e.base_offset <= offset);
         let batch = self.batch(after.checked_sub(1).filter(|index| *index >= first)?)?;
         (batch.is_trusted() && batch.header.last_offset() >= offset).then_some(batch)
     }
@@ -460,12 +500,14 @@ impl Log {
     pub fn batch_of_record(&self, reference: RecordRef) -> Option<Batch<'_>> {
         match self.buffer_owner(reference.buffer())? {
             BufferOwner::Batch(index) => self.batch(index),
-            BufferOwner::File(file) => self.batch(self.batch_index_at(self.files.get(file)?, reference.position())?),
+            BufferOwner::File(file) => {
+                self.batch(self.batch_index_at(self.files.get(file)?, reference.position())?)
+            }
         }
     }
 
-    /// Rereads a record's value without looking up its batch, for use on millions of records. Returns `None` if it is
-    /// unreadable.
+    /// Rereads a record's value without looking up its batch, for use on millions of records.
+    /// Returns `None` if it is unreadable.
     #[inline(always)]
     pub(crate) fn record_value(&self, reference: RecordRef) -> Option<&[u8]> {
         let position = usize::try_from(reference.position().0).ok()?;
@@ -484,7 +526,8 @@ impl Log {
             return None;
         }
         let (bytes, start) = batch.entry.record_buffer_and_start(batch.record_buffer_bytes());
-        let position = usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
+        let position =
+            usize::try_from(reference.position().0).ok().filter(|position| *position >= start)?;
         parser.read(bytes, position)
     }
 
@@ -497,13 +540,19 @@ impl Log {
         })
     }
 
-    /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its origin.
+    /// Whether a record is in an uncompressed batch of a snapshot whose name and header give its
+    /// origin.
     pub(crate) fn shares_snapshot_origin(&self, reference: RecordRef) -> bool {
-        let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else { return false };
-        self.files.get(file).is_some_and(|file| file.kind.epoch().is_some() && file.last_contained_time.is_some())
+        let Some(BufferOwner::File(file)) = self.buffer_owner(reference.buffer()) else {
+            return false;
+        };
+        self.files
+            .get(file)
+            .is_some_and(|file| file.kind.epoch().is_some() && file.last_contained_time.is_some())
     }
 
-    /// Fast path for uncompressed snapshot records, which all share the file's offset, epoch and time.
+    /// Fast path for uncompressed snapshot records, which all share the file's offset, epoch and
+    /// time.
     fn origin_in_snapshot(&self, reference: RecordRef) -> Option<Origin> {
         let BufferOwner::File(file) = self.buffer_owner(reference.buffer())? else {
             return None;

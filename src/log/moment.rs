@@ -9,8 +9,8 @@ use std::fmt;
 /// How far to read a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// Just after the record at this offset, even inside a batch. Kafka's snapshot ids are exclusive: our N is their N
-    /// + 1.
+    /// Just after the record at this offset, even inside a batch. Kafka's snapshot ids are
+    /// exclusive: our N is their N + 1.
     Offset(Offset),
     /// Just after the highest-offset record appended at or before this time.
     Time(Timestamp),
@@ -26,18 +26,27 @@ impl fmt::Display for Moment {
 }
 
 impl Moment {
-    /// Resolves the moment to an offset, given batch headers in reverse order. `None` for a time before all of them.
-    pub(super) fn last_offset_in(self, mut newest_first: impl Iterator<Item = BatchHeader>) -> Option<Offset> {
+    /// Resolves the moment to an offset, given batch headers in reverse order. `None` for a time
+    /// before all of them.
+    pub(super) fn last_offset_in(
+        self,
+        mut newest_first: impl Iterator<Item = BatchHeader>,
+    ) -> Option<Offset> {
         match self {
             Self::Offset(offset) => Some(offset),
-            Self::Time(time) => {
-                newest_first.find(|header| header.max_timestamp <= time).map(|header| header.last_offset())
-            }
+            Self::Time(time) => newest_first
+                .find(|header| header.max_timestamp <= time)
+                .map(|header| header.last_offset()),
         }
     }
 
-    /// Whether the snapshot is at or before this moment. `last_offset` is the result of [`Moment::last_offset_in`].
-    pub(super) fn is_at_or_after_snapshot(self, snapshot: &ScannedFile, last_offset: Option<Offset>) -> bool {
+    /// Whether the snapshot is at or before this moment. `last_offset` is the result of
+    /// [`Moment::last_offset_in`].
+    pub(super) fn is_at_or_after_snapshot(
+        self,
+        snapshot: &ScannedFile,
+        last_offset: Option<Offset>,
+    ) -> bool {
         match (self, last_offset, snapshot.kind.snapshot_end()) {
             (_, Some(last_offset), Some(end)) => end <= last_offset.plus(1),
             (Self::Time(time), None, _) => snapshot.last_contained_time.is_some_and(|h| h <= time),
@@ -45,21 +54,28 @@ impl Moment {
         }
     }
 
-    /// Returns the last offset to apply, or a message if the moment is before the earliest available state.
+    /// Returns the last offset to apply, or a message if the moment is before the earliest
+    /// available state.
     pub(super) fn resolve_cutoff(
         self,
         snapshot: Option<&ScannedFile>,
         segments: &[ScannedFile],
     ) -> Result<Offset, String> {
         let last = self.last_offset_in(ScannedFile::applicable_headers(segments).rev());
-        let first = segments.iter().find_map(|file| file.entries.first()).map(|entry| entry.base_offset);
+        let first =
+            segments.iter().find_map(|file| file.entries.first()).map(|entry| entry.base_offset);
         let (earliest, is_available) = match snapshot {
-            Some(file) => (file.kind.snapshot_end().map(|end| end.plus(-1)), self.is_at_or_after_snapshot(file, last)),
+            Some(file) => (
+                file.kind.snapshot_end().map(|end| end.plus(-1)),
+                self.is_at_or_after_snapshot(file, last),
+            ),
             None => (first, last.is_some() && last >= first),
         };
         match earliest {
             _ if is_available => Ok(last.or(earliest).unwrap_or(Offset(-1))),
-            Some(offset) => Err(format!("{self} is not available: the earliest available state is at offset {offset}")),
+            Some(offset) => Err(format!(
+                "{self} is not available: the earliest available state is at offset {offset}"
+            )),
             None => Err(format!("{self} is not available: no state is available")),
         }
     }

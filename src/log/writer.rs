@@ -115,7 +115,8 @@ fn put_bytes(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     out.extend(bytes.unwrap_or_default());
 }
 
-/// Builds a snapshot: a header control batch, data batches, and a footer control batch. Offsets start at 0.
+/// Builds a snapshot: a header control batch, data batches, and a footer control batch. Offsets
+/// start at 0.
 // Kafka: RecordsSnapshotWriter.
 #[derive(Clone, Debug)]
 pub struct SnapshotWriter {
@@ -127,15 +128,21 @@ impl SnapshotWriter {
     /// Bytes of records after which a new batch begins: 8 MiB less room for one header.
     const MAX_BATCH_BYTES: usize = (8 << 20) - 61;
 
-    /// A snapshot with its header batch. `last_contained_time` is the append time of the last log record
-    /// in it, `write_time` the time that its batches get. `control` are further control records of the
-    /// header batch as (type, value): the kraft.version and the voters.
-    pub fn new(epoch: Epoch, last_contained_time: Timestamp, write_time: Timestamp, control: &[(i16, &[u8])]) -> Self {
+    /// A snapshot with its header batch. `last_contained_time` is the append time of the last log
+    /// record in it, `write_time` the time that its batches get. `control` are further control
+    /// records of the header batch as (type, value): the kraft.version and the voters.
+    pub fn new(
+        epoch: Epoch,
+        last_contained_time: Timestamp,
+        write_time: Timestamp,
+        control: &[(i16, &[u8])],
+    ) -> Self {
         let mut value = vec![0, 0]; // version
         value.extend(last_contained_time.0.to_be_bytes());
         value.push(0); // no tagged fields
-        let mut batch =
-            BatchWriter::new(Offset(0), epoch, write_time).control().record(Some(&control_key(3)), Some(&value));
+        let mut batch = BatchWriter::new(Offset(0), epoch, write_time)
+            .control()
+            .record(Some(&control_key(3)), Some(&value));
         for (kind, value) in control {
             batch = batch.record(Some(&control_key(*kind)), Some(value));
         }
@@ -154,7 +161,8 @@ impl SnapshotWriter {
 
     /// Replaces the current batch with an empty one that follows it.
     fn take_batch(&mut self) -> BatchWriter {
-        let next = BatchWriter::new(self.batch.next_offset(), self.batch.epoch, self.batch.timestamp);
+        let next =
+            BatchWriter::new(self.batch.next_offset(), self.batch.epoch, self.batch.timestamp);
         std::mem::replace(&mut self.batch, next)
     }
 

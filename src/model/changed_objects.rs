@@ -1,7 +1,9 @@
 //! The objects that a record changes.
 
 use super::{Id, ObjectData, TopicNames};
-use crate::image::{Broker, Change, ConfigResource, KRAFT_VERSION, Quota, RecordResolver, VoterSet};
+use crate::image::{
+    Broker, Change, ConfigResource, KRAFT_VERSION, Quota, RecordResolver, VoterSet,
+};
 use crate::kafka::codes::ConfigResourceType;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +14,8 @@ pub(crate) struct ObjectChange<'a> {
     pub id: Id,
     pub before: Option<ObjectData<'a>>,
     pub after: Option<ObjectData<'a>>,
-    /// Whether it only changed along with the record's main object, like the partitions of a deleted topic.
+    /// Whether it only changed along with the record's main object, like the partitions of a
+    /// deleted topic.
     pub is_side_effect: bool,
 }
 
@@ -27,22 +30,29 @@ pub(crate) fn for_each_changed_object<'a>(
     let mut emit = |id: Id, before: Option<ObjectData<'a>>, after: Option<ObjectData<'a>>| {
         visit(ObjectChange { id, before, after, is_side_effect: false });
     };
-    let level = |side: &Option<(i16, _)>| side.map(|(level, record)| Data::FeatureLevel(Some(level), Some(record)));
+    let level = |side: &Option<(i16, _)>| {
+        side.map(|(level, record)| Data::FeatureLevel(Some(level), Some(record)))
+    };
     match change {
         Change::None => {}
-        Change::Feature { name, before, after } => emit(Id::Feature(name.clone()), level(before), level(after)),
+        Change::Feature { name, before, after } => {
+            emit(Id::Feature(name.clone()), level(before), level(after))
+        }
         Change::KraftVersion { before, after } => {
             emit(Id::Feature(KRAFT_VERSION.into()), level(before), level(&Some(*after)));
         }
         Change::Broker { id, before, after } => {
             let data = |broker: &'a Option<Arc<Broker>>| broker.as_deref().map(Data::Broker);
             emit(Id::Broker(*id), data(before), data(after));
-            let registered = |broker: &Option<Arc<Broker>>| broker.as_ref().map(|broker| broker.registration);
+            let registered =
+                |broker: &Option<Arc<Broker>>| broker.as_ref().map(|broker| broker.registration);
             if registered(before) == registered(after) {
                 return;
             }
-            let (old, new) =
-                (static_config_keys(before.as_deref(), records), static_config_keys(after.as_deref(), records));
+            let (old, new) = (
+                static_config_keys(before.as_deref(), records),
+                static_config_keys(after.as_deref(), records),
+            );
             for key in old.union(&new) {
                 visit(ObjectChange {
                     id: Id::StaticConfig(*id, key.clone()),
@@ -57,26 +67,45 @@ pub(crate) fn for_each_changed_object<'a>(
             emit(Id::Controller(*id), before.map(Data::Controller), after.map(Data::Controller));
         }
         Change::Topic { before, after } => {
-            emit(Id::Topic(after.id()), before.as_deref().map(Data::Topic), Some(Data::Topic(after)));
+            emit(
+                Id::Topic(after.id()),
+                before.as_deref().map(Data::Topic),
+                Some(Data::Topic(after)),
+            );
         }
         Change::TopicRemoved { before, configs } => {
             emit(Id::Topic(before.id()), Some(Data::Topic(before)), None);
-            let mut emit_removed =
-                |id, data| visit(ObjectChange { id, before: Some(data), after: None, is_side_effect: true });
+            let mut emit_removed = |id, data| {
+                visit(ObjectChange { id, before: Some(data), after: None, is_side_effect: true })
+            };
             for partition in before.partitions() {
-                emit_removed(Id::Partition(before.id(), partition.id()), Data::Partition(Some(before), partition));
+                emit_removed(
+                    Id::Partition(before.id(), partition.id()),
+                    Data::Partition(Some(before), partition),
+                );
             }
             for (key, record) in configs.iter().flat_map(|configs| configs.iter()) {
-                let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: before.name().clone() };
+                let resource = ConfigResource {
+                    kind: ConfigResourceType::TOPIC.0,
+                    name: before.name().clone(),
+                };
                 emit_removed(Id::Config(resource, key.clone()), Data::SingleRecord(*record));
             }
         }
         Change::Partition { topic, before, after } => {
             let id = Id::Partition(*topic, after.id());
-            emit(id, before.as_ref().map(|p| Data::Partition(None, p)), Some(Data::Partition(None, after)));
+            emit(
+                id,
+                before.as_ref().map(|p| Data::Partition(None, p)),
+                Some(Data::Partition(None, after)),
+            );
         }
         Change::Mirror { topic, before, after } => {
-            emit(Id::Topic(*topic), Some(Data::TopicMirrorRecord(*before)), Some(Data::TopicMirrorRecord(*after)));
+            emit(
+                Id::Topic(*topic),
+                Some(Data::TopicMirrorRecord(*before)),
+                Some(Data::TopicMirrorRecord(*after)),
+            );
         }
         Change::ElrCleared { partitions } => {
             for (topic, before, after) in partitions {
@@ -98,7 +127,9 @@ pub(crate) fn for_each_changed_object<'a>(
         }
         Change::AclScramOrToken { before, after } => {
             let record = after.or(*before).and_then(|record| records.read(record));
-            if let Some(id) = record.and_then(|record| TopicNames::default().record_subject(&record).id) {
+            if let Some(id) =
+                record.and_then(|record| TopicNames::default().record_subject(&record).id)
+            {
                 emit(id, before.map(Data::SingleRecord), after.map(Data::SingleRecord));
             }
         }
@@ -112,12 +143,15 @@ pub(crate) fn for_each_changed_object<'a>(
             for id in ids {
                 let (old, new) = (data(before.as_deref(), id), data(Some(after), id));
                 // The record contains the whole voter set, so skip unchanged voters.
-                if !matches!((old, new), (Some(Data::Voter(old, _)), Some(Data::Voter(new, _))) if old == new) {
+                if !matches!((old, new), (Some(Data::Voter(old, _)), Some(Data::Voter(new, _))) if old == new)
+                {
                     emit(Id::Voter(id), old, new);
                 }
             }
         }
-        Change::QuorumLeader { after } => emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after))),
+        Change::QuorumLeader { after } => {
+            emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after)))
+        }
         Change::ZkMigration { before, after } => {
             let data = |(code, record)| Data::ZkMigration(code, record);
             emit(Id::ZkMigration, before.map(data), Some(data(*after)));

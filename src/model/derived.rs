@@ -23,7 +23,8 @@ pub struct DerivedState<'a> {
     broker_configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
     controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
-    /// The same state, replayed from the oldest files. `None` if that is not wanted or would add nothing.
+    /// The same state, replayed from the oldest files. `None` if that is not wanted or would add
+    /// nothing.
     fully_replayed_state: Option<OnceLock<Option<State>>>,
     /// The ACLs on topics by resource name, each with whether the name is a prefix.
     topic_acls: OnceLock<HashMap<String, Vec<(Uuid, bool)>>>,
@@ -43,7 +44,10 @@ impl<'a> DerivedState<'a> {
     }
 
     /// `server_properties` supply the static configs that brokers did not report.
-    pub(crate) fn with_server_properties(state: &'a State, server_properties: &'a [ServerProperties]) -> Self {
+    pub(crate) fn with_server_properties(
+        state: &'a State,
+        server_properties: &'a [ServerProperties],
+    ) -> Self {
         Self {
             state,
             min_isr: OnceLock::new(),
@@ -58,10 +62,19 @@ impl<'a> DerivedState<'a> {
         }
     }
 
-    /// Finds exact times for objects that the snapshot set. This costs one more read of the log when first needed.
+    /// Finds exact times for objects that the snapshot set. This costs one more read of the log
+    /// when first needed.
     #[must_use]
     pub(crate) fn with_full_replay(self) -> Self {
-        Self { fully_replayed_state: self.state.image().log().may_have_unread_history().then(OnceLock::new), ..self }
+        Self {
+            fully_replayed_state: self
+                .state
+                .image()
+                .log()
+                .may_have_unread_history()
+                .then(OnceLock::new),
+            ..self
+        }
     }
 
     /// Whether two objects in one snapshot can have different times.
@@ -72,8 +85,16 @@ impl<'a> DerivedState<'a> {
     /// The same state, replayed from the oldest files. The first call reads the log again.
     pub(super) fn fully_replayed_state(&self) -> Option<&State> {
         let image = self.state.image();
-        let reopen = || image.log().reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted).ok();
-        self.fully_replayed_state.as_ref()?.get_or_init(|| Some(State::read(reopen()?.into()))).as_ref()
+        let reopen = || {
+            image
+                .log()
+                .reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
+                .ok()
+        };
+        self.fully_replayed_state
+            .as_ref()?
+            .get_or_init(|| Some(State::read(reopen()?.into())))
+            .as_ref()
     }
 
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
@@ -86,14 +107,18 @@ impl<'a> DerivedState<'a> {
                     && AclResourceType(acl.resource_type) == AclResourceType::TOPIC
                 {
                     let is_prefix = AclPatternType(acl.pattern_type) == AclPatternType::PREFIXED;
-                    by_name.entry(acl.resource_name.to_str().into_owned()).or_default().push((acl.id, is_prefix));
+                    by_name
+                        .entry(acl.resource_name.to_str().into_owned())
+                        .or_default()
+                        .push((acl.id, is_prefix));
                 }
             }
             by_name
         });
         let literal = [topic, "*"].map(|name| (name, false));
         // Kafka allows 249 characters in a topic name.
-        let prefixes = (0..=topic.len().min(249)).rev().filter_map(|end| Some((topic.get(..end)?, true)));
+        let prefixes =
+            (0..=topic.len().min(249)).rev().filter_map(|end| Some((topic.get(..end)?, true)));
         let acls = |(name, as_prefix): (&str, bool)| {
             let named = by_name.get(name).into_iter().flatten();
             named.filter(move |(_, is_prefix)| *is_prefix == as_prefix).map(|(id, _)| *id)
@@ -108,10 +133,16 @@ impl<'a> DerivedState<'a> {
     /// Looks up an object. For an effective config, also finds the record that sets it.
     pub(crate) fn object(&self, id: Id) -> Option<Object<'a>> {
         if let Id::EffectiveConfig(broker, key) = &id
-            && let Some(record) =
-                self.broker_configs().effective_setting(*broker, key).and_then(|setting| setting.record)
+            && let Some(record) = self
+                .broker_configs()
+                .effective_setting(*broker, key)
+                .and_then(|setting| setting.record)
         {
-            return Some(Object::new(self.state.image().log(), id, ObjectData::SingleRecord(record)));
+            return Some(Object::new(
+                self.state.image().log(),
+                id,
+                ObjectData::SingleRecord(record),
+            ));
         }
         Object::find(self.state, id)
     }
@@ -146,7 +177,8 @@ impl<'a> DerivedState<'a> {
     }
 
     pub(crate) fn broker_configs(&self) -> &BrokerConfigs<'a> {
-        self.broker_configs.get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
+        self.broker_configs
+            .get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
     }
 
     /// The first call reads the log again.
@@ -156,6 +188,8 @@ impl<'a> DerivedState<'a> {
 
     pub(super) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {
         let all = || ControllerLifecycle::all(self.state.image(), self.node_history());
-        self.controller_lifecycles.get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect()).get(&id)
+        self.controller_lifecycles
+            .get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect())
+            .get(&id)
     }
 }

@@ -3,7 +3,9 @@
 use super::{Kind, SideFile};
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::text::{Append as _, tree_path};
-use crate::image::{ConfigResource, Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, entity_names};
+use crate::image::{
+    ConfigResource, Image, KRAFT_VERSION, METADATA_VERSION, QuotaEntity, entity_names,
+};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use itertools::Itertools;
 use std::sync::Arc;
@@ -100,8 +102,8 @@ impl Id {
         image.topics().is_reachable_by_name(topic).then(|| &**topic.name())
     }
 
-    /// The unescaped name without the kind: `orders-0`, `3`, `TOPIC:orders/retention.ms`. `topic` is the topic name, if
-    /// known.
+    /// The unescaped name without the kind: `orders-0`, `3`, `TOPIC:orders/retention.ms`. `topic`
+    /// is the topic name, if known.
     pub(crate) fn name(&self, topic: Option<&str>) -> String {
         let mut name = String::new();
         self.append_name(topic, &mut name);
@@ -120,35 +122,49 @@ impl Id {
                 return;
             }
             Self::Provenance | Self::ZkMigration | Self::ProducerIds => String::new(),
-            Self::Feature(name) | Self::Token(name) | Self::ConfigDifference(name) => name.to_string(),
+            Self::Feature(name) | Self::Token(name) | Self::ConfigDifference(name) => {
+                name.to_string()
+            }
             Self::Broker(id) | Self::Controller(id) | Self::Voter(id) => id.to_string(),
             Self::EpochLeader(epoch) => epoch.to_string(),
-            Self::Config(resource, key) => format!("{}:{}/{key}", ConfigResourceType(resource.kind), resource.name),
-            Self::StaticConfig(broker, key) | Self::EffectiveConfig(broker, key) => format!("{broker}/{key}"),
+            Self::Config(resource, key) => {
+                format!("{}:{}/{key}", ConfigResourceType(resource.kind), resource.name)
+            }
+            Self::StaticConfig(broker, key) | Self::EffectiveConfig(broker, key) => {
+                format!("{broker}/{key}")
+            }
             Self::Quota(entity, key) => format!("{}/{key}", quota_entity_name(entity)),
             Self::Acl(id) => id.to_string(),
             Self::Scram(mechanism, user) => format!("{user}/{}", ScramMechanism(*mechanism)),
             Self::SideFile(file) => file.name().to_owned(),
-            Self::File(n) | Self::IgnoredFile(n) | Self::Problem(n) | Self::Transaction(n) => n.to_string(),
+            Self::File(n) | Self::IgnoredFile(n) | Self::Problem(n) | Self::Transaction(n) => {
+                n.to_string()
+            }
         };
         out.push_str(&name);
     }
 
-    /// An unescaped description: `partition orders-0`, `broker 3`, `config retention.ms of topic orders`.
+    /// An unescaped description: `partition orders-0`, `broker 3`,
+    /// `config retention.ms of topic orders`.
     pub(crate) fn describe(&self, topic: Option<&str>) -> String {
         let kind = self.kind().name();
         match self {
             Self::Provenance | Self::ProducerIds => kind.replace('-', " "),
             Self::ZkMigration => "ZooKeeper migration".to_owned(),
             Self::Config(resource, key) => {
-                let resource_type = ConfigResourceType(resource.kind).display_name().to_lowercase().replace('_', " ");
+                let resource_type = ConfigResourceType(resource.kind)
+                    .display_name()
+                    .to_lowercase()
+                    .replace('_', " ");
                 match &*resource.name {
                     "" => format!("{kind} {key} of every {resource_type}"),
                     name => format!("{kind} {key} of {resource_type} {name}"),
                 }
             }
             Self::StaticConfig(broker, key) => format!("static config {key} of broker {broker}"),
-            Self::EffectiveConfig(broker, key) => format!("effective config {key} of broker {broker}"),
+            Self::EffectiveConfig(broker, key) => {
+                format!("effective config {key} of broker {broker}")
+            }
             Self::Quota(entity, key) => format!("{kind} {key} of {}", quota_entity_name(entity)),
             Self::Scram(mechanism, user) => {
                 format!("{} credential of user {user}", ScramMechanism(*mechanism).display_name())
@@ -159,8 +175,8 @@ impl Id {
         }
     }
 
-    /// The tree path, quoted where needed. Topics are addressed by name if `topic` is given, otherwise by id. Files,
-    /// problems and transactions are addressed by index.
+    /// The tree path, quoted where needed. Topics are addressed by name if `topic` is given,
+    /// otherwise by id. Files, problems and transactions are addressed by index.
     pub fn path(&self, topic: Option<&str>) -> String {
         let mut path = String::from("/");
         self.visit_path(topic, &mut |name| {
@@ -180,19 +196,30 @@ impl Id {
         leaf
     }
 
-    /// Passes each component of the tree path to `visit` until it returns false. Returns whether all were accepted.
-    pub(super) fn visit_path(&self, topic: Option<&str>, visit: &mut dyn FnMut(&str) -> bool) -> bool {
+    /// Passes each component of the tree path to `visit` until it returns false. Returns whether
+    /// all were accepted.
+    pub(super) fn visit_path(
+        &self,
+        topic: Option<&str>,
+        visit: &mut dyn FnMut(&str) -> bool,
+    ) -> bool {
         let mut visit_all = |names: &[&str]| names.iter().all(|name| visit(name));
         match self {
             Self::Provenance => visit_all(&["image", "provenance"]),
-            Self::Feature(name) if **name == *METADATA_VERSION => visit_all(&["image", "features", "metadataVersion"]),
-            Self::Feature(name) if **name == *KRAFT_VERSION => visit_all(&["quorum", KRAFT_VERSION]),
+            Self::Feature(name) if **name == *METADATA_VERSION => {
+                visit_all(&["image", "features", "metadataVersion"])
+            }
+            Self::Feature(name) if **name == *KRAFT_VERSION => {
+                visit_all(&["quorum", KRAFT_VERSION])
+            }
             Self::Feature(name) => visit_all(&["image", "features", &format!("finalized_{name}")]),
             Self::Broker(id) | Self::EffectiveConfig(id, _) => {
                 visit_all(&["image", "cluster", "brokers", &id.to_string()])
             }
             Self::ConfigDifference(_) => visit_all(&["static-configs"]),
-            Self::Controller(id) => visit_all(&["image", "cluster", "controllers", &id.to_string()]),
+            Self::Controller(id) => {
+                visit_all(&["image", "cluster", "controllers", &id.to_string()])
+            }
             Self::Voter(id) => visit_all(&["quorum", "voters", &id.to_string()]),
             Self::EpochLeader(epoch) => visit_all(&["quorum", "epoch-leaders", &epoch.to_string()]),
             Self::ZkMigration => visit_all(&["quorum", "zk-migration"]),
@@ -201,17 +228,23 @@ impl Id {
                 Some(name) => visit_all(&["image", "topics", "byName", name]),
                 None => visit_all(&["image", "topics", "byId"]) && visit(&id.to_string()),
             },
-            Self::Partition(id, number) => Self::Topic(*id).visit_path(topic, visit) && visit(&number.to_string()),
+            Self::Partition(id, number) => {
+                Self::Topic(*id).visit_path(topic, visit) && visit(&number.to_string())
+            }
             Self::Config(resource, key) => {
                 visit_all(&["image", "configs", &entity_names::resource_shell_name(resource), key])
             }
-            Self::StaticConfig(broker, key) => visit_all(&["static-configs", &broker.to_string(), key]),
+            Self::StaticConfig(broker, key) => {
+                visit_all(&["static-configs", &broker.to_string(), key])
+            }
             Self::Quota(entity, key) => {
                 visit_all(&["image", "clientQuotas", &entity_names::quota_shell_name(entity), key])
             }
             Self::ProducerIds => visit_all(&["image", "producerIds", "nextProducerId"]),
             Self::Acl(id) => visit_all(&["image", "acls", "byId", &id.to_string()]),
-            Self::Scram(mechanism, user) => visit_all(&["image", "scram", &mechanism_dir_name(*mechanism), user]),
+            Self::Scram(mechanism, user) => {
+                visit_all(&["image", "scram", &mechanism_dir_name(*mechanism), user])
+            }
             Self::Token(id) => visit_all(&["image", "delegationToken", id]),
             Self::File(n) | Self::IgnoredFile(n) => visit_all(&["files", &n.to_string()]),
             Self::SideFile(file) => visit_all(&["files", file.name()]),
@@ -220,13 +253,15 @@ impl Id {
         }
     }
 
-    /// Whether Kafka's image tree includes this object. It omits quotas of default entities, credentials with unknown
-    /// mechanisms, and everything outside the image.
+    /// Whether Kafka's image tree includes this object. It omits quotas of default entities,
+    /// credentials with unknown mechanisms, and everything outside the image.
     // Kafka: ClientQuotasImageNode, ScramImageNode.
     pub fn is_in_kafka_tree(&self) -> bool {
         match self {
             Self::Feature(name) => **name != *KRAFT_VERSION,
-            Self::Quota(entity, _) => !entity.is_empty() && entity.parts().all(|(_, name)| name.is_some()),
+            Self::Quota(entity, _) => {
+                !entity.is_empty() && entity.parts().all(|(_, name)| name.is_some())
+            }
             Self::Scram(mechanism, _) => ScramMechanism(*mechanism).name().is_some(),
             _ => self.kind().is_in_kafka_tree(),
         }

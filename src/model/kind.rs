@@ -1,4 +1,5 @@
-//! The kinds of objects. To add one, start here: the compiler then asks for its id, its lookup and its fields.
+//! The kinds of objects. To add one, start here: the compiler then asks for its id, its lookup and
+//! its fields.
 
 use crate::base::text::named;
 
@@ -58,7 +59,14 @@ impl Kind {
 
     /// Whether objects of this kind appear in diffs and histories.
     pub fn appears_in_diffs(self) -> bool {
-        !matches!(self, Self::EffectiveConfig | Self::ConfigDifference | Self::Transaction | Self::File | Self::Problem)
+        !matches!(
+            self,
+            Self::EffectiveConfig
+                | Self::ConfigDifference
+                | Self::Transaction
+                | Self::File
+                | Self::Problem
+        )
     }
 
     /// Whether objects of this kind change on their own in normal operation.
@@ -68,7 +76,10 @@ impl Kind {
 
     /// Whether Kafka's image tree includes this kind.
     pub(crate) fn is_in_kafka_tree(self) -> bool {
-        let is_ours = matches!(self, Self::Voter | Self::EpochLeader | Self::ZkMigration | Self::StaticConfig);
+        let is_ours = matches!(
+            self,
+            Self::Voter | Self::EpochLeader | Self::ZkMigration | Self::StaticConfig
+        );
         self.appears_in_diffs() && !is_ours && self != Self::Provenance
     }
 }

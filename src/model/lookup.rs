@@ -15,12 +15,18 @@ impl<'a> Object<'a> {
             Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
             Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
             Id::SideFile(_) => ObjectData::Derived,
-            Id::Problem(n) => {
-                ObjectData::Problem(state.defects().stored().get(*n)?, state.diagnosed_problems().get(*n))
-            }
+            Id::Problem(n) => ObjectData::Problem(
+                state.defects().stored().get(*n)?,
+                state.diagnosed_problems().get(*n),
+            ),
             Id::Voter(id) if image.quorum().voters().is_none() => {
-                let leader_change = image.quorum().leader_history().last().map(|leader| leader.record);
-                image.quorum().voter_ids().contains(&NodeId(*id)).then_some(ObjectData::StaticVoter(leader_change))?
+                let leader_change =
+                    image.quorum().leader_history().last().map(|leader| leader.record);
+                image
+                    .quorum()
+                    .voter_ids()
+                    .contains(&NodeId(*id))
+                    .then_some(ObjectData::StaticVoter(leader_change))?
             }
             id => find_data_in_image(image, id)?,
         };
@@ -41,9 +47,10 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             let record = image.quorum().kraft_version().map(|(_, record)| record);
             ObjectData::FeatureLevel(image.kraft_version_level(), record)
         }
-        Id::Feature(name) => {
-            ObjectData::FeatureLevel(Some(image.features().level(name)), image.features().record(name))
-        }
+        Id::Feature(name) => ObjectData::FeatureLevel(
+            Some(image.features().level(name)),
+            image.features().record(name),
+        ),
         Id::Broker(id) | Id::StaticConfig(id, _) => ObjectData::Broker(cluster.brokers().get(id)?),
         Id::Controller(id) => ObjectData::Controller(cluster.controllers().get(id)?),
         Id::Voter(id) => {
@@ -52,13 +59,17 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             ObjectData::Voter(set.voters.iter().rfind(|voter| voter.id.0 == *id)?, set.record)
         }
         Id::EpochLeader(epoch) => ObjectData::EpochLeader(image.quorum().leader_of(*epoch)?),
-        Id::ZkMigration => image.zk_migration().map(|(code, record)| ObjectData::ZkMigration(code, record))?,
+        Id::ZkMigration => {
+            image.zk_migration().map(|(code, record)| ObjectData::ZkMigration(code, record))?
+        }
         Id::Topic(id) => ObjectData::Topic(image.topics().by_id(*id)?),
         Id::Partition(id, number) => {
             let topic = image.topics().by_id(*id)?;
             ObjectData::Partition(Some(topic), topic.partition(*number)?)
         }
-        Id::Config(resource, key) => ObjectData::SingleRecord(*image.configs().get(resource)?.get(key)?),
+        Id::Config(resource, key) => {
+            ObjectData::SingleRecord(*image.configs().get(resource)?.get(key)?)
+        }
         Id::EffectiveConfig(..) | Id::ConfigDifference(_) => ObjectData::Derived,
         Id::Quota(entity, key) => {
             let quota = image.quotas().get(entity)?.get(key)?;
@@ -70,9 +81,15 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
             ObjectData::ProducerIds(next.filter(|next| *next != -1), record)
         }
         Id::Acl(id) => ObjectData::SingleRecord(*image.acls().get(id)?),
-        Id::Scram(mechanism, user) => ObjectData::SingleRecord(*image.scram().get(&(*mechanism, user.clone()))?),
+        Id::Scram(mechanism, user) => {
+            ObjectData::SingleRecord(*image.scram().get(&(*mechanism, user.clone()))?)
+        }
         Id::Token(id) => ObjectData::SingleRecord(*image.delegation_tokens().get(id)?),
-        Id::Transaction(_) | Id::File(_) | Id::IgnoredFile(_) | Id::SideFile(_) | Id::Problem(_) => return None,
+        Id::Transaction(_)
+        | Id::File(_)
+        | Id::IgnoredFile(_)
+        | Id::SideFile(_)
+        | Id::Problem(_) => return None,
     })
 }
 
@@ -90,24 +107,34 @@ impl DerivedState<'_> {
             Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),
             Kind::File => {
                 let read = (0..image.log().files().len()).map(Id::File);
-                let side = SideFile::ALL.into_iter().filter(|file| file.fields(image.log().side_files()).is_some());
+                let side = SideFile::ALL
+                    .into_iter()
+                    .filter(|file| file.fields(image.log().side_files()).is_some());
                 let ignored = (0..image.log().ignored_files().len()).map(Id::IgnoredFile);
                 read.chain(ignored).chain(side.map(Id::SideFile)).collect()
             }
             Kind::EffectiveConfig => {
                 let configs = self.broker_configs();
-                let ids = |&id: &i32| configs.keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key));
+                let ids = |&id: &i32| {
+                    configs.keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key))
+                };
                 image.cluster().brokers().keys().flat_map(ids).collect()
             }
             Kind::ConfigDifference => {
                 let keys = self.broker_configs().compare_all().into_iter();
-                let differing = keys.filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden);
+                let differing =
+                    keys.filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden);
                 differing.map(|key| Id::ConfigDifference(key.key)).collect()
             }
             // Snapshots do not name static voters, so these are left out of diffs.
-            Kind::Voter if image.quorum().voters().is_none() => {
-                image.quorum().voter_ids().into_iter().map(|id| Id::Voter(id.0)).sorted().dedup().collect()
-            }
+            Kind::Voter if image.quorum().voters().is_none() => image
+                .quorum()
+                .voter_ids()
+                .into_iter()
+                .map(|id| Id::Voter(id.0))
+                .sorted()
+                .dedup()
+                .collect(),
             _ => ids_in_image(image, kind),
         }
     }
@@ -120,8 +147,15 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
         Kind::Provenance => vec![Id::Provenance],
         Kind::ProducerIds => vec![Id::ProducerIds],
         Kind::Feature => {
-            let others = image.features().non_metadata_features().map(|(name, ..)| Id::Feature(name.clone()));
-            [METADATA_VERSION, KRAFT_VERSION].map(|name| Id::Feature(name.into())).into_iter().chain(others).collect()
+            let others = image
+                .features()
+                .non_metadata_features()
+                .map(|(name, ..)| Id::Feature(name.clone()));
+            [METADATA_VERSION, KRAFT_VERSION]
+                .map(|name| Id::Feature(name.into()))
+                .into_iter()
+                .chain(others)
+                .collect()
         }
         Kind::Broker => cluster.brokers().keys().copied().map(Id::Broker).collect(),
         Kind::Controller => cluster.controllers().keys().copied().map(Id::Controller).collect(),
@@ -129,33 +163,66 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
             let voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters);
             voters.map(|voter| Id::Voter(voter.id.0)).sorted().dedup().collect()
         }
-        Kind::EpochLeader => {
-            image.quorum().leader_history().iter().map(|l| Id::EpochLeader(l.epoch)).sorted().dedup().collect()
-        }
+        Kind::EpochLeader => image
+            .quorum()
+            .leader_history()
+            .iter()
+            .map(|l| Id::EpochLeader(l.epoch))
+            .sorted()
+            .dedup()
+            .collect(),
         Kind::ZkMigration => image.zk_migration().map(|_| Id::ZkMigration).into_iter().collect(),
         Kind::Topic => image.topics().sorted_by_name().map(|topic| Id::Topic(topic.id())).collect(),
         Kind::Partition => {
             let topics = image.topics().sorted_by_name();
-            topics.flat_map(|topic| topic.partitions().iter().map(|p| Id::Partition(topic.id(), p.id()))).collect()
+            topics
+                .flat_map(|topic| {
+                    topic.partitions().iter().map(|p| Id::Partition(topic.id(), p.id()))
+                })
+                .collect()
         }
         Kind::Config => {
             let all = image.configs().iter();
-            all.flat_map(|(resource, keys)| keys.keys().map(|key| Id::Config(resource.clone(), key.clone()))).collect()
+            all.flat_map(|(resource, keys)| {
+                keys.keys().map(|key| Id::Config(resource.clone(), key.clone()))
+            })
+            .collect()
         }
-        Kind::StaticConfig => cluster.brokers().keys().flat_map(|&id| static_config_ids(image, id)).collect(),
+        Kind::StaticConfig => {
+            cluster.brokers().keys().flat_map(|&id| static_config_ids(image, id)).collect()
+        }
         Kind::Quota => {
             let all = image.quotas().iter();
-            all.flat_map(|(entity, keys)| keys.keys().map(|key| Id::Quota(entity.clone(), key.clone()))).collect()
+            all.flat_map(|(entity, keys)| {
+                keys.keys().map(|key| Id::Quota(entity.clone(), key.clone()))
+            })
+            .collect()
         }
         Kind::Acl => image.acls().keys().copied().map(Id::Acl).collect(),
-        Kind::Scram => image.scram().keys().map(|(mechanism, user)| Id::Scram(*mechanism, user.clone())).collect(),
+        Kind::Scram => image
+            .scram()
+            .keys()
+            .map(|(mechanism, user)| Id::Scram(*mechanism, user.clone()))
+            .collect(),
         Kind::Token => image.delegation_tokens().keys().cloned().map(Id::Token).collect(),
-        Kind::EffectiveConfig | Kind::ConfigDifference | Kind::Transaction | Kind::File | Kind::Problem => Vec::new(),
+        Kind::EffectiveConfig
+        | Kind::ConfigDifference
+        | Kind::Transaction
+        | Kind::File
+        | Kind::Problem => Vec::new(),
     }
 }
 
 /// The static configs that a broker reported, sorted by key.
 pub(crate) fn static_config_ids(image: &Image, broker: i32) -> Vec<Id> {
-    let configs = image.cluster().brokers().get(&broker).and_then(|broker| image.records().static_configs(broker));
-    configs.iter().flat_map(|all| all.iter()).map(|(key, _)| Id::StaticConfig(broker, key.into())).collect()
+    let configs = image
+        .cluster()
+        .brokers()
+        .get(&broker)
+        .and_then(|broker| image.records().static_configs(broker));
+    configs
+        .iter()
+        .flat_map(|all| all.iter())
+        .map(|(key, _)| Id::StaticConfig(broker, key.into()))
+        .collect()
 }

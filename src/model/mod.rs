@@ -1,7 +1,8 @@
 //! The object model of a cluster: kinds, ids and fields.
 //!
-//! Objects are defined only here. Tables, the tree, diffs, histories, JSON and the docs are views of this model. The
-//! kinds are listed in `kind.rs` and their fields in `fields`. Records are applied in [`image`](crate::image).
+//! Objects are defined only here. Tables, the tree, diffs, histories, JSON and the docs are views
+//! of this model. The kinds are listed in `kind.rs` and their fields in `fields`. Records are
+//! applied in [`image`](crate::image).
 
 pub mod availability;
 mod changed_objects;
@@ -38,4 +39,6 @@ pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};
 pub(crate) use side_file::SideFile;
 pub use value::Value;
 pub(crate) use value::writer::{ValueFormat, ValueWriter};
-pub(crate) use value::{Fields, NamedValue, ValueSink, WriteValue, format_version_range, reserved_directory_name};
+pub(crate) use value::{
+    Fields, NamedValue, ValueSink, WriteValue, format_version_range, reserved_directory_name,
+};

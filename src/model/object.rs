@@ -1,10 +1,11 @@
-//! A view of one object: its data in the image, and its records, which are decoded once on first use.
+//! A view of one object: its data in the image, and its records, which are decoded once on first
+//! use.
 
 use super::Id;
 use crate::base::problem::{Defect, Problem};
 use crate::image::{
-    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance, RecordResolver, Topic,
-    Transaction, Voter,
+    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance,
+    RecordResolver, Topic, Transaction, Voter,
 };
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
 use crate::record::{MetadataRecord, Text};
@@ -22,7 +23,8 @@ pub(crate) enum ObjectData<'a> {
     Controller(&'a Controller),
     /// A voter, and the record that contains the voter set.
     Voter(&'a Voter, RecordRef),
-    /// A voter of a static quorum, and the leader change that names it; `None` if only `quorum-state` does.
+    /// A voter of a static quorum, and the leader change that names it; `None` if only
+    /// `quorum-state` does.
     StaticVoter(Option<RecordRef>),
     EpochLeader(&'a EpochLeader),
     /// The migration state code.
@@ -63,7 +65,11 @@ impl ObjectData<'_> {
             Self::Topic(topic) => Some(topic.record()),
             Self::Partition(_, partition) => Some(partition.last_record()),
             Self::Transaction(transaction) => Some(transaction.begin_record),
-            Self::Provenance(_) | Self::Derived | Self::Problem(..) | Self::File(_) | Self::IgnoredFile(_) => None,
+            Self::Provenance(_)
+            | Self::Derived
+            | Self::Problem(..)
+            | Self::File(_)
+            | Self::IgnoredFile(_) => None,
         }
     }
 
@@ -72,7 +78,11 @@ impl ObjectData<'_> {
     pub(crate) fn sole_defining_record(self) -> Option<RecordRef> {
         match self {
             Self::Broker(broker) if broker.last_record != broker.registration => None,
-            Self::Partition(_, partition) if partition.last_record() != partition.creation_record() => None,
+            Self::Partition(_, partition)
+                if partition.last_record() != partition.creation_record() =>
+            {
+                None
+            }
             Self::Topic(_) | Self::Transaction(_) => None,
             data => data.origin_record(),
         }
@@ -109,13 +119,18 @@ impl<'a> Object<'a> {
 
     /// Reuses this object for another partition of the same topic.
     pub(crate) fn reuse_for_partition(&mut self, partition: &'a Partition) {
-        if let (Id::Partition(_, number), ObjectData::Partition(_, data)) = (&mut self.id, &mut self.data) {
+        if let (Id::Partition(_, number), ObjectData::Partition(_, data)) =
+            (&mut self.id, &mut self.data)
+        {
             *number = partition.id();
-            let (before, now) = (std::mem::replace(data, partition).last_record(), partition.last_record());
+            let (before, now) =
+                (std::mem::replace(data, partition).last_record(), partition.last_record());
             self.partition = OnceCell::new();
             match self.origin.get_mut() {
                 // Within a snapshot only the position differs.
-                Some(Some(origin)) if before.buffer() == now.buffer() && self.log.shares_snapshot_origin(now) => {
+                Some(Some(origin))
+                    if before.buffer() == now.buffer() && self.log.shares_snapshot_origin(now) =>
+                {
                     origin.position = now.position();
                 }
                 _ => self.origin = OnceCell::new(),
@@ -179,10 +194,13 @@ impl<'a> Object<'a> {
         self.record.get_or_init(|| self.records().read(record)).as_ref()
     }
 
-    /// The endpoints that a broker or controller registered: listener name, host, port and security protocol code.
+    /// The endpoints that a broker or controller registered: listener name, host, port and security
+    /// protocol code.
     pub(crate) fn endpoints(&self) -> Vec<(Text<'a>, Text<'a>, u16, i16)> {
         match (self.broker().map(|broker| &broker.registration), self.record()) {
-            (Some(r), _) => r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol)).collect(),
+            (Some(r), _) => {
+                r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol)).collect()
+            }
             (_, Some(MetadataRecord::RegisterController(r))) => {
                 r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol)).collect()
             }
@@ -190,15 +208,20 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// The features that a broker or controller registered, each with its lowest and highest supported level.
+    /// The features that a broker or controller registered, each with its lowest and highest
+    /// supported level.
     pub(crate) fn feature_ranges(&self) -> Vec<(Text<'a>, i16, i16)> {
         match (self.broker().map(|broker| &broker.registration), self.record()) {
-            (Some(r), _) => {
-                r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version)).collect()
-            }
-            (_, Some(MetadataRecord::RegisterController(r))) => {
-                r.features.iter().map(|f| (f.name, f.min_supported_version, f.max_supported_version)).collect()
-            }
+            (Some(r), _) => r
+                .features
+                .iter()
+                .map(|f| (f.name, f.min_supported_version, f.max_supported_version))
+                .collect(),
+            (_, Some(MetadataRecord::RegisterController(r))) => r
+                .features
+                .iter()
+                .map(|f| (f.name, f.min_supported_version, f.max_supported_version))
+                .collect(),
             _ => Vec::new(),
         }
     }
@@ -206,7 +229,9 @@ impl<'a> Object<'a> {
     /// The record that last set it.
     pub(crate) fn origin_record(&self) -> Option<RecordRef> {
         match self.data {
-            ObjectData::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => Some(broker.registration),
+            ObjectData::Broker(broker) if matches!(self.id, Id::StaticConfig(..)) => {
+                Some(broker.registration)
+            }
             data => data.origin_record(),
         }
     }

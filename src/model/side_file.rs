@@ -45,8 +45,11 @@ impl SideFile {
             }
             Self::LeaderEpochs => {
                 let file = files.leader_epochs.as_ref()?;
-                let row = |&(epoch, start): &(_, _)| Fields::new().with("epoch", epoch).with("startOffset", start);
-                with_path(&file.path).with("epochs", file.entries.iter().map(row).collect::<Vec<_>>())
+                let row = |&(epoch, start): &(_, _)| {
+                    Fields::new().with("epoch", epoch).with("startOffset", start)
+                };
+                with_path(&file.path)
+                    .with("epochs", file.entries.iter().map(row).collect::<Vec<_>>())
             }
             Self::PartitionMetadata => {
                 let file = files.partition_metadata.as_ref()?;

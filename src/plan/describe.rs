@@ -19,9 +19,12 @@ fn quote_all(paths: &[PathBuf]) -> String {
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
 fn format_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
-    let ids: Option<Vec<String>> = nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
+    let ids: Option<Vec<String>> =
+        nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     match ids.as_deref() {
-        _ if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => "all nodes".to_owned(),
+        _ if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => {
+            "all nodes".to_owned()
+        }
         Some([id]) => format!("node {id}"),
         Some([first @ .., last]) => format!("nodes {} and {last}", first.join(", ")),
         _ => cluster.node_names(nodes),
@@ -29,14 +32,16 @@ fn format_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
 }
 
 impl Step {
-    /// An instruction with its condition, without a capital or a full stop. Names are not escaped for a terminal.
+    /// An instruction with its condition, without a capital or a full stop. Names are not escaped
+    /// for a terminal.
     pub fn describe(&self, cluster: &Cluster) -> String {
         let own = match &self.action {
             Action::Fix { fix, .. } => fix.when.map(str::to_owned),
             _ => None,
         };
         let condition = own.or_else(|| self.only_if.as_ref().map(Condition::describe));
-        condition.map_or_else(String::new, |condition| condition + ": ") + &self.action.describe(cluster)
+        condition.map_or_else(String::new, |condition| condition + ": ")
+            + &self.action.describe(cluster)
     }
 }
 
@@ -52,36 +57,50 @@ impl Action {
                 "run `kraftlens audit` on the directories of all controllers together".to_owned()
             }
             Self::AuditWithVoters { voters } => {
-                format!("run `kraftlens audit` again, together with the metadata of {}", join_with_noun("voter", voters))
+                format!(
+                    "run `kraftlens audit` again, together with the metadata of {}",
+                    join_with_noun("voter", voters)
+                )
             }
             Self::AuditWithBrokers { brokers } => format!(
-                "run `kraftlens audit` again, together with the metadata of {}, which may have newer records",
+                "run `kraftlens audit` again, together with the metadata of {}, which may have \
+                 newer records",
                 join_with_noun("broker", brokers)
             ),
             Self::FindCopy => {
-                "look for a complete copy of the metadata, on any broker or in a backup, and audit it together with these".to_owned()
+                "look for a complete copy of the metadata, on any broker or in a backup, and \
+                 audit it together with these"
+                    .to_owned()
             }
             Self::UseOriginal { node } => format!(
-                "run `kraftlens audit` again with the original files of {}, or a bundle made with --reveal: the repair \
-                 copies its metadata, and this copy is masked",
+                "run `kraftlens audit` again with the original files of {}, or a bundle made \
+                 with --reveal: the repair copies its metadata, and this copy is masked",
                 cluster.node_name(*node)
             ),
             Self::Edit { edit, .. } => edit.describe(),
             Self::Start { nodes } => format!("start {}", format_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
-                format!("wait until there is a leader, and a majority of the voters is past offset {offset}")
+                format!(
+                    "wait until there is a leader, and a majority of the voters is past offset \
+                     {offset}"
+                )
             }
             Self::ReplaceVoter { voter, directory_id, source } => {
-                let directory = directory_id.map_or_else(String::new, |id| format!(" and directory.id={id}"));
+                let directory =
+                    directory_id.map_or_else(String::new, |id| format!(" and directory.id={id}"));
                 let log = cluster.nodes[*source].metadata_dir().unwrap_or_default();
                 format!(
-                    "give a new disk a copy of {} and of the meta.properties beside it, with node.id={voter}{directory}; \
-                     start it before any broker",
+                    "give a new disk a copy of {} and of the meta.properties beside it, with \
+                     node.id={voter}{directory}; start it before any broker",
                     quote(&log)
                 )
             }
-            Self::Fix { fix, nodes, .. } if nodes.is_empty() || cluster.nodes.len() == 1 => fix.action.clone(),
-            Self::Fix { fix, nodes, .. } => format!("on {}: {}", cluster.node_names(nodes), fix.action),
+            Self::Fix { fix, nodes, .. } if nodes.is_empty() || cluster.nodes.len() == 1 => {
+                fix.action.clone()
+            }
+            Self::Fix { fix, nodes, .. } => {
+                format!("on {}: {}", cluster.node_names(nodes), fix.action)
+            }
         }
     }
 
@@ -98,9 +117,15 @@ impl Action {
 impl FileEdit {
     fn describe(&self) -> String {
         match self {
-            Self::MoveAway { paths } => format!("move {} out of the log directory", quote_all(paths)),
+            Self::MoveAway { paths } => {
+                format!("move {} out of the log directory", quote_all(paths))
+            }
             Self::Rename { from, to } => {
-                format!("rename {} to {}", quote(from), quote(Path::new(to.file_name().unwrap_or_default())))
+                format!(
+                    "rename {} to {}",
+                    quote(from),
+                    quote(Path::new(to.file_name().unwrap_or_default()))
+                )
             }
             Self::CopyLog { from, to } => {
                 format!(
@@ -128,7 +153,9 @@ impl Condition {
             Self::VotersLost { voters } if voters.len() == 1 => {
                 format!("if {} is lost", join_with_noun("voter", voters))
             }
-            Self::VotersLost { voters } => format!("if {} are lost", join_with_noun("voter", voters)),
+            Self::VotersLost { voters } => {
+                format!("if {} are lost", join_with_noun("voter", voters))
+            }
             Self::LossAccepted => "if you accept the loss".to_owned(),
         }
     }
@@ -138,12 +165,16 @@ impl Loss {
     /// One phrase for each kind of loss.
     pub(crate) fn describe(&self) -> Vec<String> {
         let ranges = self.offsets.iter();
-        let ranges =
-            ranges.map(|(first, last)| if first == last { first.to_string() } else { format!("{first} to {last}") });
+        let ranges = ranges.map(|(first, last)| {
+            if first == last { first.to_string() } else { format!("{first} to {last}") }
+        });
         let mut phrases = Vec::new();
         if !self.offsets.is_empty() {
-            let objects =
-                if self.objects.is_empty() { String::new() } else { format!(", with {}", join_and(&self.objects)) };
+            let objects = if self.objects.is_empty() {
+                String::new()
+            } else {
+                format!(", with {}", join_and(&self.objects))
+            };
             phrases.push(format!("the metadata at offsets {}{objects}", join_and(ranges)));
         }
         for (fate, how) in [
@@ -151,7 +182,8 @@ impl Loss {
             (ReplicaFate::Truncated, "truncated to match an empty leader"),
             (
                 ReplicaFate::Deleted,
-                "whose deletion Kafka completes; save the -delete directories if that was a mistake",
+                "whose deletion Kafka completes; save the -delete directories if that was a \
+                 mistake",
             ),
         ] {
             let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
@@ -162,7 +194,8 @@ impl Loss {
             }
         }
         if self.may_reuse_ids_or_epochs {
-            let how = "producer ids and leader epochs may be used again, and brokers then drop or refuse writes";
+            let how = "producer ids and leader epochs may be used again, and brokers then drop or \
+                 refuse writes";
             phrases.push(format!("perhaps new messages too: {how}"));
         }
         phrases
@@ -173,28 +206,43 @@ impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub(crate) fn do_not_start_warning(&self, cluster: &Cluster) -> Option<String> {
         if cluster.partly_applied_recovery().is_some() {
-            return Some("Do not start any node until the recovery plan is applied on all, or undone.".to_owned());
+            return Some(
+                "Do not start any node until the recovery plan is applied on all, or undone."
+                    .to_owned(),
+            );
         }
         let stopped = self.steps.iter().find_map(|step| match &step.action {
-            Action::Stop { nodes } if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => {
+            Action::Stop { nodes }
+                if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() =>
+            {
                 Some("any node".to_owned())
             }
             Action::Stop { nodes } => Some(format_node_ids(cluster, nodes)),
             _ => None,
         })?;
         // What a fix by hand does to a node's messages is not predicted.
-        let is_manual = |step: &Step| matches!(&step.action, Action::Fix { nodes, .. } if !nodes.is_empty());
+        let is_manual =
+            |step: &Step| matches!(&step.action, Action::Fix { nodes, .. } if !nodes.is_empty());
         Some(match self.safety {
-            Safety::DoNotStart if self.loss.is_empty() => format!("Do not start {stopped}: no safe plan was found."),
+            Safety::DoNotStart if self.loss.is_empty() => {
+                format!("Do not start {stopped}: no safe plan was found.")
+            }
             Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
             Safety::DependsOnAbsentVoters => {
-                format!("Do not start {stopped} yet: what is safe depends on voters that are not here.")
+                format!(
+                    "Do not start {stopped} yet: what is safe depends on voters that are not here."
+                )
             }
             Safety::Safe if self.loss.is_empty() && !self.steps.iter().any(is_manual) => {
-                format!("Do not start {stopped} yet. With these steps, in this order, nothing is lost.")
+                format!(
+                    "Do not start {stopped} yet. With these steps, in this order, nothing is lost."
+                )
             }
             Safety::Safe => {
-                format!("Do not start {stopped} yet. These steps, in this order, keep all of the metadata.")
+                format!(
+                    "Do not start {stopped} yet. These steps, in this order, keep all of the \
+                     metadata."
+                )
             }
         })
     }

@@ -1,8 +1,9 @@
-//! What to do about a diagnosis: one ordered list of steps for the whole cluster, simulated before it is shown.
+//! What to do about a diagnosis: one ordered list of steps for the whole cluster, simulated before
+//! it is shown.
 //!
-//! Only this module orders a file change or the start of a voter. Its steps are those that people can do by hand: stop,
-//! start and wait; move and copy files; change owners and `meta.properties`; run Kafka's own tools. Where these cannot
-//! save what is on the disks, the plan is not to start.
+//! Only this module orders a file change or the start of a voter. Its steps are those that people
+//! can do by hand: stop, start and wait; move and copy files; change owners and `meta.properties`;
+//! run Kafka's own tools. Where these cannot save what is on the disks, the plan is not to start.
 
 mod describe;
 mod node_repair;
@@ -40,7 +41,8 @@ pub struct Plan {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Safety {
-    /// Whoever is elected, nothing that is on these disks is lost, apart from the replicas in `loss`.
+    /// Whoever is elected, nothing that is on these disks is lost, apart from the replicas in
+    /// `loss`.
     #[default]
     Safe,
     /// It depends on voters whose files are not here. They are unknown, not lost.
@@ -83,7 +85,8 @@ pub enum Action {
         /// Their node ids.
         voters: Vec<NodeId>,
     },
-    /// Diagnose again, with the metadata of these brokers too: it may be newer than the log that the plan copies.
+    /// Diagnose again, with the metadata of these brokers too: it may be newer than the log that
+    /// the plan copies.
     #[serde(rename = "inspect-brokers")]
     AuditWithBrokers {
         /// Their node ids; never empty.
@@ -91,7 +94,8 @@ pub enum Action {
     },
     /// Look for a better copy of the metadata than any that is here.
     FindCopy,
-    /// Diagnose again with the original files: the repair copies this node's metadata, of which only a masked copy is here.
+    /// Diagnose again with the original files: the repair copies this node's metadata, of which
+    /// only a masked copy is here.
     UseOriginal {
         /// The node whose metadata is masked.
         node: NodeIndex,
@@ -157,7 +161,8 @@ pub enum FileEdit {
         #[serde(serialize_with = "serialize_path")]
         to: PathBuf,
     },
-    /// Put a copy of a metadata directory in the place of another, which is moved away if it exists.
+    /// Put a copy of a metadata directory in the place of another, which is moved away if it
+    /// exists.
     CopyLog {
         /// The metadata directory to copy.
         #[serde(serialize_with = "serialize_path")]
@@ -214,7 +219,8 @@ pub enum Condition {
 }
 
 impl Plan {
-    /// Whether it has nothing but the advice of single problems, which can then be read beside each.
+    /// Whether it has nothing but the advice of single problems, which can then be read beside
+    /// each.
     pub(crate) fn has_only_advice_steps(&self) -> bool {
         self.steps.iter().all(|step| matches!(step.action, Action::Fix { .. }))
     }
@@ -232,7 +238,11 @@ pub struct Assessment {
 }
 
 /// Diagnoses a cluster and plans its repair. Returns `None` if `progress` cancels.
-pub fn assess(cluster: Cluster, options: &DiagnoseOptions, progress: &dyn Progress) -> Option<Assessment> {
+pub fn assess(
+    cluster: Cluster,
+    options: &DiagnoseOptions,
+    progress: &dyn Progress,
+) -> Option<Assessment> {
     let diagnosis = diagnose(&cluster, options, progress)?;
     let plan = plan(&cluster, &diagnosis);
     Some(Assessment { cluster, diagnosis, plan })
@@ -244,11 +254,16 @@ impl Assessment {
         self.diagnosis.headline(&self.cluster)
     }
 
-    /// The steps that follow the advice of one cause, given by its index. The advice of a note is no step, but
-    /// is included.
-    pub(crate) fn fixes_for_cause(&self, index: usize) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
+    /// The steps that follow the advice of one cause, given by its index. The advice of a note is
+    /// no step, but is included.
+    pub(crate) fn fixes_for_cause(
+        &self,
+        index: usize,
+    ) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
         let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
-            Action::Fix { cause_index, fix, .. } if *cause_index == index => Some((fix, step.only_if.as_ref())),
+            Action::Fix { cause_index, fix, .. } if *cause_index == index => {
+                Some((fix, step.only_if.as_ref()))
+            }
             _ => None,
         });
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
@@ -268,8 +283,13 @@ impl Assessment {
     /// What to do first, in a sentence. `None` if there is nothing to do.
     pub fn next_step(&self) -> Option<String> {
         let first = || {
-            self.plan.steps.iter().find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
+            self.plan
+                .steps
+                .iter()
+                .find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
         };
-        self.plan.do_not_start_warning(&self.cluster).or_else(|| Some(to_sentence(&first()?.describe(&self.cluster))))
+        self.plan
+            .do_not_start_warning(&self.cluster)
+            .or_else(|| Some(to_sentence(&first()?.describe(&self.cluster))))
     }
 }

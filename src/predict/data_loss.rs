@@ -1,10 +1,13 @@
-//! What a cluster loses if it goes on from a given log: records, objects, and replicas on the brokers' disks.
+//! What a cluster loses if it goes on from a given log: records, objects, and replicas on the
+//! brokers' disks.
 
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
-use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records};
+use crate::evidence::{
+    Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records,
+};
 use crate::image::{DecodedRecord, State};
 use crate::model::{Id, TopicNames};
 use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventory};
@@ -25,12 +28,14 @@ const MAX_LISTED_OBJECTS: usize = 1000;
 pub struct Loss {
     /// Ranges of the metadata log, each as first and last offset. Idle records alone are no loss.
     pub offsets: Vec<(Offset, Offset)>,
-    /// The topics, configs, ACLs, users and quotas that the readable ones of those records set, as `topic:orders`.
+    /// The topics, configs, ACLs, users and quotas that the readable ones of those records set, as
+    /// `topic:orders`.
     pub objects: Vec<String>,
     /// Partition directories.
     pub replicas: Vec<ReplicaLoss>,
-    /// Whether the lost records gave out producer ids or leader epochs, or cannot be read. Kafka then gives out the same
-    /// ones again, and brokers may acknowledge new messages but drop them as duplicates.
+    /// Whether the lost records gave out producer ids or leader epochs, or cannot be read. Kafka
+    /// then gives out the same ones again, and brokers may acknowledge new messages but drop them
+    /// as duplicates.
     #[serde(rename = "endangersNewMessages")]
     pub may_reuse_ids_or_epochs: bool,
 }
@@ -57,7 +62,8 @@ pub struct ReplicaLoss {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ReplicaFate {
-    /// It renames it to `-stray`, because the metadata has no such replica. Releases before 3.7 may delete it.
+    /// It renames it to `-stray`, because the metadata has no such replica. Releases before 3.7 may
+    /// delete it.
     #[serde(rename = "strayed")]
     RenamedToStray,
     /// It truncates it to follow a leader whose disk is empty.
@@ -72,8 +78,8 @@ impl Loss {
         self.offsets.is_empty() && self.replicas.is_empty()
     }
 
-    /// Compares the metadata of all nodes with `surviving`, the state that the cluster would go on from, which ends before
-    /// offset `end`.
+    /// Compares the metadata of all nodes with `surviving`, the state that the cluster would go on
+    /// from, which ends before offset `end`.
     pub(crate) fn add_lost_records(&mut self, cluster: &Cluster, surviving: &State, end: Offset) {
         let mut objects = BTreeSet::new();
         for (index, node) in cluster.nodes.iter().enumerate() {
@@ -86,15 +92,21 @@ impl Loss {
             if is_dropped && !cluster.agrees_with_best(index) {
                 continue;
             }
-            let fork = (!cluster.agrees_with_best(index)).then(|| first_difference(surviving.image().log(), &node.log));
+            let fork = (!cluster.agrees_with_best(index))
+                .then(|| first_difference(surviving.image().log(), &node.log));
             let has_damaged_header = cluster.damaged_headers.contains_key(&index);
-            let from = fork.flatten().filter(|_| !has_damaged_header).map_or(end, |fork| fork.min(end));
+            let from =
+                fork.flatten().filter(|_| !has_damaged_header).map_or(end, |fork| fork.min(end));
             // The offsets in a damaged header mean nothing.
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
-            let unread = unreadable_offset_ranges(node, has_damaged_header).filter(|(_, last)| *last >= from);
+            let unread = unreadable_offset_ranges(node, has_damaged_header)
+                .filter(|(_, last)| *last >= from);
             let unread: Vec<_> = unread.map(|(first, last)| (first.max(from), last)).collect();
-            let has_changes = state_changing_records(&node.log, from).any(|record| record.offset < own_end);
-            if from < own_end && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from)) {
+            let has_changes =
+                state_changing_records(&node.log, from).any(|record| record.offset < own_end);
+            if from < own_end
+                && (has_changes || !unread.is_empty() || node.snapshot_end() > Some(from))
+            {
                 self.offsets.push((from, own_end.plus(-1)));
                 self.may_reuse_ids_or_epochs |= loses_producer_ids_or_epochs(node, from, surviving);
                 objects.extend(admin_changes_since(node, from, Some(surviving)));
@@ -104,7 +116,11 @@ impl Loss {
                     surviving.image().topics().by_id(topic.id()).is_none()
                         && origin.is_some_and(|origin| origin.offset >= from)
                 });
-                objects.extend(lost_topics.take(MAX_LISTED_OBJECTS).map(|topic| format!("topic:{}", topic.name())));
+                objects.extend(
+                    lost_topics
+                        .take(MAX_LISTED_OBJECTS)
+                        .map(|topic| format!("topic:{}", topic.name())),
+                );
             }
             self.may_reuse_ids_or_epochs |= !unread.is_empty();
             self.offsets.extend(unread);
@@ -121,8 +137,9 @@ impl Loss {
         sort_by_key(&mut self.objects, |object| !object.starts_with("topic:"));
     }
 
-    /// Compares the partition directories of the current nodes with `surviving`. `is_metadata_stale` says that this
-    /// metadata is known to be older than the directories, so that it proves nothing about where replicas belong.
+    /// Compares the partition directories of the current nodes with `surviving`.
+    /// `is_metadata_stale` says that this metadata is known to be older than the directories, so
+    /// that it proves nothing about where replicas belong.
     pub(crate) fn add_lost_replicas(
         &mut self,
         cluster: &Cluster,
@@ -130,27 +147,49 @@ impl Loss {
         is_metadata_stale: bool,
         emptied_nodes: &[NodeIndex],
     ) {
-        let (image, deleted) =
-            (surviving.image(), StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics);
-        let is_in_kraft =
-            |node: &Node| !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records();
-        let nodes = cluster.one_copy_per_node().into_par_iter().filter(|&node| is_in_kraft(&cluster.nodes[node]));
-        let reports: Vec<_> = nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
+        let (image, deleted) = (
+            surviving.image(),
+            StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics,
+        );
+        let is_in_kraft = |node: &Node| {
+            !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records()
+        };
+        let nodes = cluster
+            .one_copy_per_node()
+            .into_par_iter()
+            .filter(|&node| is_in_kraft(&cluster.nodes[node]));
+        let reports: Vec<_> =
+            nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
         let empty_leaders = reports.iter().filter(|(node, _)| emptied_nodes.contains(node));
-        let last_copies: HashSet<_> = empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
+        let last_copies: HashSet<_> =
+            empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
         for &(node, ref report) in &reports {
-            for (log_dir, dir, classification) in report.classified_dirs(&cluster.nodes[node].log_dirs) {
+            for (log_dir, dir, classification) in
+                report.classified_dirs(&cluster.nodes[node].log_dirs)
+            {
                 let (id, partition) = (dir.valid_topic_id(), dir.partition);
                 let is_live = id.is_some_and(|id| image.topics().by_id(id).is_some());
                 let has_moved =
-                    matches!(classification.class, DirClass::NotAReplica | DirClass::Future) && !is_metadata_stale;
+                    matches!(classification.class, DirClass::NotAReplica | DirClass::Future)
+                        && !is_metadata_stale;
                 let is_obsolete = has_moved || id.is_some_and(|id| deleted.contains_key(&id));
-                let follows_empty_leader = id.is_some_and(|id| last_copies.contains(&(id, partition)));
+                let follows_empty_leader =
+                    id.is_some_and(|id| last_copies.contains(&(id, partition)));
                 let fate = match dir.suffix {
-                    Some(DirSuffix::Delete) if !is_live && dir.may_have_messages() => ReplicaFate::Deleted,
-                    _ if classification.action == DirStartupAction::RenamesToStray && is_obsolete => continue,
-                    _ if classification.action == DirStartupAction::RenamesToStray => ReplicaFate::RenamedToStray,
-                    None if follows_empty_leader && !dir.ends_before_checkpoint => ReplicaFate::Truncated,
+                    Some(DirSuffix::Delete) if !is_live && dir.may_have_messages() => {
+                        ReplicaFate::Deleted
+                    }
+                    _ if classification.action == DirStartupAction::RenamesToStray
+                        && is_obsolete =>
+                    {
+                        continue;
+                    }
+                    _ if classification.action == DirStartupAction::RenamesToStray => {
+                        ReplicaFate::RenamedToStray
+                    }
+                    None if follows_empty_leader && !dir.ends_before_checkpoint => {
+                        ReplicaFate::Truncated
+                    }
                     _ => continue,
                 };
                 let (topic, path) = (dir.topic().to_owned(), log_dir.path.join(&*dir.name));
@@ -160,8 +199,10 @@ impl Loss {
     }
 }
 
-/// Whether a node has given out producer ids that `surviving` has not, or leader epochs from offset `from` on.
-// Checked with Kafka 4.4.0: after such a loss, 70 of 80 new messages were acknowledged and could not be read.
+/// Whether a node has given out producer ids that `surviving` has not, or leader epochs from offset
+/// `from` on.
+// Checked with Kafka 4.4.0: after such a loss, 70 of 80 new messages were acknowledged and could
+// not be read.
 fn loses_producer_ids_or_epochs(node: &Node, from: Offset, surviving: &State) -> bool {
     const NO_LEADER_CHANGE: i32 = -2;
     let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
@@ -173,23 +214,36 @@ fn loses_producer_ids_or_epochs(node: &Node, from: Offset, surviving: &State) ->
 }
 
 /// The ranges of offsets that a node once had, and that cannot be read there any more.
-fn unreadable_offset_ranges(node: &Node, has_damaged_header: bool) -> impl Iterator<Item = (Offset, Offset)> {
+fn unreadable_offset_ranges(
+    node: &Node,
+    has_damaged_header: bool,
+) -> impl Iterator<Item = (Offset, Offset)> {
     let is_segment = |file: &std::path::Path| node.log.has_segment(file);
     let defects = node.defects().stored().iter().filter(move |defect| {
-        let is_in_log = defect.code == Code::MissingLogEnd || defect.location.file.as_deref().is_some_and(is_segment);
+        let is_in_log = defect.code == Code::MissingLogEnd
+            || defect.location.file.as_deref().is_some_and(is_segment);
         let is_apparent = has_damaged_header && defect.code == Code::OffsetGap;
-        defect.severity == Severity::Error && defect.code.is_data_damage() && is_in_log && !is_apparent
+        defect.severity == Severity::Error
+            && defect.code.is_data_damage()
+            && is_in_log
+            && !is_apparent
     });
-    // A truncation also takes the valid batches after the damage, which were not applied if the log ends before them.
+    // A truncation also takes the valid batches after the damage, which were not applied if the log
+    // ends before them.
     let (end, startup) = (node.log_end().1, StartupPrediction::predict(node));
     let truncated = truncated_ranges(&startup.events).map(|(first, last)| (first.max(end), last));
-    let unapplied: Vec<_> = truncated.filter(|(first, last)| first <= last && !has_damaged_header).collect();
+    let unapplied: Vec<_> =
+        truncated.filter(|(first, last)| first <= last && !has_damaged_header).collect();
     defects.filter_map(|defect| defect.lost_offsets()).chain(unapplied)
 }
 
-/// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted. Topics that `other`
-/// has too are left out.
-pub(crate) fn admin_changes_since(node: &Node, from: Offset, other: Option<&State>) -> BTreeSet<String> {
+/// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted.
+/// Topics that `other` has too are left out.
+pub(crate) fn admin_changes_since(
+    node: &Node,
+    from: Offset,
+    other: Option<&State>,
+) -> BTreeSet<String> {
     let names = TopicNames::from_image(node.state().image());
     let other_names = other.map(|state| TopicNames::from_image(state.image()));
     let mut objects = BTreeSet::new();
@@ -197,14 +251,17 @@ pub(crate) fn admin_changes_since(node: &Node, from: Offset, other: Option<&Stat
         let decoded = DecodedRecord::decode(&node.log, &record);
         let Some(record) = decoded.record_ignoring_trailing_bytes() else { continue };
         let mut subject = names.record_subject(record);
-        let has =
-            |state: &State| matches!(subject.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
+        let has = |state: &State| matches!(subject.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
         if has(node.state()) && other.is_some_and(has) {
             continue;
         }
         // The node may have deleted the topic.
-        subject.topic = subject.topic.or_else(|| other_names.as_ref()?.name(subject.id.as_ref()?.topic()?));
-        if matches!(subject.id, Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))) {
+        subject.topic =
+            subject.topic.or_else(|| other_names.as_ref()?.name(subject.id.as_ref()?.topic()?));
+        if matches!(
+            subject.id,
+            Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))
+        ) {
             objects.insert(subject.selector_text());
         }
         if objects.len() >= MAX_LISTED_OBJECTS {

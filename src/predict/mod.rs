@@ -1,6 +1,8 @@
-//! What Kafka would do with the evidence: whether a node starts, who can be elected, and what that loses.
+//! What Kafka would do with the evidence: whether a node starts, who can be elected, and what that
+//! loses.
 //!
-//! The predictions are tested against real nodes (`tests/cases/starts.jsonl`). They contain no advice.
+//! The predictions are tested against real nodes (`tests/cases/starts.jsonl`). They contain no
+//! advice.
 
 mod data_loss;
 pub mod outage;

@@ -1,6 +1,7 @@
 //! Who can win an election among the nodes that are here, and which records the winner would lack.
-// Kafka: KafkaRaftClient.handleVoteRequest grants a vote to any candidate whose log is at least as new as its own. It
-// compares the log that a node has now, whatever it once acknowledged (KAFKA-14205).
+// Kafka: KafkaRaftClient.handleVoteRequest grants a vote to any candidate whose log is at least as
+// new as its own. It compares the log that a node has now, whatever it once acknowledged
+// (KAFKA-14205).
 
 use super::StartupPrediction;
 use crate::base::ids::Offset;
@@ -36,17 +37,22 @@ impl<'a> QuorumElection<'a> {
         nodes
     }
 
-    /// Whether a node gets past opening its log, with a state that lacks nothing up to the log's end.
+    /// Whether a node gets past opening its log, with a state that lacks nothing up to the log's
+    /// end.
     pub(crate) fn has_usable_log(&self, node: NodeIndex) -> bool {
         !self.startups[node].is_log_unusable() && !self.cluster.damaged_headers.contains_key(&node)
     }
 
-    /// The node whose log is the newest after a start, among the usable ones of the history to keep.
+    /// The node whose log is the newest after a start, among the usable ones of the history to
+    /// keep.
     pub(crate) fn newest_usable_node(&self) -> Option<NodeIndex> {
         let cluster = self.cluster;
         let is_usable = |&node: &NodeIndex| {
             let own = &cluster.nodes[node];
-            own.has_records() && own.log.dir().is_some() && cluster.agrees_with_best(node) && self.has_usable_log(node)
+            own.has_records()
+                && own.log.dir().is_some()
+                && cluster.agrees_with_best(node)
+                && self.has_usable_log(node)
         };
         let rank = |&node: &NodeIndex| {
             (
@@ -58,47 +64,63 @@ impl<'a> QuorumElection<'a> {
         cluster.node_indexes().rev().filter(is_usable).max_by_key(rank)
     }
 
-    /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if they are too few.
+    /// The nodes that can become leader if exactly these voters run, the newest log first. Empty if
+    /// they are too few.
     pub(crate) fn possible_leaders(&self, running: &[NodeIndex]) -> Vec<NodeIndex> {
         let log_end = |node: NodeIndex| self.startups[node].recovered_log_end;
         let mut nodes = running.to_vec();
         sort_by_key(&mut nodes, |&node| Reverse(log_end(node)));
         // The majority with the oldest logs elects the newest of these.
-        let worst = nodes.len().checked_sub(self.voters.majority()).map(|index| log_end(nodes[index]));
+        let worst =
+            nodes.len().checked_sub(self.voters.majority()).map(|index| log_end(nodes[index]));
         nodes.retain(|&node| worst.is_some_and(|worst| log_end(node) >= worst));
         nodes
     }
 
-    /// The offset from which `node` lacks changes that `source` has, after both have started. `None` if all that it
-    /// lacks is idle records, elections, or the last records of an orderly shutdown.
-    pub(crate) fn first_missing_change(&self, node: NodeIndex, source: NodeIndex) -> Option<Offset> {
+    /// The offset from which `node` lacks changes that `source` has, after both have started.
+    /// `None` if all that it lacks is idle records, elections, or the last records of an orderly
+    /// shutdown.
+    pub(crate) fn first_missing_change(
+        &self,
+        node: NodeIndex,
+        source: NodeIndex,
+    ) -> Option<Offset> {
         let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
-        let fork = (!self.cluster.lineage_of(source).nodes.contains(&node)).then(|| first_difference(log, &own.log));
-        let (from, end) = (self.startups[node].recovered_log_end.1, self.startups[source].recovered_log_end.1);
+        let fork = (!self.cluster.lineage_of(source).nodes.contains(&node))
+            .then(|| first_difference(log, &own.log));
+        let (from, end) =
+            (self.startups[node].recovered_log_end.1, self.startups[source].recovered_log_end.1);
         let from = fork.flatten().map_or(from, |fork| fork.min(from));
         if from >= end {
             return None;
         }
         let start = log.segments().first().and_then(|file| file.kind.base_offset());
-        let has_records_from = start.is_some_and(|start| start <= from) && log.segments_end() >= Some(end);
-        let is_shutdown =
-            !self.cluster.is_damaged(node) && Shutdown::detect(log).is_some_and(|stop| stop.start_offset <= from);
+        let has_records_from =
+            start.is_some_and(|start| start <= from) && log.segments_end() >= Some(end);
+        let is_shutdown = !self.cluster.is_damaged(node)
+            && Shutdown::detect(log).is_some_and(|stop| stop.start_offset <= from);
         let matters = |record: Record<'_>| {
             !(is_shutdown
                 && DecodedRecord::decode(log, &record)
                     .record_ignoring_trailing_bytes()
                     .is_some_and(|record| Shutdown::may_have_caused(record)))
         };
-        let lacks_changes = || state_changing_records(log, from).take_while(|record| record.offset < end).any(matters);
+        let lacks_changes = || {
+            state_changing_records(log, from).take_while(|record| record.offset < end).any(matters)
+        };
         (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
     }
 
-    /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the leader's batches.
-    // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end: "Unexpected offset in append".
+    /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the
+    /// leader's batches.
+    // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end:
+    // "Unexpected offset in append".
     pub(crate) fn fails_to_fetch_from(&self, node: NodeIndex, leader: NodeIndex) -> bool {
         let end = self.startups[node].recovered_log_end.1;
-        let batch =
-            self.cluster.nodes[leader].log.trusted_batch_at(end).filter(|_| self.cluster.agrees_with_best(node));
+        let batch = self.cluster.nodes[leader]
+            .log
+            .trusted_batch_at(end)
+            .filter(|_| self.cluster.agrees_with_best(node));
         batch.is_some_and(|batch| batch.header.base_offset < end)
     }
 }

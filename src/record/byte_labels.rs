@@ -1,5 +1,5 @@
-//! Splits a record into labeled byte ranges, from its length prefix to its last tag. Those without children cover the record
-//! without gaps.
+//! Splits a record into labeled byte ranges, from its length prefix to its last tag. Those without
+//! children cover the record without gaps.
 
 use super::dynamic::{self, List, Struct, Value};
 use super::frame::Frame;
@@ -12,8 +12,9 @@ use std::ops::Range;
 /// A run of bytes of a record.
 #[derive(Clone, Debug)]
 pub struct LabeledSpan<'a> {
-    /// The label, such as `attributes`, `value.apiKey` or `data.endPoints[0].name`. Bytes outside any field get a word
-    /// in parentheses: `(count)` for a list's length, `(tags)` before a tagged field.
+    /// The label, such as `attributes`, `value.apiKey` or `data.endPoints[0].name`. Bytes outside
+    /// any field get a word in parentheses: `(count)` for a list's length, `(tags)` before a tagged
+    /// field.
     pub path: String,
     /// The byte range, relative to the start of the record.
     pub span: Range<usize>,
@@ -40,10 +41,14 @@ pub enum SpanValue<'a> {
     Unreadable(&'static str),
 }
 
-/// Labels the bytes of a record. `bytes` is the whole record including its length prefix, as counted by
-/// `Record::length`. `is_control` is set for a control batch. Unreadable bytes get a
+/// Labels the bytes of a record. `bytes` is the whole record including its length prefix, as
+/// counted by `Record::length`. `is_control` is set for a control batch. Unreadable bytes get a
 /// label too.
-pub fn label_bytes<'a>(bytes: &'a [u8], is_control: bool, schemas: &'a Schemas) -> Vec<LabeledSpan<'a>> {
+pub fn label_bytes<'a>(
+    bytes: &'a [u8],
+    is_control: bool,
+    schemas: &'a Schemas,
+) -> Vec<LabeledSpan<'a>> {
     let mut labeler = Labeler { bytes, schemas, value_start: 0, labels: Vec::new() };
     let mut cursor = Cursor::new(bytes);
     let read = labeler.label_record(&mut cursor, is_control);
@@ -72,7 +77,14 @@ impl<'a> Labeler<'a> {
         if span.is_empty() {
             return;
         }
-        self.labels.push(LabeledSpan { path: path.to_owned(), span, depth, value, field: None, has_children: false });
+        self.labels.push(LabeledSpan {
+            path: path.to_owned(),
+            span,
+            depth,
+            value,
+            field: None,
+            has_children: false,
+        });
     }
 
     // Kafka: DefaultRecord.
@@ -125,14 +137,21 @@ impl<'a> Labeler<'a> {
     }
 
     /// Consumes `size` bytes. A negative size means null and consumes nothing.
-    fn take_span(&mut self, cursor: &mut Cursor<'a>, size: i64) -> Result<Range<usize>, CursorError> {
+    fn take_span(
+        &mut self,
+        cursor: &mut Cursor<'a>,
+        size: i64,
+    ) -> Result<Range<usize>, CursorError> {
         let start = cursor.position();
         cursor.take(usize::try_from(size).unwrap_or(0))?;
         Ok(start..cursor.position())
     }
 
     fn label_control_value(&mut self, key: Range<usize>, range: Range<usize>) {
-        let (key, value) = (self.bytes.get(key).unwrap_or_default(), self.bytes.get(range.clone()).unwrap_or_default());
+        let (key, value) = (
+            self.bytes.get(key).unwrap_or_default(),
+            self.bytes.get(range.clone()).unwrap_or_default(),
+        );
         match dynamic::decode_control(self.schemas, key, value) {
             Ok(Some(control)) => self.label_body(&control.data, control.leftover, range),
             _ => self.add_leaf("value", range, 0, SpanValue::Unreadable("unknown control record")),
@@ -155,7 +174,12 @@ impl<'a> Labeler<'a> {
             Err(super::ParseError::MalformedBody(..)) => {
                 let read = self.label_fields_until_error(value);
                 let rest = range.start.saturating_add(read.max(frame.body_start))..range.end;
-                self.add_leaf("data.(rest)", rest, 1, SpanValue::Unreadable("the rest of the record is unreadable"));
+                self.add_leaf(
+                    "data.(rest)",
+                    rest,
+                    1,
+                    SpanValue::Unreadable("the rest of the record is unreadable"),
+                );
             }
             Err(_) => {
                 let rest = range.start.saturating_add(frame.body_start)..range.end;
@@ -175,7 +199,12 @@ impl<'a> Labeler<'a> {
             }
             // The bytes between fields: list counts, struct presence bytes and tags.
             if end > 0 {
-                self.add_leaf("data.(mark)", self.to_record_span(end..span.start), 1, SpanValue::None);
+                self.add_leaf(
+                    "data.(mark)",
+                    self.to_record_span(end..span.start),
+                    1,
+                    SpanValue::None,
+                );
             }
             end = span.end;
             let mut name = name.to_owned();
@@ -219,10 +248,22 @@ impl<'a> Labeler<'a> {
 
     fn label_field_gap(&mut self, path: &str, span: Range<usize>, tags_start: usize, depth: usize) {
         let label = if span.start >= tags_start { "(tags)" } else { "(present)" };
-        self.add_leaf(&format!("{path}.{label}"), self.to_record_span(span), depth, SpanValue::None);
+        self.add_leaf(
+            &format!("{path}.{label}"),
+            self.to_record_span(span),
+            depth,
+            SpanValue::None,
+        );
     }
 
-    fn label_value(&mut self, path: String, span: Range<usize>, value: Value<'a>, field: FieldRef<'a>, depth: usize) {
+    fn label_value(
+        &mut self,
+        path: String,
+        span: Range<usize>,
+        value: Value<'a>,
+        field: FieldRef<'a>,
+        depth: usize,
+    ) {
         let has_children = match value {
             Value::Struct(_) => true,
             Value::Array(list) => !list.is_empty(),
@@ -246,17 +287,34 @@ impl<'a> Labeler<'a> {
         }
     }
 
-    fn label_list(&mut self, path: &str, list: &List<'a>, span: Range<usize>, field: FieldRef<'a>, depth: usize) {
+    fn label_list(
+        &mut self,
+        path: &str,
+        list: &List<'a>,
+        span: Range<usize>,
+        field: FieldRef<'a>,
+        depth: usize,
+    ) {
         let mut position = span.start;
         for (n, (item, part)) in list.iter().enumerate() {
             if position < part.start {
                 let count = SpanValue::Number(i64::try_from(list.len()).unwrap_or(i64::MAX));
-                self.add_leaf(&format!("{path}.(count)"), self.to_record_span(position..part.start), depth, count);
+                self.add_leaf(
+                    &format!("{path}.(count)"),
+                    self.to_record_span(position..part.start),
+                    depth,
+                    count,
+                );
             }
             position = part.end;
             self.label_value(format!("{path}[{n}]"), part, item, field, depth);
         }
-        self.add_leaf(&format!("{path}.(rest)"), self.to_record_span(position..span.end), depth, SpanValue::None);
+        self.add_leaf(
+            &format!("{path}.(rest)"),
+            self.to_record_span(position..span.end),
+            depth,
+            SpanValue::None,
+        );
     }
 
     /// Converts a span that is relative to the value.
@@ -334,7 +392,11 @@ mod tests {
         let tail: Vec<_> = paths(&found).split_off(9);
         assert_eq!(
             tail,
-            [("data.name".to_owned(), 9..13), ("data.(rest)".to_owned(), 13..20), ("headerCount".to_owned(), 20..21),]
+            [
+                ("data.name".to_owned(), 9..13),
+                ("data.(rest)".to_owned(), 13..20),
+                ("headerCount".to_owned(), 20..21),
+            ]
         );
     }
 

@@ -1,7 +1,8 @@
 //! Control records: what Raft itself writes between the metadata.
 
 use super::generated::control::{
-    KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
+    KRaftVersionRecord, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord,
+    VotersRecord,
 };
 use super::value::{Decode, SpanSink};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
@@ -72,9 +73,12 @@ pub enum ControlRecordError {
 ///
 /// # Errors
 /// When the key or the value cannot be read.
-// Kafka: ControlRecordType and ControlRecord. A key version above 0 is read as 0, bytes after the key
-// and after the value are ignored.
-pub fn read_control<'a>(key: &[u8], value: &'a [u8]) -> Result<ControlRecord<'a>, ControlRecordError> {
+// Kafka: ControlRecordType and ControlRecord. A key version above 0 is read as 0, bytes after the
+// key and after the value are ignored.
+pub fn read_control<'a>(
+    key: &[u8],
+    value: &'a [u8],
+) -> Result<ControlRecord<'a>, ControlRecordError> {
     read_control_with_spans(key, value, &mut ()).map(|parsed| parsed.record)
 }
 
@@ -93,14 +97,16 @@ pub fn control_type(key: &[u8]) -> Result<i16, ControlRecordError> {
     Ok(type_id)
 }
 
-/// The schema version for decoding a control record: 0, or 1 for a leader change that declares version 1.
+/// The schema version for decoding a control record: 0, or 1 for a leader change that declares
+/// version 1.
 // Kafka: ControlRecordUtils reads every type by schema version 0, and no release writes a leader
 // change of version 1.
 pub(crate) fn control_schema_version(type_id: i16, value: &[u8]) -> i16 {
     i16::from(type_id == LeaderChangeMessage::TYPE && value.starts_with(&[0, 1]))
 }
 
-/// Like [`read_control`], but also returns trailing bytes and reports each field's position to `spans`.
+/// Like [`read_control`], but also returns trailing bytes and reports each field's position to
+/// `spans`.
 ///
 /// # Errors
 /// When the key or the value cannot be read.
@@ -131,17 +137,28 @@ fn read_control_body<'a, S: SpanSink>(
     let coordinator_epoch = |cursor: &mut Cursor<'a>| {
         let version = cursor.i16()?;
         if version < 0 {
-            return Err(CursorError { position: 0, kind: CursorErrorKind::UnknownVersion(version) });
+            return Err(CursorError {
+                position: 0,
+                kind: CursorErrorKind::UnknownVersion(version),
+            });
         }
         cursor.i32()
     };
     Ok(match type_id {
         0 => ControlRecord::Abort { coordinator_epoch: coordinator_epoch(cursor)? },
         1 => ControlRecord::Commit { coordinator_epoch: coordinator_epoch(cursor)? },
-        LeaderChangeMessage::TYPE => ControlRecord::LeaderChange(Decode::read(cursor, version, spans)?),
-        SnapshotHeaderRecord::TYPE => ControlRecord::SnapshotHeader(Decode::read(cursor, version, spans)?),
-        SnapshotFooterRecord::TYPE => ControlRecord::SnapshotFooter(Decode::read(cursor, version, spans)?),
-        KRaftVersionRecord::TYPE => ControlRecord::KRaftVersion(Decode::read(cursor, version, spans)?),
+        LeaderChangeMessage::TYPE => {
+            ControlRecord::LeaderChange(Decode::read(cursor, version, spans)?)
+        }
+        SnapshotHeaderRecord::TYPE => {
+            ControlRecord::SnapshotHeader(Decode::read(cursor, version, spans)?)
+        }
+        SnapshotFooterRecord::TYPE => {
+            ControlRecord::SnapshotFooter(Decode::read(cursor, version, spans)?)
+        }
+        KRaftVersionRecord::TYPE => {
+            ControlRecord::KRaftVersion(Decode::read(cursor, version, spans)?)
+        }
         VotersRecord::TYPE => ControlRecord::Voters(Decode::read(cursor, version, spans)?),
         type_id => ControlRecord::Unknown { type_id },
     })
@@ -179,7 +196,8 @@ mod tests {
             1, // none granted
             0, // no tags
         ];
-        let ControlRecord::LeaderChange(change) = read_control(&[0, 0, 0, 2], &value).unwrap() else {
+        let ControlRecord::LeaderChange(change) = read_control(&[0, 0, 0, 2], &value).unwrap()
+        else {
             panic!("type 2 is a leader change");
         };
         assert_eq!((change.version, change.voters.len()), (7, 1));

@@ -1,5 +1,5 @@
-//! Encodes records as Kafka does: tags are in ascending order, and tagged fields with default values are omitted.
-//! Arbitrary bytes can be added to create damaged records.
+//! Encodes records as Kafka does: tags are in ascending order, and tagged fields with default
+//! values are omitted. Arbitrary bytes can be added to create damaged records.
 
 use super::dynamic;
 use super::owned::{Fields, OwnedValue};
@@ -65,8 +65,8 @@ pub struct RecordBuilder {
     trailing_bytes: Vec<u8>,
 }
 
-/// A metadata or control record with no fields set. A control record's own field `Version` is set to
-/// the version.
+/// A metadata or control record with no fields set. A control record's own field `Version` is set
+/// to the version.
 pub fn record(name: &str, version: i16) -> RecordBuilder {
     let mut fields = Fields::default();
     if Schemas::builtin().all_control().iter().any(|r| r.name() == name) {
@@ -155,7 +155,13 @@ fn error(path: &str, kind: EncodeErrorKind) -> EncodeError {
     EncodeError { path: path.to_owned(), kind }
 }
 
-fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields, path: &str) -> EncodeResult<()> {
+fn put_struct(
+    out: &mut Vec<u8>,
+    layout: &Struct,
+    version: i16,
+    fields: &Fields,
+    path: &str,
+) -> EncodeResult<()> {
     if let Some((name, _)) = fields.iter().find(|(name, _)| layout.field(name).is_none()) {
         return Err(error(&format!("{path}.{name}"), EncodeErrorKind::UnknownField));
     }
@@ -189,7 +195,8 @@ fn put_struct(out: &mut Vec<u8>, layout: &Struct, version: i16, fields: &Fields,
     Ok(())
 }
 
-/// The value of an absent field. Unlike a decoder, the encoder has to write a struct with all its defaults.
+/// The value of an absent field. Unlike a decoder, the encoder has to write a struct with all its
+/// defaults.
 fn default_value(field: &Field) -> OwnedValue {
     match (&field.default, &field.kind) {
         (DefaultValue::Zero, Type::Struct(_)) => Fields::default().into(),
@@ -197,7 +204,13 @@ fn default_value(field: &Field) -> OwnedValue {
     }
 }
 
-fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &OwnedValue, path: &str) -> EncodeResult<()> {
+fn put_field(
+    out: &mut Vec<u8>,
+    field: &Field,
+    version: i16,
+    value: &OwnedValue,
+    path: &str,
+) -> EncodeResult<()> {
     if *value == OwnedValue::Null {
         if !field.nullable_versions.contains(version) {
             return Err(error(path, EncodeErrorKind::UnexpectedNull));
@@ -213,7 +226,13 @@ fn put_field(out: &mut Vec<u8>, field: &Field, version: i16, value: &OwnedValue,
     put_value(out, &field.kind, version, value, path)
 }
 
-fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &OwnedValue, path: &str) -> EncodeResult<()> {
+fn put_value(
+    out: &mut Vec<u8>,
+    kind: &Type,
+    version: i16,
+    value: &OwnedValue,
+    path: &str,
+) -> EncodeResult<()> {
     match (kind, value) {
         (Type::Bool, OwnedValue::Bool(value)) => out.push(u8::from(*value)),
         (Type::Int8, OwnedValue::Int(n)) => out.extend(narrow::<i8>(*n, path)?.to_be_bytes()),
@@ -237,7 +256,9 @@ fn put_value(out: &mut Vec<u8>, kind: &Type, version: i16, value: &OwnedValue, p
                 put_value(out, item, version, value, path)?;
             }
         }
-        (Type::Struct(layout), OwnedValue::Struct(fields)) => put_struct(out, layout, version, fields, path)?,
+        (Type::Struct(layout), OwnedValue::Struct(fields)) => {
+            put_struct(out, layout, version, fields, path)?
+        }
         (_, OwnedValue::Null) => return Err(error(path, EncodeErrorKind::UnexpectedNull)),
         _ => return Err(error(path, EncodeErrorKind::WrongType)),
     }
@@ -248,7 +269,12 @@ fn narrow<T: TryFrom<i64>>(n: i64, path: &str) -> EncodeResult<T> {
     T::try_from(n).map_err(|_| error(path, EncodeErrorKind::OutOfRange))
 }
 
-fn put_length(out: &mut Vec<u8>, length: usize, added_to_length: u32, path: &str) -> EncodeResult<()> {
+fn put_length(
+    out: &mut Vec<u8>,
+    length: usize,
+    added_to_length: u32,
+    path: &str,
+) -> EncodeResult<()> {
     let length = i32::try_from(length).ok().and_then(|n| n.checked_add(added_to_length as i32));
     put_uvarint(out, length.ok_or_else(|| error(path, EncodeErrorKind::TooLong))? as u32);
     Ok(())
@@ -262,7 +288,8 @@ mod tests {
 
     fn hex(text: &str) -> Vec<u8> {
         let digits: Vec<_> = text.bytes().filter(|b| !b.is_ascii_whitespace()).collect();
-        let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();
+        let byte =
+            |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();
         digits.chunks(2).map(byte).collect()
     }
 
@@ -295,7 +322,10 @@ mod tests {
             (record("BeginTransactionRecord", 0).set("Name", OwnedValue::Null), "01 17 00 00"),
             (record("AbortTransactionRecord", 0).set("Reason", "x"), "01 19 00 01 00 02 02 78"),
             (record("ClearElrRecord", 0), "01 1c 00 01 00"),
-            (record("UnregisterControllerRecord", 0).set("ControllerId", 7), "01 1d 00 00000007 00"),
+            (
+                record("UnregisterControllerRecord", 0).set("ControllerId", 7),
+                "01 1d 00 00000007 00",
+            ),
         ] {
             assert_eq!(record.to_bytes().unwrap(), hex(bytes), "{}", record.name);
         }
@@ -317,7 +347,8 @@ mod tests {
 
     #[test]
     fn tags_and_leftovers_can_be_added() {
-        let odd = record("NoOpRecord", 0).raw_tag(3, [7]).raw_tag(1, [8, 9]).trailing_bytes(&[0xaa]);
+        let odd =
+            record("NoOpRecord", 0).raw_tag(3, [7]).raw_tag(1, [8, 9]).trailing_bytes(&[0xaa]);
         assert_eq!(odd.to_bytes().unwrap(), [1, 20, 0, 2, 1, 2, 8, 9, 3, 1, 7, 0xaa]);
     }
 
@@ -329,9 +360,17 @@ mod tests {
             (record("TopicRecord", 1), "TopicRecord", UnknownVersion(1)),
             (record("TopicRecord", 0).set("Nam", "x"), "TopicRecord.Nam", UnknownField),
             (record("TopicRecord", 0).set("Name", 1), "TopicRecord.Name", WrongType),
-            (record("TopicRecord", 0).set("Name", OwnedValue::Null), "TopicRecord.Name", UnexpectedNull),
+            (
+                record("TopicRecord", 0).set("Name", OwnedValue::Null),
+                "TopicRecord.Name",
+                UnexpectedNull,
+            ),
             (record("TopicRecord", 0).set("Name", "x".repeat(32768)), "TopicRecord.Name", TooLong),
-            (record("ConfigRecord", 0).set("ResourceType", 200), "ConfigRecord.ResourceType", OutOfRange),
+            (
+                record("ConfigRecord", 0).set("ResourceType", 200),
+                "ConfigRecord.ResourceType",
+                OutOfRange,
+            ),
             (
                 record("PartitionRecord", 0).set("Directories", [Uuid::LOST]),
                 "PartitionRecord.Directories",

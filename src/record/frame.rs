@@ -53,8 +53,8 @@ impl fmt::Debug for Frame<'_> {
 }
 
 impl<'a> Frame<'a> {
-    /// The frame version of a record that was changed for a masked bundle. It reads like version 1 here, but Kafka
-    /// refuses it, and so never loads a mask in place of a secret.
+    /// The frame version of a record that was changed for a masked bundle. It reads like version 1
+    /// here, but Kafka refuses it, and so never loads a mask in place of a secret.
     pub(crate) const MASKED_FRAME_VERSION: u8 = b'm';
 
     /// Parses the frame of a value. Pass an empty slice for null.
@@ -100,7 +100,10 @@ mod tests {
     #[test]
     fn short_and_long_frames_parse() {
         let frame = Frame::parse(&[1, 29, 0, 9, 9]).unwrap();
-        assert_eq!((frame.api_key, frame.version, frame.body, frame.body_start), (29, 0, &[9, 9][..], 3));
+        assert_eq!(
+            (frame.api_key, frame.version, frame.body, frame.body_start),
+            (29, 0, &[9, 9][..], 3)
+        );
         // apiKey 300 in two bytes
         let frame = Frame::parse(&[1, 0xac, 0x02, 1]).unwrap();
         assert_eq!((frame.api_key, frame.version, frame.body_start), (300, 1, 4));
@@ -108,14 +111,20 @@ mod tests {
 
     #[test]
     fn invalid_frames_are_rejected() {
-        let short = CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { wanted: 1, left: 0 } };
+        let short = CursorError {
+            position: 0,
+            kind: CursorErrorKind::UnexpectedEnd { wanted: 1, left: 0 },
+        };
         for (value, error) in [
             (&[][..], FrameError::Malformed(FrameField::FrameVersion, short)),
             (&[0, 2, 0], FrameError::Kafka28Preview),
             (&[2, 2, 0], FrameError::UnknownFrameVersion(2)),
             (&[1, 0x80, 0x80, 0x02, 0], FrameError::OutOfRange(FrameField::ApiKey, 32768)),
             // bit 31 set, which Java takes for a negative number
-            (&[1, 2, 0x80, 0x80, 0x80, 0x80, 0x08], FrameError::OutOfRange(FrameField::RecordVersion, 1 << 31)),
+            (
+                &[1, 2, 0x80, 0x80, 0x80, 0x80, 0x08],
+                FrameError::OutOfRange(FrameField::RecordVersion, 1 << 31),
+            ),
         ] {
             assert_eq!(Frame::parse(value), Err(error), "{value:x?}");
         }

@@ -1,6 +1,7 @@
-//! UTF-8 as Java's `new String(bytes, UTF_8)` decodes it. It replaces malformed input as Rust does, except that an
-//! encoded surrogate becomes one replacement character, not three, and that a sequence truncated by the end of input
-//! becomes one if it is a valid prefix of a character or surrogate.
+//! UTF-8 as Java's `new String(bytes, UTF_8)` decodes it. It replaces malformed input as Rust does,
+//! except that an encoded surrogate becomes one replacement character, not three, and that a
+//! sequence truncated by the end of input becomes one if it is a valid prefix of a character or
+//! surrogate.
 
 /// Decodes bytes that are not all UTF-8.
 pub(super) fn decode(bytes: &[u8]) -> String {

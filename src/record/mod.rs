@@ -1,8 +1,8 @@
-//! Records of the metadata log: the frame of a value, the typed form of every metadata and control record, and a
-//! schema-driven form that also handles records whose type is only known at run time.
+//! Records of the metadata log: the frame of a value, the typed form of every metadata and control
+//! record, and a schema-driven form that also handles records whose type is only known at run time.
 //!
-//! Records borrow their bytes and do not allocate. Failures are classified by the stage at which decoding stopped
-//! ([`ParseError`]); nothing is guessed.
+//! Records borrow their bytes and do not allocate. Failures are classified by the stage at which
+//! decoding stopped ([`ParseError`]); nothing is guessed.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -48,7 +48,8 @@ pub struct ParsedRecord<'a> {
     pub frame: Frame<'a>,
     /// Its fields.
     pub record: MetadataRecord<'a>,
-    /// The number of unknown tagged fields, including nested ones. Each is kept in its struct's `unknown_tags`.
+    /// The number of unknown tagged fields, including nested ones. Each is kept in its struct's
+    /// `unknown_tags`.
     pub unknown_tag_count: u32,
 }
 
@@ -62,7 +63,8 @@ pub enum ParseError<'a> {
     /// The record is known, but not at a version this high.
     // Kafka: reads it by the rules of its highest known version, and only nested structs refuse it.
     UnknownVersion(Frame<'a>),
-    /// The body is malformed for its type and version. Positions are relative to the start of the value.
+    /// The body is malformed for its type and version. Positions are relative to the start of the
+    /// value.
     MalformedBody(Frame<'a>, CursorError),
     /// The record was read, and these bytes are left after it. Kafka refuses it.
     TrailingBytes(Frame<'a>, Box<MetadataRecord<'a>>, &'a [u8]),
@@ -72,7 +74,11 @@ impl<'a> ParseError<'a> {
     /// The error for a frame whose type or version is not among `schemas`.
     #[cold]
     fn unknown(schemas: &Schemas, frame: Frame<'a>) -> Self {
-        if schemas.metadata(frame.api_key).is_some() { Self::UnknownVersion(frame) } else { Self::UnknownType(frame) }
+        if schemas.metadata(frame.api_key).is_some() {
+            Self::UnknownVersion(frame)
+        } else {
+            Self::UnknownType(frame)
+        }
     }
 }
 
@@ -91,13 +97,17 @@ pub fn read(value: &[u8]) -> Result<ParsedRecord<'_>, ParseError<'_>> {
 /// # Errors
 /// [`ParseError`] says at which stage decoding failed.
 #[inline]
-pub fn read_with_spans<'a, S: SpanSink>(value: &'a [u8], spans: &mut S) -> Result<ParsedRecord<'a>, ParseError<'a>> {
+pub fn read_with_spans<'a, S: SpanSink>(
+    value: &'a [u8],
+    spans: &mut S,
+) -> Result<ParsedRecord<'a>, ParseError<'a>> {
     let frame = Frame::parse(value).map_err(ParseError::Frame)?;
     MetadataRecord::read(frame, value, spans)
 }
 
-/// Decodes a PartitionRecord and its version like [`read`]. Returns `None` for any other value, or if there are unknown
-/// tags or trailing bytes. Always inlined, so that unused fields are never stored.
+/// Decodes a PartitionRecord and its version like [`read`]. Returns `None` for any other value, or
+/// if there are unknown tags or trailing bytes. Always inlined, so that unused fields are never
+/// stored.
 #[inline(always)]
 pub(crate) fn read_partition_fast(value: &[u8]) -> Option<(i16, PartitionRecord<'_>)> {
     read_if_fully_known(value, PartitionRecord::API_KEY, PartitionRecord::HIGHEST_VERSION)
@@ -106,11 +116,19 @@ pub(crate) fn read_partition_fast(value: &[u8]) -> Option<(i16, PartitionRecord<
 /// Like `read_partition_fast`, for a PartitionChangeRecord.
 #[inline(always)]
 pub(crate) fn read_partition_change_fast(value: &[u8]) -> Option<(i16, PartitionChangeRecord<'_>)> {
-    read_if_fully_known(value, PartitionChangeRecord::API_KEY, PartitionChangeRecord::HIGHEST_VERSION)
+    read_if_fully_known(
+        value,
+        PartitionChangeRecord::API_KEY,
+        PartitionChangeRecord::HIGHEST_VERSION,
+    )
 }
 
 #[inline(always)]
-fn read_if_fully_known<'a, R: Decode<'a>>(value: &'a [u8], api_key: i16, highest: i16) -> Option<(i16, R)> {
+fn read_if_fully_known<'a, R: Decode<'a>>(
+    value: &'a [u8],
+    api_key: i16,
+    highest: i16,
+) -> Option<(i16, R)> {
     let frame = Frame::parse(value).ok()?;
     if frame.api_key != api_key || !(0..=highest).contains(&frame.version) {
         return None;
@@ -118,18 +136,26 @@ fn read_if_fully_known<'a, R: Decode<'a>>(value: &'a [u8], api_key: i16, highest
     let mut cursor = Cursor::at(value, frame.body_start);
     let mut spans = UnknownTagCounter { inner: &mut (), unknown_count: 0 };
     match R::read(&mut cursor, frame.version, &mut spans) {
-        Ok(record) if spans.unknown_count == 0 && cursor.remaining() == 0 => Some((frame.version, record)),
+        Ok(record) if spans.unknown_count == 0 && cursor.remaining() == 0 => {
+            Some((frame.version, record))
+        }
         _ => None,
     }
 }
 
-/// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or adding (3). Later
-/// fields are not read. Returns `None` for any other value.
+/// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or
+/// adding (3). Later fields are not read. Returns `None` for any other value.
 #[inline]
-pub(crate) fn read_partition_broker_list(value: &[u8], list_index: usize) -> Option<Array<'_, i32>> {
+pub(crate) fn read_partition_broker_list(
+    value: &[u8],
+    list_index: usize,
+) -> Option<Array<'_, i32>> {
     let frame = Frame::parse(value).ok()?;
     let known = 0..=PartitionRecord::HIGHEST_VERSION;
-    if frame.api_key != PartitionRecord::API_KEY || !known.contains(&frame.version) || list_index > 3 {
+    if frame.api_key != PartitionRecord::API_KEY
+        || !known.contains(&frame.version)
+        || list_index > 3
+    {
         return None;
     }
     let mut cursor = Cursor::at(value, frame.body_start);
@@ -258,10 +284,14 @@ mod tests {
 
         // The same body at version 1 holds tags that version 1 does not have.
         value[2] = 1;
-        let Err(ParseError::MalformedBody(_, error)) = read(&value) else { panic!("tag 6 came later") };
+        let Err(ParseError::MalformedBody(_, error)) = read(&value) else {
+            panic!("tag 6 came later")
+        };
         assert_eq!(error.kind, CursorErrorKind::TagNotInVersion(6));
         value[2] = 4;
-        assert!(matches!(read(&value), Err(ParseError::UnknownVersion(frame)) if frame.version == 4));
+        assert!(
+            matches!(read(&value), Err(ParseError::UnknownVersion(frame)) if frame.version == 4)
+        );
     }
 
     #[test]
@@ -296,7 +326,9 @@ mod tests {
             1, 9, 2, 0xca, 0xfe, // an unknown tag 9 of two bytes
             0xaa, // one byte too many
         ];
-        let Err(ParseError::TrailingBytes(_, record, rest)) = read(&value) else { panic!("a byte is left") };
+        let Err(ParseError::TrailingBytes(_, record, rest)) = read(&value) else {
+            panic!("a byte is left")
+        };
         assert_eq!(rest, [0xaa]);
         let MetadataRecord::UnregisterController(unregister) = *record else { panic!("apiKey 29") };
         assert_eq!(unregister.unknown_tags.iter().collect::<Vec<_>>(), [(9, &[0xca, 0xfe][..])]);
@@ -312,7 +344,9 @@ mod tests {
                 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, // topic id
                 1, 1, size, 0, 0, 0, 1, 0, // leader 1 in a wrong size
             ];
-            let Err(ParseError::MalformedBody(_, error)) = read(&value) else { panic!("size {size}") };
+            let Err(ParseError::MalformedBody(_, error)) = read(&value) else {
+                panic!("size {size}")
+            };
             let kind = CursorErrorKind::TagSizeMismatch { tag: 1, size: size.into(), used };
             assert_eq!(error, CursorError { position: 26, kind });
         }

@@ -1,4 +1,5 @@
-//! Owned records as a tree of named fields. Used as encoder input, and to compare the results of different decoders.
+//! Owned records as a tree of named fields. Used as encoder input, and to compare the results of
+//! different decoders.
 
 use crate::base::ids::Uuid;
 

@@ -6,9 +6,9 @@ use crate::record::owned::{Fields, OwnedValue};
 use crate::record::schema::{self, Schemas, Type};
 use crate::record::value::Field;
 
-/// Encodes a record in the newest built-in layout of its type, matching fields by name. Missing fields get their
-/// defaults; extra fields and unknown tags are dropped. Returns `None` if the built-in schemas lack the apiKey or use
-/// it for a different record.
+/// Encodes a record in the newest built-in layout of its type, matching fields by name. Missing
+/// fields get their defaults; extra fields and unknown tags are dropped. Returns `None` if the
+/// built-in schemas lack the apiKey or use it for a different record.
 ///
 /// # Errors
 /// When a field has another type, or a value that does not fit.
@@ -16,15 +16,20 @@ pub(crate) fn reencode_as_builtin(
     schemas: &Schemas,
     record: &DynamicRecord<'_>,
 ) -> Result<Option<Vec<u8>>, EncodeError> {
-    let Some(target) =
-        schemas.builtin_metadata(record.schema.type_id).filter(|target| target.name() == record.schema.name())
+    let Some(target) = schemas
+        .builtin_metadata(record.schema.type_id)
+        .filter(|target| target.name() == record.schema.name())
     else {
         return Ok(None);
     };
     let version = target.versions.highest();
     let mut out = Vec::new();
     put_frame(&mut out, target.type_id, version);
-    out.extend(encode_body(target, version, &matching_fields(&target.layout, version, &record.data))?);
+    out.extend(encode_body(
+        target,
+        version,
+        &matching_fields(&target.layout, version, &record.data),
+    )?);
     Ok(Some(out))
 }
 
@@ -42,10 +47,12 @@ fn matching_fields(target: &schema::Struct, version: i16, source: &Struct<'_>) -
 
 fn to_owned_value(kind: &Type, version: i16, value: Value<'_>) -> OwnedValue {
     match (kind, value) {
-        (Type::Struct(layout), Value::Struct(inner)) => matching_fields(layout, version, &inner).into(),
-        (Type::Array(item), Value::Array(list)) => {
-            OwnedValue::List(list.iter().map(|(value, _)| to_owned_value(item, version, value)).collect())
+        (Type::Struct(layout), Value::Struct(inner)) => {
+            matching_fields(layout, version, &inner).into()
         }
+        (Type::Array(item), Value::Array(list)) => OwnedValue::List(
+            list.iter().map(|(value, _)| to_owned_value(item, version, value)).collect(),
+        ),
         (_, value) => value.into(),
     }
 }

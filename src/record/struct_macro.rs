@@ -2,8 +2,9 @@
 
 /// Defines structs that borrow from a record's bytes, and implements `Decode` for them.
 ///
-/// A struct's name may be followed by its `api_key` or `control_type` and its `highest_version`, which become
-/// constants, and by `inline(always)` for its decoder. Fields are in schema order, and have one of four forms:
+/// A struct's name may be followed by its `api_key` or `control_type` and its `highest_version`,
+/// which become constants, and by `inline(always)` for its decoder. Fields are in schema order, and
+/// have one of four forms:
 ///
 /// ```text
 /// id: i32 = "Id";                                    in every version

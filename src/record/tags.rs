@@ -1,4 +1,5 @@
-//! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones are kept as bytes.
+//! Tagged fields at the end of a struct. Known ones are decoded into the typed record; unknown ones
+//! are kept as bytes.
 
 use super::value::{Decode, SpanSink, read_field};
 use crate::base::bytes::{Cursor, CursorError, CursorErrorKind, CursorResult};
@@ -38,7 +39,8 @@ fn is_known(known_mask: u32, tag: u32) -> bool {
 }
 
 /// Reads the tagged fields at the end of a struct.
-// Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the same.
+// Kafka: the generated readers accept tags in any order, and the last duplicate wins. We do the
+// same.
 pub(super) struct TagReader {
     remaining_tags: u32,
     first_tag_position: usize,
@@ -86,7 +88,10 @@ impl TagReader {
     /// The fields that the schema does not know.
     #[inline(always)]
     pub(super) fn into_unknown_tags<'a>(self, cursor: &Cursor<'a>) -> UnknownTags<'a> {
-        UnknownTags { section_bytes: cursor.bytes_since(self.first_tag_position), known_mask: self.known_mask }
+        UnknownTags {
+            section_bytes: cursor.bytes_since(self.first_tag_position),
+            known_mask: self.known_mask,
+        }
     }
 }
 
@@ -103,7 +108,12 @@ impl<'a> Tag<'a> {
         let (position, size) = (self.value.position(), self.value.remaining());
         match read_field(&mut self.value, version, spans, name) {
             Ok(value) if self.value.remaining() == 0 => Ok(value),
-            result => Err(tagged_value_error(self.number, position, size, result.map(|_| self.value.remaining()))),
+            result => Err(tagged_value_error(
+                self.number,
+                position,
+                size,
+                result.map(|_| self.value.remaining()),
+            )),
         }
     }
 
@@ -115,9 +125,15 @@ impl<'a> Tag<'a> {
     }
 }
 
-/// The error for a tagged value of `size` bytes at `position`, whose reading failed or left some bytes unread.
+/// The error for a tagged value of `size` bytes at `position`, whose reading failed or left some
+/// bytes unread.
 #[inline(always)]
-pub(super) fn tagged_value_error(tag: u32, position: usize, size: usize, unread: CursorResult<usize>) -> CursorError {
+pub(super) fn tagged_value_error(
+    tag: u32,
+    position: usize,
+    size: usize,
+    unread: CursorResult<usize>,
+) -> CursorError {
     let used = match unread {
         Ok(unread) => size.saturating_sub(unread) as u64,
         Err(CursorError { kind: CursorErrorKind::UnexpectedEnd { wanted, left }, .. }) => {

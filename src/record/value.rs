@@ -10,11 +10,12 @@ use std::marker::PhantomData;
 
 /// Receives field positions while a record is decoded. `()` ignores them.
 pub trait SpanSink {
-    /// Whether to call [`SpanSink::invalid_utf8`]. The check costs time, so it is skipped by default.
+    /// Whether to call [`SpanSink::invalid_utf8`]. The check costs time, so it is skipped by
+    /// default.
     const CHECKS_UTF8: bool = false;
 
-    /// A field was read from a range of the value. Nested fields are reported before their parent. For a tagged
-    /// field, the range covers only its value.
+    /// A field was read from a range of the value. Nested fields are reported before their parent.
+    /// For a tagged field, the range covers only its value.
     #[inline(always)]
     fn field(&mut self, _name: &'static str, _start: usize, _end: usize) {}
 
@@ -22,7 +23,8 @@ pub trait SpanSink {
     #[inline(always)]
     fn unknown_tag(&mut self, _tag: u32, _start: usize, _end: usize) {}
 
-    /// Byte `position` of the value starts a string that is not UTF-8. Kafka decodes it with replacement characters.
+    /// Byte `position` of the value starts a string that is not UTF-8. Kafka decodes it with
+    /// replacement characters.
     fn invalid_utf8(&mut self, _position: usize) {}
 }
 
@@ -63,7 +65,11 @@ pub trait Decode<'a>: Sized {
     ///
     /// # Errors
     /// When the bytes are malformed or truncated.
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self>;
+    fn read<S: SpanSink>(
+        cursor: &mut Cursor<'a>,
+        version: i16,
+        spans: &mut S,
+    ) -> CursorResult<Self>;
 }
 
 macro_rules! impl_decode_fixed_size {
@@ -241,7 +247,12 @@ impl<'a, T: Decode<'a>> Array<'a, T> {
     /// The items in order.
     #[inline]
     pub fn iter(&self) -> ArrayIter<'a, T> {
-        ArrayIter { cursor: Cursor::new(self.bytes), remaining: self.len, version: self.version, items: PhantomData }
+        ArrayIter {
+            cursor: Cursor::new(self.bytes),
+            remaining: self.len,
+            version: self.version,
+            items: PhantomData,
+        }
     }
 
     /// The item at an index; in constant time for numbers and ids.
@@ -279,7 +290,11 @@ impl<'a, T: Decode<'a>> Array<'a, T> {
 
 impl<'a, T: Decode<'a>> Decode<'a> for Option<Array<'a, T>> {
     #[inline(always)]
-    fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+    fn read<S: SpanSink>(
+        cursor: &mut Cursor<'a>,
+        version: i16,
+        spans: &mut S,
+    ) -> CursorResult<Self> {
         let position = cursor.position();
         let Some(len) = read_compact_length(cursor)? else {
             return Ok(None);
@@ -339,8 +354,11 @@ impl<'a, T: Decode<'a>> Iterator for ArrayIter<'a, T> {
     #[inline]
     fn next(&mut self) -> Option<T> {
         // Items of a fixed size end with their bytes.
-        self.remaining =
-            if T::SIZE.is_some() { self.remaining.saturating_sub(1) } else { self.remaining.checked_sub(1)? };
+        self.remaining = if T::SIZE.is_some() {
+            self.remaining.saturating_sub(1)
+        } else {
+            self.remaining.checked_sub(1)?
+        };
         T::read(&mut self.cursor, self.version, &mut ()).ok()
     }
 

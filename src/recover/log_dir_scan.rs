@@ -1,11 +1,13 @@
-//! The log directories as a repair finds them: their partitions, and a checksum that shows later changes.
+//! The log directories as a repair finds them: their partitions, and a checksum that shows later
+//! changes.
 
 use super::{NoteCode, Notes, Reason, Refusal};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{
-    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_APPLY_MARKER,
+    LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile,
+    UNFINISHED_APPLY_MARKER,
 };
 use crate::evidence::{Evidence, Node};
 use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR, file_name};
@@ -69,17 +71,27 @@ impl Replica<'_> {
 
     /// How far its log got. Of two replicas, the greater one has all that was acknowledged.
     pub(super) fn last_epoch_and_end(&self) -> (Option<Epoch>, Offset) {
-        // After retention has removed every batch, only the list of epochs shows who wrote the last one.
+        // After retention has removed every batch, only the list of epochs shows who wrote the last
+        // one.
         let is_expired = self.summary.start_offset > Offset(0) && !self.dir.has_lost_newest_segment;
-        let listed = self.summary.epochs.iter().rfind(|(_, start)| is_expired && *start <= self.summary.end_offset);
+        let listed = self
+            .summary
+            .epochs
+            .iter()
+            .rfind(|(_, start)| is_expired && *start <= self.summary.end_offset);
         (self.summary.last_epoch.or(listed.map(|(epoch, _)| *epoch)), self.summary.end_offset)
     }
 
-    /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata cuts that list.
-    // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over, and writes time out.
+    /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata
+    /// cuts that list.
+    // Checked with Kafka 4.4.0: the followers of such a leader truncate their logs over and over,
+    // and writes time out.
     pub(super) fn uncheckpointed_last_epoch(&self) -> Option<Epoch> {
         let is_listed = |last: &Epoch| {
-            self.summary.epochs.iter().any(|(epoch, start)| epoch == last && *start < self.summary.end_offset)
+            self.summary
+                .epochs
+                .iter()
+                .any(|(epoch, start)| epoch == last && *start < self.summary.end_offset)
         };
         self.summary.last_epoch.filter(|last| last.0 >= 0 && !is_listed(last))
     }
@@ -90,7 +102,8 @@ impl Replica<'_> {
 }
 
 pub(super) fn refuse_unreadable(path: &Path, reason: impl Display) -> Refusal {
-    let hint = "give the log directories themselves, or a `kraftlens bundle` of each node, as a user who may read them";
+    let hint = "give the log directories themselves, or a `kraftlens bundle` of each node, as a \
+         user who may read them";
     Reason::Unreadable.refuse(format!("{}: {reason}", path.display()), hint)
 }
 
@@ -100,29 +113,42 @@ pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> 
         let mut paths = node.log_dirs.iter().map(|dir| &*dir.path).chain([node.path()]);
         if let Some(path) = paths.find(|path| has_unfinished_repair(path, node.log.options())) {
             let message = format!("`kraftlens apply` was interrupted in {}", path.display());
-            return Err(Reason::Inconsistent.refuse(message, "run it again there, with or without --undo"));
+            return Err(
+                Reason::Inconsistent.refuse(message, "run it again there, with or without --undo")
+            );
         }
         for dir in node.log_dirs.iter().filter(|dir| dir.exists) {
             let Some(node_id) = dir.node_id().or(node.id().map(|id| id.0)) else {
-                let message = format!("{}: no meta.properties shows which node this is", dir.path.display());
-                return Err(Reason::MissingNodeOrDisk.refuse(message, "put the node's server.properties beside it"));
+                let message =
+                    format!("{}: no meta.properties shows which node this is", dir.path.display());
+                return Err(Reason::MissingNodeOrDisk
+                    .refuse(message, "put the node's server.properties beside it"));
             };
             if dir.is_copy_without_segments {
-                return Err(refuse_unreadable(&dir.path, "this copy lacks the segments of its partitions"));
+                return Err(refuse_unreadable(
+                    &dir.path,
+                    "this copy lacks the segments of its partitions",
+                ));
             }
             disks.push(Disk { node_id, node, dir, summaries: summarize_partitions(dir)? });
         }
     }
-    sort_by_key(&mut disks, |disk| (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id()));
+    sort_by_key(&mut disks, |disk| {
+        (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id())
+    });
     Ok(disks)
 }
 
-/// Whether some of a directory's entries may be in a backup directory, where a repair would not see them.
+/// Whether some of a directory's entries may be in a backup directory, where a repair would not see
+/// them.
 fn has_unfinished_repair(dir: &Path, options: &LogOptions) -> bool {
     let Ok(files) = options.open_storage(dir) else { return false };
     let is_backup = |path: &&PathBuf| file_name(path).starts_with(BACKUP_DIR_PREFIX);
     let entries = files.list(dir).unwrap_or_default();
-    entries.iter().filter(is_backup).any(|backup| files.is_file(&backup.join(UNFINISHED_APPLY_MARKER)))
+    entries
+        .iter()
+        .filter(is_backup)
+        .any(|backup| files.is_file(&backup.join(UNFINISHED_APPLY_MARKER)))
 }
 
 pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>, Refusal> {
@@ -140,26 +166,40 @@ pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>
     dir.partitions.par_iter().map(read).collect()
 }
 
-pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> Result<PartitionDirs<'a>, Refusal> {
+pub(super) fn index_partitions<'a>(
+    disks: &'a [Disk<'a>],
+    notes: &mut Notes,
+) -> Result<PartitionDirs<'a>, Refusal> {
     let mut dirs = PartitionDirs::default();
     for (disk_index, disk) in disks.iter().enumerate() {
         for (dir, summary) in disk.dir.partitions.iter().zip(&disk.summaries) {
-            let replica = Replica { disk_index, disk, dir, summary, unexplained_gaps: &summary.gaps };
+            let replica =
+                Replica { disk_index, disk, dir, summary, unexplained_gaps: &summary.gaps };
             match dir.valid_topic_id().filter(|id| *id != Uuid::ZERO) {
-                Some(id) => dirs.by_topic.entry(id).or_default().entry(dir.partition).or_default().push(replica),
+                Some(id) => dirs
+                    .by_topic
+                    .entry(id)
+                    .or_default()
+                    .entry(dir.partition)
+                    .or_default()
+                    .push(replica),
                 None if !replica.has_messages() => dirs.without_topic_id.push(replica),
-                None if dir.suffix.is_some() => notes.add(NoteCode::UnknownDirectory, replica.path().display(), ""),
+                None if dir.suffix.is_some() => {
+                    notes.add(NoteCode::UnknownDirectory, replica.path().display(), "")
+                }
                 None => {
-                    let message = format!("{} has messages, but no topic id", replica.path().display());
-                    let hint =
-                        "copy partition.metadata from another directory of this topic, or move the directory away";
+                    let message =
+                        format!("{} has messages, but no topic id", replica.path().display());
+                    let hint = "copy partition.metadata from another directory of this topic, or \
+                         move the directory away";
                     return Err(Reason::Inconsistent.refuse(message, hint));
                 }
             }
         }
         for old in disk.dir.recovery_backup_dirs.iter().map(|(_, backup)| backup.join("old")) {
             let Ok(dir) = LogDir::read(&old, disk.node.log.options()) else { continue };
-            for partition in dir.partitions.iter().filter(|partition| partition.may_have_messages()) {
+            for partition in dir.partitions.iter().filter(|partition| partition.may_have_messages())
+            {
                 notes.add(NoteCode::SetAsideEarlier, old.join(&*partition.name).display(), "");
             }
         }
@@ -167,8 +207,12 @@ pub(super) fn index_partitions<'a>(disks: &'a [Disk<'a>], notes: &mut Notes) -> 
     Ok(dirs)
 }
 
-/// A checksum for each entry of a log directory that a plan depends on. A bundle gives the same as its directory.
-pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> Result<BTreeMap<String, u32>, Refusal> {
+/// A checksum for each entry of a log directory that a plan depends on. A bundle gives the same as
+/// its directory.
+pub(super) fn entry_checksums(
+    dir: &LogDir,
+    summaries: &[PartitionSummary],
+) -> Result<BTreeMap<String, u32>, Refusal> {
     let files = &dir.storage;
     let partitions = dir.partitions.iter().zip(summaries);
     let mut sums: BTreeMap<String, u32> = partitions
@@ -180,7 +224,10 @@ pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> R
                 log.last_epoch,
                 log.newest_segment_base_and_size,
             );
-            (dir.name.to_string(), log.gaps.iter().map(checksum).fold(checksum(&ends), u32::wrapping_add))
+            (
+                dir.name.to_string(),
+                log.gaps.iter().map(checksum).fold(checksum(&ends), u32::wrapping_add),
+            )
         })
         .collect();
     if let Ok((bytes, _)) = files.head_and_size(&dir.path.join(META_PROPERTIES), 1 << 20) {
@@ -188,9 +235,14 @@ pub(super) fn entry_checksums(dir: &LogDir, summaries: &[PartitionSummary]) -> R
     }
     let metadata = dir.path.join(METADATA_DIR);
     if files.is_dir(&metadata) {
-        let mut paths = files.list(&metadata).map_err(|error| refuse_unreadable(&metadata, error))?;
-        paths.retain(|path| path.extension().is_some_and(|extension| extension == "log" || extension == "checkpoint"));
-        let sizes = paths.iter().filter_map(|path| Some((path.file_name()?.to_str()?, files.size(path)?)));
+        let mut paths =
+            files.list(&metadata).map_err(|error| refuse_unreadable(&metadata, error))?;
+        paths.retain(|path| {
+            path.extension()
+                .is_some_and(|extension| extension == "log" || extension == "checkpoint")
+        });
+        let sizes =
+            paths.iter().filter_map(|path| Some((path.file_name()?.to_str()?, files.size(path)?)));
         sums.insert(METADATA_DIR.to_owned(), metadata_dir_checksum(sizes));
     }
     Ok(sums)
@@ -202,7 +254,9 @@ pub(super) fn metadata_dir_checksum<'a>(files: impl IntoIterator<Item = (&'a str
 }
 
 pub(super) fn combine_checksums(sums: &BTreeMap<String, u32>) -> u32 {
-    sums.iter().fold(0, |crc, (name, sum)| crc32c_append(crc32c_append(crc, name.as_bytes()), &sum.to_be_bytes()))
+    sums.iter().fold(0, |crc, (name, sum)| {
+        crc32c_append(crc32c_append(crc, name.as_bytes()), &sum.to_be_bytes())
+    })
 }
 
 fn checksum(value: &impl serde::Serialize) -> u32 {

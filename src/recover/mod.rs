@@ -1,8 +1,8 @@
-//! Brings a dead cluster back with its data: rebuilds the metadata, fits it to the partition directories, and gives
-//! every node one new snapshot. `docs/recovery.md` is the runbook.
+//! Brings a dead cluster back with its data: rebuilds the metadata, fits it to the partition
+//! directories, and gives every node one new snapshot. `docs/recovery.md` is the runbook.
 //!
-//! [`recover`] only reads. Whatever it cannot keep or has to guess becomes a [`Note`], and whatever it cannot do safely
-//! a [`Refusal`].
+//! [`recover`] only reads. Whatever it cannot keep or has to guess becomes a [`Note`], and whatever
+//! it cannot do safely a [`Refusal`].
 
 #[cfg(feature = "cli")]
 pub mod apply;
@@ -122,17 +122,24 @@ impl Recovery {
         let [cluster] = evidence.clusters.as_slice() else { return None };
         // The diagnosis knows neither the operator's wishes nor the segments of partitions.
         let needs_repair = |note: &Note| {
-            matches!(note.code, NoteCode::DroppedConfig | NoteCode::LostNode | NoteCode::IncompleteReplica)
+            matches!(
+                note.code,
+                NoteCode::DroppedConfig | NoteCode::LostNode | NoteCode::IncompleteReplica
+            )
         };
         if self.may_have_losses() || self.notes.iter().any(needs_repair) {
             return None;
         }
         let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;
         let Assessment { diagnosis, plan, .. } = &assessment;
-        if assessment.needs_metadata_rebuild() || plan.safety != Safety::Safe || !plan.loss.is_empty() {
+        if assessment.needs_metadata_rebuild()
+            || plan.safety != Safety::Safe
+            || !plan.loss.is_empty()
+        {
             return None;
         }
-        let has_file_problem = diagnosis.actionable_causes().any(|cause| cause.scope != Scope::State);
+        let has_file_problem =
+            diagnosis.actionable_causes().any(|cause| cause.scope != Scope::State);
         match diagnosis.worst_severity() {
             None => Some(SimplerRepair::PlainStart),
             Some(_) => has_file_problem.then_some(SimplerRepair::ByHand),
@@ -140,16 +147,21 @@ impl Recovery {
     }
 }
 
-/// Plans the repair of the nodes in `evidence`. `backups` only supply further copies of the metadata. The same input
-/// always gives the same plan.
+/// Plans the repair of the nodes in `evidence`. `backups` only supply further copies of the
+/// metadata. The same input always gives the same plan.
 ///
 /// # Errors
 /// When no safe repair is possible with these files and options.
-pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions) -> Result<Recovery, Refusal> {
+pub fn recover(
+    evidence: &Evidence,
+    backups: &Evidence,
+    options: &RecoverOptions,
+) -> Result<Recovery, Refusal> {
     if let Some(error) = evidence.read_errors.iter().chain(&backups.read_errors).next() {
         return Err(Reason::Unreadable.refuse(
             error,
-            "a repair has to see every file: check the path and its permissions, or pack the bundle again",
+            "a repair has to see every file: check the path and its permissions, or pack the \
+             bundle again",
         ));
     }
     let mut notes = Notes::default();
@@ -157,10 +169,20 @@ pub fn recover(evidence: &Evidence, backups: &Evidence, options: &RecoverOptions
     let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::choose_feature_levels(&copies, options, &mut notes)?;
-    let mut nodes =
-        NodePlanner::new(&disks, &copies, features.metadata_version.level, &options.lost_nodes, &mut notes)?;
+    let mut nodes = NodePlanner::new(
+        &disks,
+        &copies,
+        features.metadata_version.level,
+        &options.lost_nodes,
+        &mut notes,
+    )?;
     let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
-    let content = snapshot::SnapshotContent { copies: &copies, nodes: &nodes, topics: &topics, features: &features };
+    let content = snapshot::SnapshotContent {
+        copies: &copies,
+        nodes: &nodes,
+        topics: &topics,
+        features: &features,
+    };
     let snapshot = content.to_snapshot_bytes(options, &mut notes)?;
     let repaired_cluster = RepairedCluster {
         metadata_version: features.metadata_version.level,

@@ -43,32 +43,63 @@ macro_rules! note_codes {
 
 note_codes! {
     Lost NoReplica "No disk has these partitions. They come back empty.";
-    Lost VanishedPartition "The brokers once had messages in these partitions, but nothing is left of them. They do not come back.";
+    Lost VanishedPartition
+        "The brokers once had messages in these partitions, but nothing is left of them. They do \
+         not come back.";
     Lost ShortLog "The brokers once had these messages, but all logs now end before them.";
-    Lost MissingSegments "The log of the new leader lacks these messages. Retention did not remove them, and there is no sign of compaction.";
-    Lost CorruptBatch "Only these logs have these messages, behind a corrupt batch. Kafka may cut them off: copy the directories first.";
+    Lost MissingSegments
+        "The log of the new leader lacks these messages. Retention did not remove them, and \
+         there is no sign of compaction.";
+    Lost CorruptBatch
+        "Only these logs have these messages, behind a corrupt batch. Kafka may cut them off: \
+         copy the directories first.";
     Lost LastReplica "No replica that was in sync has its messages. Any newer than these are lost.";
-    Lost UnknownReplicas "These nodes are lost or empty, and the metadata is too old to show what only they had.";
-    Lost DivergedMessages "These replicas have messages that the new leader lacks. Their directories are set aside.";
-    Lost DeletedTopic "These topics were deleted, and their directories are set aside. --undelete brings one back.";
-    Lost NameTaken "These topics give way to another with the same name. Their directories are set aside.";
+    Lost UnknownReplicas
+        "These nodes are lost or empty, and the metadata is too old to show what only they had.";
+    Lost DivergedMessages
+        "These replicas have messages that the new leader lacks. Their directories are set aside.";
+    Lost DeletedTopic
+        "These topics were deleted, and their directories are set aside. --undelete brings one \
+         back.";
+    Lost NameTaken
+        "These topics give way to another with the same name. Their directories are set aside.";
     Lost UnknownDirectory "These directories have messages but no topic id, and stay out of use.";
-    Lost SetAsideEarlier "An earlier plan set these aside, and this one does not use them. Its `apply --undo` puts them back.";
+    Lost SetAsideEarlier
+        "An earlier plan set these aside, and this one does not use them. Its `apply --undo` \
+         puts them back.";
     Lost GroupOffsets "Group offsets may be gone. Set them before the consumers start.";
-    Lost NoMetadata "No metadata of this cluster is left: all configs, ACLs, users, quotas and tokens are gone.";
-    Lost MissingRecords "These records cannot be read. Whatever configs, ACLs, users or quotas they set are gone.";
-    Lost LaterChanges "The disks are newer than the metadata. Configs, ACLs, users, quotas and features set since are gone.";
-    Lost OnlyInOtherCopy "Another copy has these objects, or other values for them. --source starts from that copy.";
-    Unwanted RevokedAccess "These may have been revoked in records that are missing. Check them before clients connect.";
+    Lost NoMetadata
+        "No metadata of this cluster is left: all configs, ACLs, users, quotas and tokens are \
+         gone.";
+    Lost MissingRecords
+        "These records cannot be read. Whatever configs, ACLs, users or quotas they set are gone.";
+    Lost LaterChanges
+        "The disks are newer than the metadata. Configs, ACLs, users, quotas and features set \
+         since are gone.";
+    Lost OnlyInOtherCopy
+        "Another copy has these objects, or other values for them. --source starts from that copy.";
+    Unwanted RevokedAccess
+        "These may have been revoked in records that are missing. Check them before clients \
+         connect.";
     Unwanted NotInOtherCopy "Another copy lacks these objects, so they may have been removed.";
-    Unwanted StrayTopic "These topics were out of use on all disks, and may have been deleted on purpose.";
-    Guessed AdoptedTopic "Only the disks have these topics. Their configs and partition counts are unknown, so they keep all messages.";
-    Guessed AdoptedPartition "Only the disks have these partitions. Their replicas are where the data is.";
+    Unwanted StrayTopic
+        "These topics were out of use on all disks, and may have been deleted on purpose.";
+    Guessed AdoptedTopic
+        "Only the disks have these topics. Their configs and partition counts are unknown, so \
+         they keep all messages.";
+    Guessed AdoptedPartition
+        "Only the disks have these partitions. Their replicas are where the data is.";
     Guessed FeatureLevels "The feature levels of the old cluster are unknown.";
-    Guessed BrokerList "No metadata lists the brokers. The partitions of any broker that was not given are missing.";
-    Guessed VoterAddress "No server.properties shows where these voters listen. They keep their old addresses.";
-    Changed RetentionOff "Retention may be outdated or removed, so it is turned off here. Set it again, or use --keep-retention.";
-    Changed UncleanElectionOff "Unclean elections are turned off here, since they could elect a replica that is behind.";
+    Guessed BrokerList
+        "No metadata lists the brokers. The partitions of any broker that was not given are \
+         missing.";
+    Guessed VoterAddress
+        "No server.properties shows where these voters listen. They keep their old addresses.";
+    Changed RetentionOff
+        "Retention may be outdated or removed, so it is turned off here. Set it again, or use \
+         --keep-retention.";
+    Changed UncleanElectionOff
+        "Unclean elections are turned off here, since they could elect a replica that is behind.";
     Changed DroppedConfig "These configs are removed.";
     Changed SkippedRecord "These records cannot be applied, and are left out.";
     Changed RestoredTopic "These topics come from another copy, or from before their deletion.";
@@ -77,11 +108,15 @@ note_codes! {
     Changed Identity "These log directories get a new identity in meta.properties.";
     Changed Replicas "These partitions get other replicas, or stop their reassignment.";
     Changed ReplicaBehind "These replicas are behind or empty, and copy from the new leader.";
-    Changed IncompleteReplica "These replicas have a corrupt batch, or they or their leaders lack segments. They are set aside, and copy from the leader.";
+    Changed IncompleteReplica
+        "These replicas have a corrupt batch, or they or their leaders lack segments. They are \
+         set aside, and copy from the leader.";
     Changed RestoredDirectory "These directories are put back in use.";
-    Changed EpochList "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
+    Changed EpochList
+        "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
     Changed UnusedDirectory "These directories are not needed, and are set aside.";
-    Remaining UnprovenLevel "No drill has passed at this metadata.version. Try the plan on a copy first.";
+    Remaining UnprovenLevel
+        "No drill has passed at this metadata.version. Try the plan on a copy first.";
     Remaining Problem "The repaired cluster still has these problems.";
 }
 
@@ -114,7 +149,10 @@ pub(super) struct Notes(BTreeMap<NoteCode, Vec<NoteItem>>);
 
 impl Notes {
     pub(super) fn add(&mut self, code: NoteCode, subject: impl Display, detail: impl Display) {
-        self.0.entry(code).or_default().push(NoteItem { subject: subject.to_string(), detail: detail.to_string() });
+        self.0
+            .entry(code)
+            .or_default()
+            .push(NoteItem { subject: subject.to_string(), detail: detail.to_string() });
     }
 
     pub(super) fn has(&self, code: NoteCode) -> bool {

@@ -1,6 +1,8 @@
-//! The file that `recover` saves and `apply` reads: a line with a checksum, a line of JSON, and the snapshot.
+//! The file that `recover` saves and `apply` reads: a line with a checksum, a line of JSON, and the
+//! snapshot.
 //!
-//! It has no paths, only the names of entries in a log directory, and only such names as Kafka gives.
+//! It has no paths, only the names of entries in a log directory, and only such names as Kafka
+//! gives.
 
 use super::log_dir_scan::META_PROPERTIES;
 use super::refusal::{Reason, Refusal};
@@ -56,7 +58,8 @@ pub struct DiskPlan {
     pub checksum: u32,
     /// Whether it gets the new snapshot.
     pub has_metadata: bool,
-    /// Small files to replace, with their new text. Only the list of epochs is inside a partition directory.
+    /// Small files to replace, with their new text. Only the list of epochs is inside a partition
+    /// directory.
     pub files: BTreeMap<String, String>,
     /// Partition directories to take out of Kafka's reach.
     pub set_aside: Vec<String>,
@@ -79,7 +82,9 @@ impl DiskPlan {
     fn is_valid(&self) -> bool {
         let (mut sources, mut targets) = (BTreeSet::new(), BTreeSet::new());
         let is_replaceable = |name: &String| match name.split_once('/') {
-            Some((dir, file)) => file == EPOCH_CHECKPOINT_FILE && name_without_suffix(dir).is_some(),
+            Some((dir, file)) => {
+                file == EPOCH_CHECKPOINT_FILE && name_without_suffix(dir).is_some()
+            }
             None => name == META_PROPERTIES || OFFSET_CHECKPOINT_FILES.contains(&&**name),
         };
         self.files.keys().all(is_replaceable)
@@ -109,7 +114,8 @@ impl RecoveryPlan {
 
     /// The content of its file.
     pub fn to_bytes(&self) -> Vec<u8> {
-        [format!("{MAGIC} {}\n", self.id()).as_bytes(), &self.json_header(), b"\n", &self.snapshot].concat()
+        [format!("{MAGIC} {}\n", self.id()).as_bytes(), &self.json_header(), b"\n", &self.snapshot]
+            .concat()
     }
 
     /// Reads the content of a plan file.
@@ -117,12 +123,17 @@ impl RecoveryPlan {
     /// # Errors
     /// When it is something else, is damaged, or names anything that a repair never touches.
     pub fn parse(bytes: &[u8]) -> Result<Self, Refusal> {
-        let refuse = |why: &str| Reason::BadPlan.refuse(why, "give the file that `kraftlens recover --out` wrote");
+        let refuse = |why: &str| {
+            Reason::BadPlan.refuse(why, "give the file that `kraftlens recover --out` wrote")
+        };
         let mut parts = bytes.splitn(3, |byte| *byte == b'\n');
-        let id = parts.next().and_then(|line| line.strip_prefix(MAGIC.as_bytes())?.strip_prefix(b" "));
-        let id = id.ok_or_else(|| refuse("this is not a recovery plan of this version of kraftlens"))?;
+        let id =
+            parts.next().and_then(|line| line.strip_prefix(MAGIC.as_bytes())?.strip_prefix(b" "));
+        let id =
+            id.ok_or_else(|| refuse("this is not a recovery plan of this version of kraftlens"))?;
         let plan = serde_json::from_slice(parts.next().unwrap_or_default()).ok();
-        let plan = plan.map(|plan| Self { snapshot: parts.next().unwrap_or_default().to_vec(), ..plan });
+        let plan =
+            plan.map(|plan| Self { snapshot: parts.next().unwrap_or_default().to_vec(), ..plan });
         let plan = plan
             .filter(|plan| plan.id().as_bytes() == id)
             .ok_or_else(|| refuse("the plan is damaged or was edited"))?;

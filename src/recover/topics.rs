@@ -50,19 +50,36 @@ struct CandidateTopic<'a> {
 
 static NO_DIRS: TopicReplicas<'static> = BTreeMap::new();
 
-fn read_configs(records: RecordResolver<'_>, configs: Option<&ResourceConfigs>) -> BTreeMap<String, String> {
+fn read_configs(
+    records: RecordResolver<'_>,
+    configs: Option<&ResourceConfigs>,
+) -> BTreeMap<String, String> {
     let read = |(key, handle): (&Arc<str>, &RecordRef)| match records.read(*handle)? {
-        MetadataRecord::Config(record) => Some((key.to_string(), record.value?.to_str().into_owned())),
+        MetadataRecord::Config(record) => {
+            Some((key.to_string(), record.value?.to_str().into_owned()))
+        }
         _ => None,
     };
     configs.into_iter().flatten().filter_map(read).collect()
 }
 
 impl TopicDefinition {
-    pub(super) fn new(records: RecordResolver<'_>, topic: &Topic, configs: Option<&ResourceConfigs>) -> Self {
-        let partitions = topic.partitions().iter().map(|own| (own.id(), Assignment::new(&records.partition_view(own))));
+    pub(super) fn new(
+        records: RecordResolver<'_>,
+        topic: &Topic,
+        configs: Option<&ResourceConfigs>,
+    ) -> Self {
+        let partitions = topic
+            .partitions()
+            .iter()
+            .map(|own| (own.id(), Assignment::new(&records.partition_view(own))));
         let configs = read_configs(records, configs);
-        Self { name: topic.name().to_string(), id: topic.id(), configs, partitions: partitions.collect() }
+        Self {
+            name: topic.name().to_string(),
+            id: topic.id(),
+            configs,
+            partitions: partitions.collect(),
+        }
     }
 
     fn from_image(image: &Image, id: Uuid) -> Option<Self> {
@@ -90,9 +107,12 @@ impl<'a> CandidateTopic<'a> {
     }
 
     fn describe(&self) -> String {
-        let size = |replica: &Replica<'_>| replica.summary.end_offset.0.abs_diff(replica.summary.start_offset.0);
+        let size = |replica: &Replica<'_>| {
+            replica.summary.end_offset.0.abs_diff(replica.summary.start_offset.0)
+        };
         let sizes = self.dirs.values().filter_map(|replicas| replicas.iter().map(size).max());
-        let messages = counted(Thousands(sizes.fold(0, u64::saturating_add)), "message", "messages");
+        let messages =
+            counted(Thousands(sizes.fold(0, u64::saturating_add)), "message", "messages");
         format!("id {}, up to {messages}", self.topic.id)
     }
 
@@ -104,7 +124,8 @@ impl<'a> CandidateTopic<'a> {
     }
 }
 
-/// Returns the topics of the repaired cluster, by name, and plans what happens to each partition directory.
+/// Returns the topics of the repaired cluster, by name, and plans what happens to each partition
+/// directory.
 pub(super) fn reconcile_with_disks(
     copies: &MetadataCopies<'_>,
     dirs: &PartitionDirs<'_>,
@@ -121,31 +142,55 @@ pub(super) fn reconcile_with_disks(
     check_supported(&wanted, nodes)?;
     let is_set = |key: &str| {
         wanted.iter().any(|own| own.topic.configs.contains_key(key))
-            || copies.source_image().is_some_and(|image| image.configs().iter().any(|(_, own)| own.contains_key(key)))
+            || copies
+                .source_image()
+                .is_some_and(|image| image.configs().iter().any(|(_, own)| own.contains_key(key)))
     };
     if let Some(key) = options.drop_configs.iter().find(|key| !is_set(key)) {
         let message = format!("--drop-config {key}: no dynamic config has this key");
-        return Err(Reason::InvalidOption.refuse(message, "`kraftlens list configs PATH` shows them"));
+        return Err(
+            Reason::InvalidOption.refuse(message, "`kraftlens list configs PATH` shows them")
+        );
     }
     copies.note_source_damage(notes);
-    let handled = dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
+    let handled =
+        dirs.by_topic.keys().copied().chain(wanted.iter().map(|own| own.topic.id)).collect();
     let has_disputed_config = copies.note_diverged_copy_changes(&handled, notes);
     note_outdated_metadata(copies, &wanted, notes);
     let has_stale_metadata =
-        [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges].iter().any(|code| notes.has(*code));
+        [NoteCode::NoMetadata, NoteCode::MissingRecords, NoteCode::LaterChanges]
+            .iter()
+            .any(|code| notes.has(*code));
     if let Some(source) = copies.source().filter(|_| has_stale_metadata) {
         let state = source.node.state();
-        for id in [Kind::Acl, Kind::Scram, Kind::Token].into_iter().flat_map(|kind| ids(state, kind)) {
-            notes.add(NoteCode::RevokedAccess, id.selector_text(None), describe_acl(Object::find(state, id.clone())));
+        for id in
+            [Kind::Acl, Kind::Scram, Kind::Token].into_iter().flat_map(|kind| ids(state, kind))
+        {
+            notes.add(
+                NoteCode::RevokedAccess,
+                id.selector_text(None),
+                describe_acl(Object::find(state, id.clone())),
+            );
         }
     }
-    let is_empty = |id: &&i32| nodes.disks.iter().all(|disk| disk.node_id != **id || disk.dir.partitions.is_empty());
-    for id in nodes.brokers.iter().filter(is_empty).chain(&options.lost_nodes).filter(|_| has_stale_metadata) {
+    let is_empty = |id: &&i32| {
+        nodes.disks.iter().all(|disk| disk.node_id != **id || disk.dir.partitions.is_empty())
+    };
+    for id in nodes
+        .brokers
+        .iter()
+        .filter(is_empty)
+        .chain(&options.lost_nodes)
+        .filter(|_| has_stale_metadata)
+    {
         notes.add(NoteCode::UnknownReplicas, format!("node {id}"), "");
     }
-    let drops_retention =
-        options.drop_configs.iter().any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
-    let disables_retention = !options.keep_retention && (has_stale_metadata || has_disputed_config || drops_retention);
+    let drops_retention = options
+        .drop_configs
+        .iter()
+        .any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
+    let disables_retention =
+        !options.keep_retention && (has_stale_metadata || has_disputed_config || drops_retention);
     let allows_unclean = may_elect_unclean(copies.source_image(), nodes);
     let mut topics = Vec::new();
     for CandidateTopic { mut topic, origin, dirs } in wanted {
@@ -161,18 +206,23 @@ pub(super) fn reconcile_with_disks(
         }
         if origin == TopicOrigin::DisksOnly {
             let is_compacted = COMPACTED_TOPICS.contains(&&*topic.name);
-            topic.configs.insert(CLEANUP_POLICY.into(), if is_compacted { "compact" } else { "delete" }.into());
+            topic.configs.insert(
+                CLEANUP_POLICY.into(),
+                if is_compacted { "compact" } else { "delete" }.into(),
+            );
             topic.configs.extend(RETENTION_KEYS.map(|key| (key.into(), "-1".into())));
             notes.add(
                 NoteCode::AdoptedTopic,
                 topic.note_subject(),
                 counted(topic.partitions.len(), "partition", "partitions"),
             );
-        } else if disables_retention && topic.config_equals(CLEANUP_POLICY, "compact") != Some(true) {
+        } else if disables_retention && topic.config_equals(CLEANUP_POLICY, "compact") != Some(true)
+        {
             topic.configs.extend(RETENTION_KEYS.map(|key| (key.into(), "-1".into())));
             let changed = old_retention.iter().filter(|(_, value)| value.as_deref() != Some("-1"));
-            let detail =
-                changed.map(|(key, old)| format!("{key} was {}", old.as_deref().unwrap_or("not set"))).join(", ");
+            let detail = changed
+                .map(|(key, old)| format!("{key} was {}", old.as_deref().unwrap_or("not set")))
+                .join(", ");
             if !detail.is_empty() {
                 notes.add(NoteCode::RetentionOff, topic.note_subject(), detail);
             }
@@ -190,11 +240,18 @@ pub(super) fn reconcile_with_disks(
     Ok(topics)
 }
 
-/// Finds partitions that had messages, and of which nothing is left but a line in an offset checkpoint.
-fn note_vanished_partitions(topics: &[TopicDefinition], nodes: &NodePlanner<'_>, notes: &mut Notes) {
+/// Finds partitions that had messages, and of which nothing is left but a line in an offset
+/// checkpoint.
+fn note_vanished_partitions(
+    topics: &[TopicDefinition],
+    nodes: &NodePlanner<'_>,
+    notes: &mut Notes,
+) {
     let dirs = || nodes.disks.iter().map(|disk| disk.dir);
     let on_disks = dirs().flat_map(|dir| &dir.partitions).map(|own| (own.topic(), own.partition));
-    let planned = topics.iter().flat_map(|topic| topic.partitions.keys().map(|number| (&*topic.name, *number)));
+    let planned = topics
+        .iter()
+        .flat_map(|topic| topic.partitions.keys().map(|number| (&*topic.name, *number)));
     let mut seen: HashSet<_> = on_disks.chain(planned).collect();
     for ((name, number), end) in dirs().flat_map(|dir| &dir.checkpointed_offsets) {
         if end.0 > 0 && seen.insert((name, *number)) {
@@ -204,7 +261,8 @@ fn note_vanished_partitions(topics: &[TopicDefinition], nodes: &NodePlanner<'_>,
 }
 
 fn describe_acl(object: Option<Object<'_>>) -> String {
-    let Some(MetadataRecord::AccessControlEntry(acl)) = object.as_ref().and_then(Object::record) else {
+    let Some(MetadataRecord::AccessControlEntry(acl)) = object.as_ref().and_then(Object::record)
+    else {
         return String::new();
     };
     format!("{} on {}", acl.principal, acl.resource_name)
@@ -218,20 +276,30 @@ fn collect_candidates<'a>(
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
-    let known = copies.source_image().into_iter().flat_map(|image| image.topics().iter().map(|topic| topic.id()));
-    let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) = (Vec::new(), options.topics_to_undelete.iter().collect());
+    let known = copies
+        .source_image()
+        .into_iter()
+        .flat_map(|image| image.topics().iter().map(|topic| topic.id()));
+    let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) =
+        (Vec::new(), options.topics_to_undelete.iter().collect());
     for id in known.chain(dirs.by_topic.keys().copied()).collect::<BTreeSet<_>>() {
         let dirs = dirs.by_topic.get(&id).unwrap_or(&NO_DIRS);
         let has_only_suffixes = |suffixes: &[DirSuffix]| {
             !dirs.is_empty()
-                && dirs.values().flatten().all(|own| own.dir.suffix.is_some_and(|own| suffixes.contains(&own)))
+                && dirs
+                    .values()
+                    .flatten()
+                    .all(|own| own.dir.suffix.is_some_and(|own| suffixes.contains(&own)))
         };
         let is_deleted_on_disks = has_only_suffixes(&[DirSuffix::Delete]);
         let (topic, origin, is_deleted) = find_definition(copies, id).unwrap_or_else(|| {
             let name = dirs.values().flatten().next().map_or("", |replica| replica.dir.topic());
             // Configs that were set after a lost TopicRecord.
-            let image = copies.source_image().filter(|image| image.topics().by_name(name).is_none());
-            let configs = image.map(|image| read_configs(image.records(), image.configs().for_topic(&name.into())));
+            let image =
+                copies.source_image().filter(|image| image.topics().by_name(name).is_none());
+            let configs = image.map(|image| {
+                read_configs(image.records(), image.configs().for_topic(&name.into()))
+            });
             let topic = TopicDefinition {
                 name: name.to_owned(),
                 id,
@@ -241,11 +309,13 @@ fn collect_candidates<'a>(
             (topic, TopicOrigin::DisksOnly, is_deleted_on_disks)
         });
         let wanted = CandidateTopic { topic, origin, dirs };
-        if let Some(replica) = wanted.replicas().find(|replica| replica.dir.topic() != wanted.topic.name) {
-            let message = format!("{} has the id of topic {}", replica.path().display(), wanted.topic.name);
-            return Err(
-                Reason::Inconsistent.refuse(message, "correct its name or its partition.metadata, or move it away")
-            );
+        if let Some(replica) =
+            wanted.replicas().find(|replica| replica.dir.topic() != wanted.topic.name)
+        {
+            let message =
+                format!("{} has the id of topic {}", replica.path().display(), wanted.topic.name);
+            return Err(Reason::Inconsistent
+                .refuse(message, "correct its name or its partition.metadata, or move it away"));
         }
         let names = [wanted.topic.name.clone(), id.to_string()];
         let is_requested = names.iter().any(|name| options.topics_to_undelete.contains(name));
@@ -255,9 +325,14 @@ fn collect_candidates<'a>(
         }
         if is_deleted || is_deleted_on_disks {
             names.iter().for_each(|name| _ = unused.remove(name));
-            notes.add(NoteCode::GroupOffsets, wanted.topic.note_subject(), "Kafka deletes them with the topic");
+            notes.add(
+                NoteCode::GroupOffsets,
+                wanted.topic.note_subject(),
+                "Kafka deletes them with the topic",
+            );
         }
-        let is_stray = origin == TopicOrigin::DisksOnly && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]);
+        let is_stray = origin == TopicOrigin::DisksOnly
+            && has_only_suffixes(&[DirSuffix::Stray, DirSuffix::Delete]);
         if !is_deleted && (is_deleted_on_disks || is_stray) {
             notes.add(NoteCode::StrayTopic, wanted.topic.note_subject(), wanted.describe());
         }
@@ -267,27 +342,39 @@ fn collect_candidates<'a>(
         all.push(wanted);
     }
     let Some(name) = unused.first() else { return Ok(all) };
-    let hint = "without the option, the plan lists the deleted topics, and what an earlier plan has set aside";
-    Err(Reason::InvalidOption
-        .refuse(format!("--undelete {name}: no disk has a deleted topic with this name or id"), hint))
+    let hint = "without the option, the plan lists the deleted topics, and what an earlier plan \
+         has set aside";
+    Err(Reason::InvalidOption.refuse(
+        format!("--undelete {name}: no disk has a deleted topic with this name or id"),
+        hint,
+    ))
 }
 
 /// A topic according to the metadata, and whether it was deleted.
-fn find_definition(copies: &MetadataCopies<'_>, id: Uuid) -> Option<(TopicDefinition, TopicOrigin, bool)> {
+fn find_definition(
+    copies: &MetadataCopies<'_>,
+    id: Uuid,
+) -> Option<(TopicDefinition, TopicOrigin, bool)> {
     if let Some(topic) = TopicDefinition::from_image(copies.source_image()?, id) {
         return Some((topic, TopicOrigin::SourceCopy, false));
     }
-    let deleted_topics =
-        copies.branch_tips.iter().find_map(|copy| Some((copy.deleted_but_on_disk.get(&id)?.clone(), true)));
+    let deleted_topics = copies
+        .branch_tips
+        .iter()
+        .find_map(|copy| Some((copy.deleted_but_on_disk.get(&id)?.clone(), true)));
     let elsewhere = || {
         let mut candidates = copies.branch_tips.iter().chain(&copies.superseded);
         let copy = candidates.find(|copy| copy.image().topics().by_id(id).is_some())?;
-        // A copy that continues this one and lacks the topic has deleted it, even if that record has expired.
+        // A copy that continues this one and lacks the topic has deleted it, even if that record
+        // has expired.
         let mut tips = copies.branch_tips.iter();
-        let is_deleted = tips.any(|head| head.image().topics().by_id(id).is_none() && copy.is_superseded_by(head));
+        let is_deleted = tips
+            .any(|head| head.image().topics().by_id(id).is_none() && copy.is_superseded_by(head));
         Some((TopicDefinition::from_image(copy.image(), id)?, is_deleted))
     };
-    deleted_topics.or_else(elsewhere).map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))
+    deleted_topics
+        .or_else(elsewhere)
+        .map(|(topic, is_deleted)| (topic, TopicOrigin::OtherCopy, is_deleted))
 }
 
 /// Keeps one topic of each name.
@@ -297,7 +384,9 @@ fn resolve_name_conflicts<'a>(
     options: &RecoverOptions,
     notes: &mut Notes,
 ) -> Result<Vec<CandidateTopic<'a>>, Refusal> {
-    if let Some(id) = options.keep_topic_ids.iter().find(|id| all.iter().all(|own| own.topic.id != **id)) {
+    if let Some(id) =
+        options.keep_topic_ids.iter().find(|id| all.iter().all(|own| own.topic.id != **id))
+    {
         let message = format!("--keep {id}: no topic has this id");
         return Err(Reason::InvalidOption.refuse(message, "a deleted topic also needs --undelete"));
     }
@@ -312,7 +401,9 @@ fn resolve_name_conflicts<'a>(
                 u8::from(own.replicas().any(Replica::has_messages))
             }
         };
-        sort_by_key(&mut same_name_topics, |own| (name_priority(own), own.origin == TopicOrigin::SourceCopy));
+        sort_by_key(&mut same_name_topics, |own| {
+            (name_priority(own), own.origin == TopicOrigin::SourceCopy)
+        });
         if let [.., second, first] = same_name_topics.as_slice()
             && name_priority(second) > 0
             && name_priority(second) == name_priority(first)
@@ -321,9 +412,8 @@ fn resolve_name_conflicts<'a>(
                 "several topics are called {name}: {}",
                 same_name_topics.iter().map(CandidateTopic::describe).join("; ")
             );
-            return Err(
-                Reason::NeedsOption.refuse(message, "choose one with --keep TOPIC_ID; the others are set aside")
-            );
+            return Err(Reason::NeedsOption
+                .refuse(message, "choose one with --keep TOPIC_ID; the others are set aside"));
         }
         kept.extend(same_name_topics.pop());
         same_name_topics.iter().for_each(|own| own.set_aside(NoteCode::NameTaken, nodes, notes));
@@ -341,30 +431,37 @@ fn check_supported(all: &[CandidateTopic<'_>], nodes: &NodePlanner<'_>) -> Resul
             .static_config_values("remote.log.storage.system.enable")
             .any(|value| value.eq_ignore_ascii_case("true"))
     {
-        let hint =
-            "a repair is not proven with it, and could delete remote segments; `kraftlens audit` has the steps by hand";
+        let hint = "a repair is not proven with it, and could delete remote segments; `kraftlens \
+             audit` has the steps by hand";
         return Err(Reason::Unsupported.refuse("this cluster uses tiered storage", hint));
     }
     let mut gaps = 0;
     for CandidateTopic { topic, dirs, .. } in all {
         let numbers: BTreeSet<i32> = topic.partitions.keys().chain(dirs.keys()).copied().collect();
-        gaps += numbers.last().map_or(0, |last| (*last as usize).saturating_add(1).saturating_sub(numbers.len()));
+        gaps += numbers
+            .last()
+            .map_or(0, |last| (*last as usize).saturating_add(1).saturating_sub(numbers.len()));
         if gaps > MAX_MISSING_PARTITIONS
             || numbers.first() < Some(&0) && !numbers.is_empty()
             || !crate::kafka::is_legal_topic_name(&topic.name)
         {
-            let message =
-                format!("Kafka cannot have written the name or the partition numbers of topic {}", topic.name);
-            return Err(
-                Reason::Inconsistent.refuse(message, "move its misnamed directories out of the log directories")
+            let message = format!(
+                "Kafka cannot have written the name or the partition numbers of topic {}",
+                topic.name
             );
+            return Err(Reason::Inconsistent
+                .refuse(message, "move its misnamed directories out of the log directories"));
         }
     }
     Ok(())
 }
 
 /// Announces what shows that the cluster lived on after its metadata ends.
-fn note_outdated_metadata(copies: &MetadataCopies<'_>, all: &[CandidateTopic<'_>], notes: &mut Notes) {
+fn note_outdated_metadata(
+    copies: &MetadataCopies<'_>,
+    all: &[CandidateTopic<'_>],
+    notes: &mut Notes,
+) {
     if copies.source_lacks_all_disk_topics() {
         notes.add(NoteCode::NoMetadata, "cluster", "");
         notes.add(NoteCode::BrokerList, "cluster", "");
@@ -391,16 +488,22 @@ pub(super) fn max_recorded_leader_epoch(
     topic: &TopicDefinition,
     partition_id: i32,
 ) -> Option<Epoch> {
-    let others =
-        copies.branch_tips.iter().filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(partition_id));
-    others.map(|own| own.leader_epoch()).chain(topic.partitions.get(&partition_id).map(|own| own.leader_epoch)).max()
+    let others = copies
+        .branch_tips
+        .iter()
+        .filter_map(|copy| copy.image().topics().by_id(topic.id)?.partition(partition_id));
+    others
+        .map(|own| own.leader_epoch())
+        .chain(topic.partitions.get(&partition_id).map(|own| own.leader_epoch))
+        .max()
 }
 
 /// Whether unclean elections are on by default, or a controller's settings are unknown.
 fn may_elect_unclean(image: Option<&Image>, nodes: &NodePlanner<'_>) -> bool {
     let is_on = |value: &str| !value.trim().eq_ignore_ascii_case("false");
     let is_on_in_metadata = |image: &Image| {
-        let records = image.configs().for_brokers().filter_map(|(_, configs)| configs.get(UNCLEAN_ELECTION));
+        let records =
+            image.configs().for_brokers().filter_map(|(_, configs)| configs.get(UNCLEAN_ELECTION));
         records.filter_map(|record| image.config_value(*record)).any(|value| is_on(&value))
     };
     image.is_some_and(is_on_in_metadata)

@@ -15,13 +15,18 @@ impl RecoveryPlan {
     /// # Errors
     /// When it is no snapshot.
     pub fn open_snapshot(&self) -> crate::base::error::Result<Log> {
-        let (path, mut overlay) = (PathBuf::from("the plan").join(self.snapshot_name()), Overlay::default());
+        let (path, mut overlay) =
+            (PathBuf::from("the plan").join(self.snapshot_name()), Overlay::default());
         overlay.write(&path, self.snapshot.clone());
         Log::open(&path, &LogOptions { overlay: Some(Arc::new(overlay)), ..LogOptions::default() })
     }
 }
 
-pub(super) fn check_repair(plan: &RecoveryPlan, expected: &RepairedCluster, notes: &mut Notes) -> Result<(), Refusal> {
+pub(super) fn check_repair(
+    plan: &RecoveryPlan,
+    expected: &RepairedCluster,
+    notes: &mut Notes,
+) -> Result<(), Refusal> {
     let refuse = |why: &dyn std::fmt::Display, hint| {
         Reason::WouldNotStart.refuse(format!("the repair would not work: {why}"), hint)
     };
@@ -30,21 +35,25 @@ pub(super) fn check_repair(plan: &RecoveryPlan, expected: &RepairedCluster, note
     let evidence = Evidence::from_log(Arc::new(log), None);
     let cluster = &evidence.clusters[0];
     let node = cluster.best_node();
-    if let Some(defect) = node.defects().stored().iter().find(|defect| defect.severity == Severity::Error) {
+    if let Some(defect) =
+        node.defects().stored().iter().find(|defect| defect.severity == Severity::Error)
+    {
         return Err(refuse(&defect.summary, no_repair_hint));
     }
     let topics = node.state().image().topics();
     let diagnosis = diagnose(cluster, &DiagnoseOptions::default(), &());
-    let Some(diagnosis) =
-        diagnosis.filter(|_| (topics.len(), topics.partition_count()) == (expected.topics, expected.partitions))
-    else {
+    let Some(diagnosis) = diagnosis.filter(|_| {
+        (topics.len(), topics.partition_count()) == (expected.topics, expected.partitions)
+    }) else {
         return Err(refuse(&"the new snapshot lacks partitions", no_repair_hint));
     };
     if let Some(event) = diagnosis.startups.iter().flat_map(|startup| &startup.events).next() {
         return Err(refuse(&format!("Kafka {}", event.description), no_repair_hint));
     }
     // Replicas that are behind have their own note, and catch up by themselves.
-    let is_transient = |code| [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR].contains(&code);
+    let is_transient = |code| {
+        [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR].contains(&code)
+    };
     for cause in diagnosis.actionable_causes().filter(|cause| cause.scope == Scope::State) {
         if let Some(problem) = cause.fatal_config() {
             return Err(refuse(

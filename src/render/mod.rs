@@ -8,7 +8,9 @@ pub(crate) mod records;
 pub(crate) mod report;
 mod wrap;
 
-pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows};
+pub(crate) use pages::change::{
+    UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows,
+};
 pub(crate) use pages::compare_and_verify::describe_agreement;
 pub use pages::details::details_page;
 pub(crate) use pages::details::stopped_cluster_note;
@@ -19,7 +21,9 @@ pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;
-use crate::base::text::{PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes};
+use crate::base::text::{
+    PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes,
+};
 
 /// What a color is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,7 +98,8 @@ impl Row {
         Self { tone: tone.into(), ..self }
     }
 
-    /// A row with a [`Command`](crate::base::problem::Command), or another line that is already quoted for a shell.
+    /// A row with a [`Command`](crate::base::problem::Command), or another line that is already
+    /// quoted for a shell.
     pub fn command(label: impl Into<String>, command: impl ToString) -> Self {
         Self { is_command: true, ..Self::new(label, command.to_string()) }
     }
@@ -158,13 +163,14 @@ impl Page {
         self.blocks.append(&mut other.blocks);
     }
 
-    /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe. A command that is too
-    /// wide is continued with backslashes, since a pane would cut it off.
+    /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe. A command
+    /// that is too wide is continued with backslashes, since a pane would cut it off.
     pub fn pane_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
         self.lay_out(width, true)
     }
 
-    /// Like [`Page::pane_lines`], but each command stays on one line. A terminal folds it, and it can be pasted as it is.
+    /// Like [`Page::pane_lines`], but each command stays on one line. A terminal folds it, and it
+    /// can be pasted as it is.
     pub(crate) fn terminal_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
         self.lay_out(width, false)
     }
@@ -174,11 +180,20 @@ impl Page {
         for block in &self.blocks {
             match block {
                 Block::Text(text, tone) => {
-                    let wrapped = wrap_text(&escape_keeping_shell_quotes(text), width.unwrap_or(usize::MAX));
-                    lines.extend(wrapped.into_iter().map(|line| StyledLine { spans: vec![(*tone, line)], link: None }));
+                    let wrapped =
+                        wrap_text(&escape_keeping_shell_quotes(text), width.unwrap_or(usize::MAX));
+                    lines.extend(
+                        wrapped
+                            .into_iter()
+                            .map(|line| StyledLine { spans: vec![(*tone, line)], link: None }),
+                    );
                 }
-                Block::ProblemHeading(row, name) => lay_out_problem_heading(row, name, width, &mut lines),
-                Block::Rows(indent, rows) => lay_out_rows(*indent, rows, width, wraps_commands, &mut lines),
+                Block::ProblemHeading(row, name) => {
+                    lay_out_problem_heading(row, name, width, &mut lines)
+                }
+                Block::Rows(indent, rows) => {
+                    lay_out_rows(*indent, rows, width, wraps_commands, &mut lines)
+                }
                 Block::Table(rows) => lay_out_table(rows, &mut lines),
             }
         }
@@ -189,19 +204,26 @@ impl Page {
 /// The width of the severity label, including padding.
 const SEVERITY_WIDTH: usize = 7;
 
-fn lay_out_problem_heading(row: &Row, name: &str, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+fn lay_out_problem_heading(
+    row: &Row,
+    name: &str,
+    width: Option<usize>,
+    lines: &mut Vec<StyledLine>,
+) {
     /// Further apart nobody sees that they belong together.
     const MAX_WIDTH: usize = 100;
     /// The minimum width of the sentence. With less room, the code goes on its own line.
     const MIN_TEXT_WIDTH: usize = 28;
     let full_width = width.map(|width| width.min(MAX_WIDTH).saturating_sub(SEVERITY_WIDTH));
-    let beside = full_width.map(|full_width| full_width.saturating_sub(display_width(name)).saturating_sub(2));
+    let beside = full_width
+        .map(|full_width| full_width.saturating_sub(display_width(name)).saturating_sub(2));
     let is_beside = beside.is_none_or(|room| room >= MIN_TEXT_WIDTH);
     let room = if is_beside { beside } else { full_width };
     let (mut label, mut beside) = (row.label.as_str(), Some(name).filter(|_| is_beside));
     let mut line = |spans| lines.push(StyledLine { spans, link: row.link.clone() });
     for text in wrap_text(&escape_keeping_shell_quotes(&row.text), room.unwrap_or(usize::MAX)) {
-        let mut spans = vec![(row.tone, PadRight(std::mem::take(&mut label), SEVERITY_WIDTH).to_string())];
+        let mut spans =
+            vec![(row.tone, PadRight(std::mem::take(&mut label), SEVERITY_WIDTH).to_string())];
         match beside.take() {
             Some(name) => {
                 let text = PadRight(&text, room.unwrap_or_default()).to_string();
@@ -216,16 +238,25 @@ fn lay_out_problem_heading(row: &Row, name: &str, width: Option<usize>, lines: &
     }
 }
 
-fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_commands: bool, lines: &mut Vec<StyledLine>) {
+fn lay_out_rows(
+    indent: usize,
+    rows: &[Row],
+    width: Option<usize>,
+    wraps_commands: bool,
+    lines: &mut Vec<StyledLine>,
+) {
     // In a narrow terminal the text needs the room more than the labels do.
-    let max_width =
-        width.map_or(usize::MAX, |width| (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH_RANGE.0, LABEL_WIDTH_RANGE.1));
+    let max_width = width.map_or(usize::MAX, |width| {
+        (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH_RANGE.0, LABEL_WIDTH_RANGE.1)
+    });
     // A pane never cuts a label: a long one gets a line of its own.
     let has_own_line = |row: &Row| wraps_commands && display_width(&escape(&row.label)) > max_width;
-    let label =
-        |row: &Row| if has_own_line(row) { String::new() } else { elide_middle(&escape(&row.label), max_width) };
+    let label = |row: &Row| {
+        if has_own_line(row) { String::new() } else { elide_middle(&escape(&row.label), max_width) }
+    };
     let labels: Vec<String> = rows.iter().map(label).collect();
-    let widest = labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH_RANGE.0);
+    let widest =
+        labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH_RANGE.0);
     let taken = widest + indent + 2;
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {
@@ -237,7 +268,10 @@ fn lay_out_rows(indent: usize, rows: &[Row], width: Option<usize>, wraps_command
         let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
         let room = if row.is_command && !wraps_commands { usize::MAX } else { room };
         for text in wrap(&escape_keeping_shell_quotes(&row.text), room) {
-            let label = (Some(Tone::Dim), format!("{:indent$}{}  ", "", PadRight(std::mem::take(&mut label), widest)));
+            let label = (
+                Some(Tone::Dim),
+                format!("{:indent$}{}  ", "", PadRight(std::mem::take(&mut label), widest)),
+            );
             lines.push(StyledLine { spans: vec![label, (row.tone, text)], link: row.link.clone() });
         }
     }
@@ -257,7 +291,11 @@ fn lay_out_table(rows: &[Vec<String>], lines: &mut Vec<StyledLine>) {
     }
     for (n, row) in rows.iter().enumerate() {
         let cells = row.iter().zip(&columns).map(|(cell, (width, is_numeric))| {
-            if *is_numeric { PadLeft(cell, *width).to_string() } else { PadRight(cell, *width).to_string() }
+            if *is_numeric {
+                PadLeft(cell, *width).to_string()
+            } else {
+                PadRight(cell, *width).to_string()
+            }
         });
         let line = cells.collect::<Vec<_>>().join("  ");
         let tone = (n == 0).then_some(Tone::Dim);

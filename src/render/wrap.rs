@@ -2,8 +2,8 @@
 
 use crate::base::text::display_width;
 
-/// Wraps at spaces. A word longer than the width gets its own line. A command in backticks stays on one line if it fits,
-/// and is continued with backslashes otherwise.
+/// Wraps at spaces. A word longer than the width gets its own line. A command in backticks stays on
+/// one line if it fits, and is continued with backslashes otherwise.
 pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
     if text.len() <= width {
         return vec![text.to_owned()];
@@ -29,7 +29,9 @@ pub(super) fn wrap_command(text: &str, width: usize) -> Vec<String> {
     let (mut quote, mut is_option) = (None, false);
     for word in text.split(' ') {
         match arguments.last_mut() {
-            Some(last) if quote.is_some() || (is_option && !word.starts_with("--")) => last.extend([" ", word]),
+            Some(last) if quote.is_some() || (is_option && !word.starts_with("--")) => {
+                last.extend([" ", word])
+            }
             _ => arguments.push(word.to_owned()),
         }
         for quote_char in word.matches(['\'', '"']) {
@@ -56,9 +58,11 @@ fn code_span_token_count(tokens: &[&str]) -> usize {
     /// Bounds the search in text from a hostile file.
     const MAX_TOKENS: usize = 64;
     match tokens {
-        [first, rest @ ..] if first.starts_with('`') && first.matches('`').count() == 1 => {
-            rest.iter().take(MAX_TOKENS).position(|word| word.contains('`')).map_or(0, |end| end + 2)
-        }
+        [first, rest @ ..] if first.starts_with('`') && first.matches('`').count() == 1 => rest
+            .iter()
+            .take(MAX_TOKENS)
+            .position(|word| word.contains('`'))
+            .map_or(0, |end| end + 2),
         _ => 0,
     }
 }
@@ -76,7 +80,10 @@ mod tests {
 
     #[test]
     fn wrapped_commands_can_be_pasted() {
-        assert_eq!(wrap_text("then run `kraftlens info x`", 20), ["then run", "`kraftlens info x`"]);
+        assert_eq!(
+            wrap_text("then run `kraftlens info x`", 20),
+            ["then run", "`kraftlens info x`"]
+        );
         assert_eq!(wrap_text("`kraftlens info 'a b c'`", 20), ["`kraftlens info \\", "'a b c'`"]);
     }
 }

@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The compressed bytes that the initial budget covers: 1 MiB.
 pub(crate) const INPUT_BYTES_IN_INITIAL_BUDGET: u64 = 1 << 20;
-/// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte record costs about 700.
+/// Budget added per further compressed byte. Metadata compresses about tenfold, and a 100-byte
+/// record costs about 700.
 pub(crate) const BUDGET_PER_INPUT_BYTE: u64 = 128;
 
 /// Bytes that are still allowed.

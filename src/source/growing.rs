@@ -7,7 +7,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-/// A file on disk that a running node appends to. It is never mapped, since the node may also truncate it.
+/// A file on disk that a running node appends to. It is never mapped, since the node may also
+/// truncate it.
 pub(crate) struct GrowingFile {
     file: File,
     /// Its size when it was opened.
@@ -34,8 +35,8 @@ impl GrowingFile {
         Ok(source.push(Bytes::Growing(GrowingBuffer::new(MAX_SEGMENT_SIZE, size)?)))
     }
 
-    /// Reads the bytes that `buffer` lacks, and adds as many of them as `complete_length` returns. Fails with `StorageFull` if
-    /// the buffer has no room.
+    /// Reads the bytes that `buffer` lacks, and adds as many of them as `complete_length` returns.
+    /// Fails with `StorageFull` if the buffer has no room.
     pub(crate) fn read_new_bytes_into(
         &mut self,
         source: &SourceBuffers,
@@ -46,10 +47,12 @@ impl GrowingFile {
         let missing = usize::try_from(self.size_at_open.saturating_sub(from)).unwrap_or(usize::MAX);
         self.file.seek(SeekFrom::Start(from))?;
         match source.buffers.get(buffer.0 as usize).map(|bytes| &**bytes) {
-            Some(Bytes::Growing(growing)) if growing.spare_capacity() >= missing => growing.append(missing, |spare| {
-                let read = fill(&mut self.file, spare)?;
-                Ok(complete_length(&spare[..read]))
-            }),
+            Some(Bytes::Growing(growing)) if growing.spare_capacity() >= missing => {
+                growing.append(missing, |spare| {
+                    let read = fill(&mut self.file, spare)?;
+                    Ok(complete_length(&spare[..read]))
+                })
+            }
             _ => Err(io::ErrorKind::StorageFull.into()),
         }
     }
@@ -65,7 +68,8 @@ pub(crate) struct GrowingBuffer {
 }
 
 impl GrowingBuffer {
-    /// Reserves address space for `max_size` bytes, retrying with less on failure, down to `min_size`.
+    /// Reserves address space for `max_size` bytes, retrying with less on failure, down to
+    /// `min_size`.
     pub(super) fn new(max_size: usize, min_size: usize) -> io::Result<Self> {
         let mut bytes = max_size.max(min_size).max(1);
         let memory = loop {
@@ -75,26 +79,37 @@ impl GrowingBuffer {
                 Err(_) => bytes = (bytes / 2).max(min_size),
             }
         };
-        Ok(Self { memory: memory.into(), published_len: AtomicUsize::new(0), write_lock: Mutex::new(()) })
+        Ok(Self {
+            memory: memory.into(),
+            published_len: AtomicUsize::new(0),
+            write_lock: Mutex::new(()),
+        })
     }
 
-    #[expect(unsafe_code, reason = "a slice that stays while more is written behind it cannot be had otherwise")]
+    #[expect(
+        unsafe_code,
+        reason = "a slice that stays while more is written behind it cannot be had otherwise"
+    )]
     pub(super) fn bytes(&self) -> &[u8] {
         let filled = self.published_len.load(Ordering::Acquire);
-        // SAFETY: `filled` never exceeds the mapping, which lives as long as `self`. Bytes below it were written before
-        // it was raised, and are never written again (see `append`).
+        // SAFETY: `filled` never exceeds the mapping, which lives as long as `self`. Bytes below it
+        // were written before it was raised, and are never written again (see `append`).
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), filled) }
     }
 
-    /// Appends up to `limit` bytes and returns the number added. `write` fills unpublished memory and returns how many
-    /// bytes to keep.
+    /// Appends up to `limit` bytes and returns the number added. `write` fills unpublished memory
+    /// and returns how many bytes to keep.
     #[expect(unsafe_code, reason = "as for `bytes`")]
-    pub(super) fn append(&self, limit: usize, write: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<usize> {
+    pub(super) fn append(
+        &self,
+        limit: usize,
+        write: impl FnOnce(&mut [u8]) -> io::Result<usize>,
+    ) -> io::Result<usize> {
         let _guard = self.write_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let filled = self.published_len.load(Ordering::Relaxed);
         let free = self.spare_capacity().min(limit);
-        // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes` overlaps it. The
-        // lock excludes other writers, and the memory is zero-initialized.
+        // SAFETY: the range is inside the mapping and starts at `filled`, so no slice from `bytes`
+        // overlaps it. The lock excludes other writers, and the memory is zero-initialized.
         let spare = unsafe {
             let start = self.memory.as_mut_ptr().add(filled);
             std::slice::from_raw_parts_mut(start, free)

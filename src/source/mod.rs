@@ -1,7 +1,7 @@
 //! Owns all input bytes: mapped files, files read into memory, and decompressed data.
 //!
-//! It is append-only, so slices stay valid as more buffers are added, and higher layers can refer to records by 8-byte
-//! handles ([`RecordRef`]).
+//! It is append-only, so slices stay valid as more buffers are added, and higher layers can refer
+//! to records by 8-byte handles ([`RecordRef`]).
 //!
 //! All input goes through [`Storage`]: `clippy.toml` forbids the file system calls elsewhere.
 
@@ -17,9 +17,13 @@ pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, RetainDecision,
     TOPIC_DATA_SKIPPED_MESSAGE,
 };
-pub(crate) use budget::{BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget};
+pub(crate) use budget::{
+    BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,
+};
 pub(crate) use growing::GrowingFile;
-pub(crate) use storage::{ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage, default_to_current_dir};
+pub(crate) use storage::{
+    ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage, default_to_current_dir,
+};
 
 use crate::base::ids::Position;
 use std::fs::File;
@@ -33,8 +37,8 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct BufferId(u32);
 
-/// A record: its buffer and the byte where its frame begins. The file, the offset, the epoch and the
-/// time all follow from it.
+/// A record: its buffer and the byte where its frame begins. The file, the offset, the epoch and
+/// the time all follow from it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 // Stored plus one, which leaves zero for the tag of an enum around it.
 pub struct RecordRef(std::num::NonZeroU64);
@@ -119,7 +123,9 @@ impl SourceBuffers {
 
     /// Like [`Self::bytes`], for a caller that keeps them instead of looking them up each time.
     pub(crate) fn share(&self, buffer: BufferId) -> Arc<Bytes> {
-        self.buffers.get(buffer.0 as usize).map_or_else(|| Arc::new(Bytes::Owned([].into())), Arc::clone)
+        self.buffers
+            .get(buffer.0 as usize)
+            .map_or_else(|| Arc::new(Bytes::Owned([].into())), Arc::clone)
     }
 }
 
@@ -145,7 +151,8 @@ fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
     }
     let mut bytes = Vec::with_capacity(usize::try_from(length).map_err(io::Error::other)?);
     // A file that grows meanwhile is read up to the length it had; a pipe up to its end.
-    file.take(if metadata.is_file() { length } else { MAX_SEGMENT_SIZE as u64 }).read_to_end(&mut bytes)?;
+    file.take(if metadata.is_file() { length } else { MAX_SEGMENT_SIZE as u64 })
+        .read_to_end(&mut bytes)?;
     Ok(Bytes::Owned(bytes.into()))
 }
 
@@ -189,7 +196,9 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     // If no writer appears, the thread blocks until the process exits.
     std::thread::spawn(move || sender.send(File::open(path)));
     let message = "a pipe that nobody writes to";
-    receiver.recv_timeout(PIPE_OPEN_TIMEOUT).map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))?
+    receiver
+        .recv_timeout(PIPE_OPEN_TIMEOUT)
+        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))?
 }
 
 fn is_pipe(metadata: &std::fs::Metadata) -> bool {
@@ -204,10 +213,10 @@ fn is_device(metadata: &std::fs::Metadata) -> bool {
 
 #[expect(unsafe_code, reason = "mapping is the one way to show a file as a slice")]
 fn map(file: &File) -> io::Result<memmap2::Mmap> {
-    // SAFETY: we accept the risk that another process modifies the file: bytes may then change under a slice, and
-    // truncation raises SIGBUS (the CLI installs a handler that reports it). Kafka only appends to segments and never
-    // writes to finished snapshots. Memory safety does not depend on stable contents, since every length is checked
-    // each time it is read.
+    // SAFETY: we accept the risk that another process modifies the file: bytes may then change
+    // under a slice, and truncation raises SIGBUS (the CLI installs a handler that reports it).
+    // Kafka only appends to segments and never writes to finished snapshots. Memory safety does not
+    // depend on stable contents, since every length is checked each time it is read.
     unsafe { memmap2::Mmap::map(file) }
 }
 

@@ -24,7 +24,9 @@ impl PipeReader {
         const CHUNK_SIZE: usize = 64 << 10;
         let mut file = open_with_pipe_timeout(path)?;
         if io::IsTerminal::is_terminal(&file) {
-            return Err(io::Error::other("it is a terminal: pipe a tar of a log directory into it, or give a path"));
+            return Err(io::Error::other(
+                "it is a terminal: pipe a tar of a log directory into it, or give a path",
+            ));
         }
         let (sender, chunks) = mpsc::sync_channel(4);
         // If the writer stalls, the thread blocks until the process exits.
@@ -45,7 +47,13 @@ impl PipeReader {
                 }
             }
         });
-        Ok(Self { chunks, chunk: Vec::new(), position: 0, has_received_input: false, has_ended: false })
+        Ok(Self {
+            chunks,
+            chunk: Vec::new(),
+            position: 0,
+            has_received_input: false,
+            has_ended: false,
+        })
     }
 
     /// The next chunk; an empty one at the end.

@@ -1,7 +1,9 @@
 //! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
 use super::archive::{Archive, ArchiveOptions, FilePermissions, is_archive};
-use super::{BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, SourceBuffers, is_pipe, read_or_map};
+use super::{
+    BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, SourceBuffers, is_pipe, read_or_map,
+};
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Defect, Defects};
 use std::borrow::Cow;
@@ -19,7 +21,8 @@ pub(crate) enum Storage {
     /// The real file system.
     #[default]
     Disk,
-    /// The members of an archive, named as if it were a directory: `backup.tar.gz/node1/meta.properties`.
+    /// The members of an archive, named as if it were a directory:
+    /// `backup.tar.gz/node1/meta.properties`.
     Archive(Arc<Archive>),
     /// Other files, with some changes in memory.
     Overlay(Arc<Storage>, Arc<Overlay>),
@@ -34,23 +37,36 @@ enum ResolvedPath<'a> {
 }
 
 impl Storage {
-    /// Selects the disk, unless the path is an archive or a pipe, or is inside one. Fails if the path does not exist.
-    pub(crate) fn for_path(path: &Path, archives: &ArchiveCache, options: ArchiveOptions) -> Result<Self> {
-        let is_container =
-            |path: &Path| path.metadata().is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)));
+    /// Selects the disk, unless the path is an archive or a pipe, or is inside one. Fails if the
+    /// path does not exist.
+    pub(crate) fn for_path(
+        path: &Path,
+        archives: &ArchiveCache,
+        options: ArchiveOptions,
+    ) -> Result<Self> {
+        let is_container = |path: &Path| {
+            path.metadata().is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)))
+        };
         let container = match path.metadata() {
             _ if path.starts_with(STDIN) => Path::new(STDIN),
             Ok(_) if is_container(path) => path,
             Ok(_) => return Ok(Self::Disk),
             Err(error) => {
-                let is_absent = matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory);
-                let container = path.ancestors().find(|ancestor| is_absent && is_container(ancestor));
+                let is_absent =
+                    matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory);
+                let container =
+                    path.ancestors().find(|ancestor| is_absent && is_container(ancestor));
                 container.ok_or_else(|| Error::io(error, path))?
             }
         };
-        let files = Self::Archive(archives.load(container, options).map_err(|error| Error::io(error, container))?);
+        let files = Self::Archive(
+            archives.load(container, options).map_err(|error| Error::io(error, container))?,
+        );
         if files.stat(path).is_none() {
-            return Err(Error::io(io::Error::new(io::ErrorKind::NotFound, "the archive has no such member"), path));
+            return Err(Error::io(
+                io::Error::new(io::ErrorKind::NotFound, "the archive has no such member"),
+                path,
+            ));
         }
         Ok(files)
     }
@@ -67,9 +83,10 @@ impl Storage {
     /// Returns a lease on the archive's shared decompression budget or, on disk, on a new budget of
     /// `fallback_budget_bytes` bytes.
     pub(crate) fn lease_budget(&self, fallback_budget_bytes: u64) -> BudgetLease {
-        BudgetLease::new(
-            self.archive().map_or_else(|| MemoryBudget::new(fallback_budget_bytes), |archive| archive.budget.clone()),
-        )
+        BudgetLease::new(self.archive().map_or_else(
+            || MemoryBudget::new(fallback_budget_bytes),
+            |archive| archive.budget.clone(),
+        ))
     }
 
     fn resolve<'a>(&'a self, path: impl Into<Cow<'a, Path>>) -> ResolvedPath<'a> {
@@ -91,7 +108,8 @@ impl Storage {
         self.archive().map_or_else(Defects::default, |archive| archive.defects(path))
     }
 
-    /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive member is a defect.
+    /// Loads a file into `source`, mapping a large one if `mmap` is set. Damage to an archive
+    /// member is a defect.
     pub(crate) fn load(
         &self,
         source: &SourceBuffers,
@@ -136,7 +154,9 @@ impl Storage {
     pub(crate) fn reader(&self, path: &Path) -> io::Result<FileReader> {
         Ok(match self.resolve(path) {
             ResolvedPath::Disk(path) => FileReader::open(&path)?,
-            ResolvedPath::ArchiveMember(archive, path) => FileReader::Memory(archive.read_member(&path, None)?.0),
+            ResolvedPath::ArchiveMember(archive, path) => {
+                FileReader::Memory(archive.read_member(&path, None)?.0)
+            }
             ResolvedPath::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
             ResolvedPath::Missing => return Err(io::ErrorKind::NotFound.into()),
         })
@@ -145,7 +165,9 @@ impl Storage {
     /// What is at a path, following links, and its size in bytes. `None` if nothing is.
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
         match self.resolve(path) {
-            ResolvedPath::Disk(path) => path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len())),
+            ResolvedPath::Disk(path) => {
+                path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len()))
+            }
             ResolvedPath::ArchiveMember(archive, path) => match archive.size(&path) {
                 Some(size) => Some((EntryKind::File, size)),
                 None => archive.is_dir(&path).then_some((EntryKind::Dir, 0)),
@@ -187,15 +209,20 @@ impl Storage {
 
     /// The same path for all that lead to one place.
     pub(crate) fn canonical(&self, path: &Path) -> PathBuf {
-        matches!(self, Self::Disk).then(|| path.canonicalize().ok()).flatten().unwrap_or_else(|| path.into())
+        matches!(self, Self::Disk)
+            .then(|| path.canonicalize().ok())
+            .flatten()
+            .unwrap_or_else(|| path.into())
     }
 
     /// The owner and mode of a file or directory, on Unix or in a tar archive.
     pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match self.resolve(path) {
-            ResolvedPath::Disk(path) => {
-                path.metadata().ok().map(|m| FilePermissions { uid: m.uid(), gid: m.gid(), mode: m.mode() & 0o7777 })
-            }
+            ResolvedPath::Disk(path) => path.metadata().ok().map(|m| FilePermissions {
+                uid: m.uid(),
+                gid: m.gid(),
+                mode: m.mode() & 0o7777,
+            }),
             ResolvedPath::ArchiveMember(archive, path) => archive.permissions(&path),
             _ => None,
         }
@@ -211,11 +238,18 @@ impl Storage {
         let entry = |path: PathBuf| Some(DirEntry { kind: self.stat(&path)?.0, path });
         match self {
             Self::Disk => std::fs::read_dir(dir)?
-                .map(|entry| entry.and_then(|e| Ok(DirEntry { kind: EntryKind::new(e.file_type()?), path: e.path() })))
+                .map(|entry| {
+                    entry.and_then(|e| {
+                        Ok(DirEntry { kind: EntryKind::new(e.file_type()?), path: e.path() })
+                    })
+                })
                 .collect(),
-            Self::Archive(archive) => {
-                Ok(archive.list(dir).ok_or(io::ErrorKind::NotFound)?.into_iter().filter_map(entry).collect())
-            }
+            Self::Archive(archive) => Ok(archive
+                .list(dir)
+                .ok_or(io::ErrorKind::NotFound)?
+                .into_iter()
+                .filter_map(entry)
+                .collect()),
             Self::Overlay(base, overlay) => {
                 let mut entries = match overlay.find_covering_entry(dir) {
                     None => base.entries(dir)?,
@@ -224,9 +258,18 @@ impl Storage {
                     }
                     Some(_) => return Err(io::ErrorKind::NotFound.into()),
                 };
-                entries.iter_mut().for_each(|entry| entry.path = dir.join(entry.path.file_name().unwrap_or_default()));
+                entries.iter_mut().for_each(|entry| {
+                    entry.path = dir.join(entry.path.file_name().unwrap_or_default())
+                });
                 entries.retain(|entry| !overlay.0.contains_key(&entry.path));
-                entries.extend(overlay.0.keys().filter(|path| path.parent() == Some(dir)).cloned().filter_map(entry));
+                entries.extend(
+                    overlay
+                        .0
+                        .keys()
+                        .filter(|path| path.parent() == Some(dir))
+                        .cloned()
+                        .filter_map(entry),
+                );
                 Ok(entries)
             }
         }
@@ -308,7 +351,9 @@ impl FileReader {
     pub(crate) fn read_at(&self, position: u64, limit: u64) -> io::Result<Vec<u8>> {
         let length = limit.min(self.size().saturating_sub(position)) as usize;
         match self {
-            Self::Memory(all) => Ok(all.get(position as usize..).unwrap_or_default()[..length].to_vec()),
+            Self::Memory(all) => {
+                Ok(all.get(position as usize..).unwrap_or_default()[..length].to_vec())
+            }
             Self::Disk(file, _) => {
                 let (mut bytes, mut filled) = (vec![0; length], 0);
                 while filled < length {
@@ -326,8 +371,8 @@ impl FileReader {
     }
 }
 
-/// Changes that exist only in memory, so that a plan can be tried without touching a disk. A change to a directory
-/// covers everything in it.
+/// Changes that exist only in memory, so that a plan can be tried without touching a disk. A change
+/// to a directory covers everything in it.
 #[derive(Clone, Debug, Default)]
 pub struct Overlay(BTreeMap<PathBuf, OverlayEntry>);
 
@@ -359,7 +404,8 @@ impl Overlay {
 
     /// The change that covers a path, and the rest of the path below it.
     fn find_covering_entry<'p>(&self, path: &'p Path) -> Option<(&OverlayEntry, &'p Path)> {
-        path.ancestors().find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)))
+        path.ancestors()
+            .find_map(|ancestor| Some((self.0.get(ancestor)?, path.strip_prefix(ancestor).ok()?)))
     }
 
     fn resolve<'a>(&'a self, base: &'a Storage, path: Cow<'a, Path>) -> ResolvedPath<'a> {
@@ -368,7 +414,9 @@ impl Overlay {
             Some((OverlayEntry::CopyOf(files, original), rest)) => {
                 files.resolve(original.iter().chain(rest).collect::<PathBuf>())
             }
-            Some((OverlayEntry::Content(content), rest)) if rest == Path::new("") => ResolvedPath::Memory(content),
+            Some((OverlayEntry::Content(content), rest)) if rest == Path::new("") => {
+                ResolvedPath::Memory(content)
+            }
             Some(_) => ResolvedPath::Missing,
         }
     }
@@ -380,7 +428,8 @@ pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
 
 type CachedArchives = BTreeMap<PathBuf, (ArchiveFingerprint, Arc<Archive>)>;
 
-/// What makes a cached archive stale: its size and modification time, and the mapping and budget it was read with.
+/// What makes a cached archive stale: its size and modification time, and the mapping and budget it
+/// was read with.
 type ArchiveFingerprint = (u64, Option<SystemTime>, bool, u64);
 
 /// Piped input can be read only once, so it is cached for the whole process.
@@ -398,7 +447,8 @@ impl ArchiveCache {
             return Ok(archive);
         }
         let metadata = path.metadata()?;
-        let version = (metadata.len(), metadata.modified().ok(), options.mmap, options.initial_memory_budget);
+        let version =
+            (metadata.len(), metadata.modified().ok(), options.mmap, options.initial_memory_budget);
         let cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, archive)) = cache().get(path).filter(|(cached, _)| *cached == version) {
             return Ok(Arc::clone(archive));

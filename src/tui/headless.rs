@@ -43,7 +43,13 @@ const FUZZ_PROMPT_INPUTS: [&str; 16] = [
 ];
 
 pub(super) fn settings(executor: Executor) -> Settings {
-    Settings { secrets: Secrets::Masked, may_reveal_secrets: true, executor, read_option_args: Vec::new(), now: None }
+    Settings {
+        secrets: Secrets::Masked,
+        may_reveal_secrets: true,
+        executor,
+        read_option_args: Vec::new(),
+        now: None,
+    }
 }
 
 /// Reads a path as the browser does.
@@ -76,7 +82,8 @@ pub(super) fn parse_keys(text: &str) -> Vec<Key> {
     keys
 }
 
-/// A browser of 120x40 without a terminal. Its background tasks run on threads, as they do with one.
+/// A browser of 120x40 without a terminal. Its background tasks run on threads, as they do with
+/// one.
 pub struct HeadlessApp {
     model: Model,
     events: Receiver<Event>,
@@ -99,13 +106,15 @@ impl HeadlessApp {
 
     fn from_loaded(loaded: LoadedState) -> Self {
         let (size, (sender, events)) = ((120, 40), channel());
-        let mut model = Model::new(LoadingState::default(), settings(Executor::Background(sender)), size);
+        let mut model =
+            Model::new(LoadingState::default(), settings(Executor::Background(sender)), size);
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         let Ok(screen) = Terminal::new(TestBackend::new(size.0, size.1));
         Self { model, events, screen }
     }
 
-    /// Presses keys, such as `3j<Enter>`, and draws the next frame without waiting for background tasks.
+    /// Presses keys, such as `3j<Enter>`, and draws the next frame without waiting for background
+    /// tasks.
     pub fn press(&mut self, keys: &str) -> &mut Self {
         for key in parse_keys(keys) {
             self.model.handle_key(key);
@@ -120,7 +129,10 @@ impl HeadlessApp {
     /// When a background task does.
     pub fn wait_for_screen(&mut self) -> String {
         while self.model.is_busy() {
-            assert!(matches!(self.events.recv(), Ok(Event::Action(Action::TaskDone))), "a background task failed");
+            assert!(
+                matches!(self.events.recv(), Ok(Event::Action(Action::TaskDone))),
+                "a background task failed"
+            );
             self.model.update(Action::TaskDone);
         }
         self.press("").screen.backend().to_string()
@@ -147,17 +159,25 @@ impl FuzzDriver {
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
             if let Some(browser) = model.browser {
-                (loaded.diagnosis, loaded.event_history) = (browser.ctx.diagnosis, browser.ctx.event_history);
+                (loaded.diagnosis, loaded.event_history) =
+                    (browser.ctx.diagnosis, browser.ctx.event_history);
             }
             loaded_states.push(loaded);
         }
-        let named = BINDINGS.iter().flat_map(|b| b.keys).copied().filter(|key| !matches!(key, Key::Char(_)));
-        Ok(Self { loaded_states, special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect() })
+        let named = BINDINGS
+            .iter()
+            .flat_map(|b| b.keys)
+            .copied()
+            .filter(|key| !matches!(key, Key::Char(_)));
+        Ok(Self {
+            loaded_states,
+            special_keys: named.chain(UNUSUAL_CHARS.map(Key::Char)).collect(),
+        })
     }
 
-    /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the mouse and sizes of
-    /// the screen. Draws after `events_per_draw` events and at the end. Returns the last screen, its message and what
-    /// was copied.
+    /// Plays bytes as events: printable ASCII and `\n` are those keys, the rest are other keys, the
+    /// mouse and sizes of the screen. Draws after `events_per_draw` events and at the end. Returns
+    /// the last screen, its message and what was copied.
     ///
     /// # Panics
     /// When the browser does, draws outside its screen, or has its cursor where nobody sees it.
@@ -169,31 +189,47 @@ impl FuzzDriver {
         let mut script = script.iter().copied();
         for step in 1usize.. {
             let Some(byte) = script.next() else { break };
-            let mut next = |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
+            let mut next =
+                |end: u8| u16::from(script.next().unwrap_or(0).checked_rem(end).unwrap_or(0));
             let action = match byte {
                 0..3 => Some(Action::Resize(next(200), next(40))),
                 3 => self.loaded_action(next(8).into()),
-                4..10 => {
-                    Some(Action::Wheel { column: next(200), row: next(40), lines: isize::from(byte).saturating_sub(7) })
-                }
+                4..10 => Some(Action::Wheel {
+                    column: next(200),
+                    row: next(40),
+                    lines: isize::from(byte).saturating_sub(7),
+                }),
                 10..16 => model.action_for_key(Key::Enter),
-                16..24 => Some(Action::Click { column: next(200), row: next(40), double: byte < 20 }),
+                16..24 => {
+                    Some(Action::Click { column: next(200), row: next(40), double: byte < 20 })
+                }
                 24..32 => {
-                    if let (Mode::Panes, Some(line)) =
-                        (&model.mode, FUZZ_PROMPT_INPUTS.get(usize::from(byte % 8) + 8 * usize::from(next(2))))
-                    {
-                        model.mode = Mode::Prompt { line: Input::from(*line), hint: None, history_steps_back: 0 };
+                    if let (Mode::Panes, Some(line)) = (
+                        &model.mode,
+                        FUZZ_PROMPT_INPUTS.get(usize::from(byte % 8) + 8 * usize::from(next(2))),
+                    ) {
+                        model.mode = Mode::Prompt {
+                            line: Input::from(*line),
+                            hint: None,
+                            history_steps_back: 0,
+                        };
                     }
                     model.action_for_key(Key::Enter)
                 }
                 b' '..=b'~' => model.action_for_key(Key::Char(byte.into())),
-                _ => self.special_keys.iter().cycle().nth(byte.into()).and_then(|key| model.action_for_key(*key)),
+                _ => self
+                    .special_keys
+                    .iter()
+                    .cycle()
+                    .nth(byte.into())
+                    .and_then(|key| model.action_for_key(*key)),
             };
             if let Some(browser) = &mut model.browser {
                 browser.reuses_stale_diagnosis = true;
             }
             // The search for a healthy state is many audits, and then a move like any other.
-            let action = action.filter(|action| !matches!(action, Action::Command(Command::LastHealthy)));
+            let action =
+                action.filter(|action| !matches!(action, Action::Command(Command::LastHealthy)));
             model.update(action.unwrap_or(Action::TaskDone));
             assert!(is_cursor_visible(&model), "the cursor is outside at step {step}");
             if step.is_multiple_of(events_per_draw) {
@@ -223,6 +259,7 @@ fn is_cursor_visible(model: &Model) -> bool {
         return true;
     };
     let list = browser.active_view().list_cursor();
-    let page = list.page_height(content_area(layout.panels[browser.screen().active_panel]).height.into());
+    let page =
+        list.page_height(content_area(layout.panels[browser.screen().active_panel]).height.into());
     page == 0 || (list.top()..list.top() + page).contains(&list.cursor())
 }

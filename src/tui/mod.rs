@@ -1,8 +1,9 @@
 //! The full-screen browser.
 //!
-//! Data flows one way: the terminal and background tasks send events, the keymap turns them into an `Action`,
-//! `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the terminal, so everything else
-//! is tested without one. See `docs/extending.md` for how to add a view.
+//! Data flows one way: the terminal and background tasks send events, the keymap turns them into an
+//! `Action`, `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the
+//! terminal, so everything else is tested without one. See `docs/extending.md` for how to add a
+//! view.
 
 mod app;
 mod data;
@@ -45,8 +46,8 @@ pub(crate) struct Options {
 
 /// How the browser was left.
 pub(crate) struct BrowseExit {
-    /// The number of the signal that asked for it, if one did: whoever sent it expects the process to end
-    /// by it.
+    /// The number of the signal that asked for it, if one did: whoever sent it expects the process
+    /// to end by it.
     pub signal: Option<i32>,
     /// What was copied, safe for a terminal: not every terminal puts it on the clipboard.
     pub copied_texts: Vec<String>,
@@ -89,8 +90,8 @@ const MAX_FRAME_DELAY: Duration = Duration::from_millis(8);
 /// How often progress is drawn while there is some.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Takes the terminal and browses the metadata below `paths` until the user leaves. Several nodes open on the newest
-/// copy.
+/// Takes the terminal and browses the metadata below `paths` until the user leaves. Several nodes
+/// open on the newest copy.
 ///
 /// # Errors
 /// When the first reading fails (the terminal is then the shell's again), or the terminal does.
@@ -123,11 +124,15 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                 Event::Key(key) => model.handle_key(key),
                 Event::Action(action) => model.update(action),
                 Event::Paste(text) => paste(&mut model, &text),
-                Event::Loaded(Err(error)) if model.browser.is_none() => return Err(BrowseError::Load(error)),
-                Event::Loaded(result) => {
-                    model.update(Action::Loaded(Box::new(result.map(|loaded| *loaded).map_err(describe_error))))
+                Event::Loaded(Err(error)) if model.browser.is_none() => {
+                    return Err(BrowseError::Load(error));
                 }
-                Event::Panicked => return Err(BrowseError::Panicked(terminal::background_panic_text())),
+                Event::Loaded(result) => model.update(Action::Loaded(Box::new(
+                    result.map(|loaded| *loaded).map_err(describe_error),
+                ))),
+                Event::Panicked => {
+                    return Err(BrowseError::Panicked(terminal::background_panic_text()));
+                }
                 Event::Suspend => Some(Effect::Suspend),
                 Event::Resume => model.update(screen.resume()?),
                 Event::Terminate(signal) => break 'browse signal,
@@ -140,13 +145,13 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                     let mut reading = options.read_options.clone();
                     // They belong to the cluster that was given with them.
                     reading.server_properties.retain(|_| other_paths == paths);
-                    let loading = LoadingState { paths: other_paths, progress: TaskProgress::default() };
+                    let loading =
+                        LoadingState { paths: other_paths, progress: TaskProgress::default() };
                     spawn_load(loading, copy, reading, sender.clone());
                 }
                 Some(Effect::Suspend) => drop(model.update(screen.suspend()?)),
-                Some(Effect::CopyToClipboard) => {
-                    screen.copy_to_clipboard(model.copied_texts.last().map_or("", String::as_str))?
-                }
+                Some(Effect::CopyToClipboard) => screen
+                    .copy_to_clipboard(model.copied_texts.last().map_or("", String::as_str))?,
             }
             // Handle queued events before drawing the next frame.
             next = match MAX_FRAME_DELAY.checked_sub(started.elapsed()) {
@@ -157,7 +162,11 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
             };
         }
         screen.draw(|frame| frame::draw(&model, options.theme, frame))?;
-        next = if model.is_busy() { events.recv_timeout(PROGRESS_INTERVAL).ok() } else { events.recv().ok() };
+        next = if model.is_busy() {
+            events.recv_timeout(PROGRESS_INTERVAL).ok()
+        } else {
+            events.recv().ok()
+        };
     };
     let copied_texts = std::mem::take(&mut model.copied_texts);
     // The process ends: millions of partitions need not be freed one by one.
@@ -173,10 +182,12 @@ fn describe_error(error: Error) -> String {
     }
 }
 
-/// Pastes into the open prompt. Without one the text is dropped, because it would trigger key bindings.
+/// Pastes into the open prompt. Without one the text is dropped, because it would trigger key
+/// bindings.
 fn paste(model: &mut Model, text: &str) -> Option<Effect> {
     for c in text.chars().filter(|c| !c.is_control()) {
-        if let Some(action @ Action::Command(Command::Edit(_))) = model.action_for_key(Key::Char(c)) {
+        if let Some(action @ Action::Command(Command::Edit(_))) = model.action_for_key(Key::Char(c))
+        {
             model.update(action);
         }
     }
@@ -184,8 +195,16 @@ fn paste(model: &mut Model, text: &str) -> Option<Effect> {
 }
 
 /// Reads in the background.
-fn spawn_load(loading: LoadingState, copy: Option<PathBuf>, options: ReadOptions, events: Sender<Event>) {
+fn spawn_load(
+    loading: LoadingState,
+    copy: Option<PathBuf>,
+    options: ReadOptions,
+    events: Sender<Event>,
+) {
     task::spawn_thread(events, move || {
-        Event::Loaded(LoadedState::open(&loading.paths, copy.as_deref(), &options, &loading.progress).map(Box::new))
+        Event::Loaded(
+            LoadedState::open(&loading.paths, copy.as_deref(), &options, &loading.progress)
+                .map(Box::new),
+        )
     });
 }

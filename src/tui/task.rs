@@ -1,6 +1,7 @@
 //! Work that may take longer than a frame runs in the background.
 //!
-//! A view starts a [`Task`] and polls it in `update`, so hidden views cost nothing. Dropping the task cancels the work.
+//! A view starts a [`Task`] and polls it in `update`, so hidden views cost nothing. Dropping the
+//! task cancels the work.
 
 use super::Event;
 use super::app::Action;
@@ -55,7 +56,8 @@ impl Executor {
 pub(super) fn spawn_thread(events: Sender<Event>, work: impl FnOnce() -> Event + Send + 'static) {
     let run: Box<dyn FnOnce() + Send> = Box::new(move || {
         // Nobody listens any more when the user has left.
-        let _ = events.send(std::panic::catch_unwind(AssertUnwindSafe(work)).unwrap_or(Event::Panicked));
+        let _ = events
+            .send(std::panic::catch_unwind(AssertUnwindSafe(work)).unwrap_or(Event::Panicked));
     });
     std::thread::spawn(run);
 }

@@ -1,5 +1,5 @@
-//! Text styles, in the terminal's own palette. Color means state, and is never the only cue: every state also has a
-//! symbol or a word.
+//! Text styles, in the terminal's own palette. Color means state, and is never the only cue: every
+//! state also has a symbol or a word.
 
 use crate::base::problem::Severity;
 use crate::query::tree::StatusMark;

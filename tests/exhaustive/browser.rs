@@ -1,5 +1,5 @@
-//! A million random keys, clicks and resizes: the browser neither panics nor hangs, draws inside the screen, and keeps
-//! its cursor visible.
+//! A million random keys, clicks and resizes: the browser neither panics nor hangs, draws inside
+//! the screen, and keeps its cursor visible.
 
 use kraftlens::internal::tui::FuzzDriver;
 use rayon::prelude::*;
@@ -22,7 +22,9 @@ fn browser_survives_million_random_keys() {
     let panics = |walk: &u64| {
         let mut seed = *walk;
         let random = std::iter::repeat_with(|| {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            seed = seed
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             seed.to_be_bytes()[0]
         });
         let script: Vec<u8> = random.take(BYTES).collect();

@@ -1,7 +1,7 @@
-//! Every single-bit flip and every truncation of small real files: nothing panics or hangs, and every flip that a CRC
-//! covers is reported at its batch. Also runs the hostile files, and a million random keys in the browser. Takes some
-//! minutes in a release build, so it is separate from the other tests:
-//! `cargo test --release --features exhaustive --test exhaustive`.
+//! Every single-bit flip and every truncation of small real files: nothing panics or hangs, and
+//! every flip that a CRC covers is reported at its batch. Also runs the hostile files, and a
+//! million random keys in the browser. Takes some minutes in a release build, so it is separate
+//! from the other tests: `cargo test --release --features exhaustive --test exhaustive`.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 
@@ -19,8 +19,9 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The directory and name of each file to damage. They cover every codec, decommissioned controllers, transactions,
-/// static configs and a middle segment. The other files of the directory stay intact beside the damaged one.
+/// The directory and name of each file to damage. They cover every codec, decommissioned
+/// controllers, transactions, static configs and a middle segment. The other files of the directory
+/// stay intact beside the damaged one.
 const FILES: &[(&str, &str)] = &[
     ("sample-snapshots/codecs/none", "00000000000000000900.log"),
     ("sample-snapshots/codecs/gzip", "00000000000000000900-0000000002.checkpoint"),
@@ -28,24 +29,33 @@ const FILES: &[(&str, &str)] = &[
     ("sample-snapshots/codecs/lz4", "00000000000000000900.log"),
     ("sample-snapshots/codecs/zstd", "00000000000000000900-0000000002.checkpoint"),
     ("sample-snapshots/marked-controllers/static-quorum-log", "00000000000000000000.log"),
-    ("sample-snapshots/marked-controllers/option-a-and-g", "00000000000000005000-0000000004.checkpoint"),
+    (
+        "sample-snapshots/marked-controllers/option-a-and-g",
+        "00000000000000005000-0000000004.checkpoint",
+    ),
     ("sample-snapshots/transactions", "00000000000000000000.log"),
     (
         "sample-snapshots/kafka-3.3.2-static/controller-3001/__cluster_metadata-0",
         "00000000000000000099-0000000001.checkpoint",
     ),
     // The middle one of three segments.
-    ("tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0", "00000000000000000008.log"),
+    (
+        "tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0",
+        "00000000000000000008.log",
+    ),
     // With the static configs of a broker.
-    ("tests/cases/configs/static-default-and-override/__cluster_metadata-0", "00000000000000000000.log"),
+    (
+        "tests/cases/configs/static-default-and-override/__cluster_metadata-0",
+        "00000000000000000000.log",
+    ),
 ];
 
 /// The byte range of a batch that holds the CRC and everything it covers.
 const CRC: Range<u64> = 17..u64::MAX;
 
 struct Damaged {
-    /// Contains only the directory of `file`: opening a log also lists its parent, and the system's temporary directory
-    /// may be large.
+    /// Contains only the directory of `file`: opening a log also lists its parent, and the system's
+    /// temporary directory may be large.
     _parent: tempfile::TempDir,
     file: PathBuf,
     bytes: Vec<u8>,
@@ -68,12 +78,15 @@ impl Damaged {
         let bytes = std::fs::read(&file).unwrap();
         let intact = Log::open(&file, &LogOptions::default()).unwrap();
         assert!(!mentions(&intact, Code::CrcMismatch, None), "{dir} must be intact");
-        let batches = intact.batches().map(|b| b.position().0..b.position().0 + b.bytes().len() as u64).collect();
+        let batches = intact
+            .batches()
+            .map(|b| b.position().0..b.position().0 + b.bytes().len() as u64)
+            .collect();
         Self { _parent: parent, file, bytes, batches }
     }
 
-    /// Writes these bytes to the file and reads the state of the directory. With `deep`, also visits every tree node
-    /// and its fields.
+    /// Writes these bytes to the file and reads the state of the directory. With `deep`, also
+    /// visits every tree node and its fields.
     fn read(&self, bytes: &[u8], deep: bool) -> Option<Arc<Log>> {
         std::fs::write(&self.file, bytes).unwrap();
         // An error is acceptable: the file may no longer be recognizable as metadata.
@@ -97,7 +110,10 @@ impl Damaged {
 }
 
 fn mentions(log: &Log, code: Code, position: Option<Position>) -> bool {
-    log.defects().stored().iter().any(|f| f.code == code && (position.is_none() || f.location.position == position))
+    log.defects()
+        .stored()
+        .iter()
+        .any(|f| f.code == code && (position.is_none() || f.location.position == position))
 }
 
 #[test]
@@ -123,7 +139,8 @@ fn every_bit_flip_is_reported() {
         tried
     };
     let tried: u64 = std::thread::scope(|scope| {
-        let threads: Vec<_> = FILES.iter().map(|file| scope.spawn(move || flip_all(file))).collect();
+        let threads: Vec<_> =
+            FILES.iter().map(|file| scope.spawn(move || flip_all(file))).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).sum()
     });
     println!("{tried} flips");
@@ -145,7 +162,8 @@ fn every_truncation_is_reported() {
                 && end > 0
             {
                 // The first bytes of an offset may be zeros, which are reported as a zero tail.
-                let reported = mentions(&log, Code::TruncatedBatch, None) || mentions(&log, Code::ZeroTail, None);
+                let reported = mentions(&log, Code::TruncatedBatch, None)
+                    || mentions(&log, Code::ZeroTail, None);
                 assert!(reported, "{dir}/{name} cut at {end}");
             }
         }

@@ -24,8 +24,15 @@ pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<A
 /// Assesses the only cluster.
 #[track_caller]
 pub(crate) fn assess_only(evidence: Evidence, options: &DiagnoseOptions) -> Assessment {
-    let paths = |cluster: &Cluster| cluster.nodes.iter().map(|node| node.path().to_owned()).collect::<Vec<_>>();
-    assert_eq!(evidence.clusters.len(), 1, "{:?}", evidence.clusters.iter().map(paths).collect::<Vec<_>>());
+    let paths = |cluster: &Cluster| {
+        cluster.nodes.iter().map(|node| node.path().to_owned()).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        evidence.clusters.len(),
+        1,
+        "{:?}",
+        evidence.clusters.iter().map(paths).collect::<Vec<_>>()
+    );
     assess_all(evidence, options).remove(0)
 }
 
@@ -56,7 +63,11 @@ pub(crate) fn assess_changed(from: &Path, change: impl FnOnce(&Path)) -> Assessm
 
 /// The errors and warnings that are not symptoms of another problem, in reported order.
 pub(crate) fn alarms(answer: &Assessment) -> Vec<(Severity, &'static str)> {
-    answer.diagnosis.actionable_causes().map(|cause| (cause.problem.severity, cause.problem.code.as_str())).collect()
+    answer
+        .diagnosis
+        .actionable_causes()
+        .map(|cause| (cause.problem.severity, cause.problem.code.as_str()))
+        .collect()
 }
 
 /// The codes of [`alarms`].
@@ -66,7 +77,12 @@ pub(crate) fn codes(answer: &Assessment) -> Vec<&'static str> {
 
 /// The first problem with this code, whether a cause or a symptom.
 pub(crate) fn find<'a>(answer: &'a Assessment, code: &str) -> Option<&'a Problem> {
-    answer.diagnosis.causes.iter().flat_map(|cause| cause.problems()).find(|problem| problem.code.as_str() == code)
+    answer
+        .diagnosis
+        .causes
+        .iter()
+        .flat_map(|cause| cause.problems())
+        .find(|problem| problem.code.as_str() == code)
 }
 
 /// The node ids of some nodes, with -1 for a copy that has none.
@@ -96,8 +112,15 @@ pub(crate) fn edits(answer: &Assessment) -> Vec<(i32, &FileEdit)> {
 pub(crate) fn describe(answer: &Assessment) -> String {
     let causes = answer.diagnosis.causes.iter().map(|cause| {
         let symptoms: Vec<_> = cause.symptoms.iter().map(|problem| problem.code.as_str()).collect();
-        format!("\n  {} {}: {} {symptoms:?}", cause.problem.severity, cause.problem.code, cause.problem.summary)
+        format!(
+            "\n  {} {}: {} {symptoms:?}",
+            cause.problem.severity, cause.problem.code, cause.problem.summary
+        )
     });
-    let steps = answer.plan.steps.iter().map(|step| format!("\n  - {}", step.describe(&answer.cluster)));
-    causes.chain([format!("\n  {:?} {:?}", answer.plan.safety, answer.plan.loss.offsets)]).chain(steps).collect()
+    let steps =
+        answer.plan.steps.iter().map(|step| format!("\n  - {}", step.describe(&answer.cluster)));
+    causes
+        .chain([format!("\n  {:?} {:?}", answer.plan.safety, answer.plan.loss.offsets)])
+        .chain(steps)
+        .collect()
 }

@@ -22,7 +22,8 @@ fn partition_counts_match_kafka() {
         History::new(seed).write(&seed_dir);
         paths.push(seed_dir);
     }
-    let arguments = std::iter::once(OsString::from("counts")).chain(paths.iter().map(OsString::from));
+    let arguments =
+        std::iter::once(OsString::from("counts")).chain(paths.iter().map(OsString::from));
     let expected = harness::run(arguments);
     let expected: Vec<&str> = expected.lines().collect();
     assert_eq!(expected.len(), paths.len());

@@ -1,5 +1,5 @@
-//! `diff --only image` of two states names exactly the nodes that differ between Kafka's trees of them. For a state and
-//! Kafka's snapshot of it, it names exactly what Kafka's writer drops.
+//! `diff --only image` of two states names exactly the nodes that differ between Kafka's trees of
+//! them. For a state and Kafka's snapshot of it, it names exactly what Kafka's writer drops.
 
 use crate::harness;
 use crate::support::builder::{LogBuilder, WRITE_TIME};
@@ -36,8 +36,8 @@ struct Observation {
     kafka: TreeNodes,
 }
 
-/// Reads each path up to its batch end offset, with kraftlens and with one Kafka process. If `valid`, Kafka must report
-/// no faults.
+/// Reads each path up to its batch end offset, with kraftlens and with one Kafka process. If
+/// `valid`, Kafka must report no faults.
 fn observe(moments: &[(PathBuf, i64)], valid: bool) -> Vec<Observation> {
     let dir = tempfile::tempdir().unwrap();
     let mut arguments = vec![OsString::from("moments"), dir.path().into()];
@@ -73,7 +73,8 @@ fn history_diffs_match_kafka_trees() {
         let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
-        // Pairs of adjacent offsets, spread over the history, so that both near and distant states are compared.
+        // Pairs of adjacent offsets, spread over the history, so that both near and distant states
+        // are compared.
         let step = history.ends.len().div_ceil(MOMENTS / 2).max(2);
         let ends = history.ends.iter().enumerate();
         let ends: Vec<i64> = ends.filter(|(n, _)| n % step < 2).map(|(_, end)| *end).collect();
@@ -104,7 +105,8 @@ fn history_diffs_match_kafka_trees() {
     assert!(nodes > 100_000 && same > 10, "{nodes} nodes, {same} the same");
 }
 
-/// For each sample log, its directory paired with the end offset of each data batch whose state is available.
+/// For each sample log, its directory paired with the end offset of each data batch whose state is
+/// available.
 fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
     let mut all = Vec::new();
     for golden in trees() {
@@ -200,11 +202,14 @@ fn kafka_snapshots(moments: &[(PathBuf, i64)]) -> Vec<(State, State)> {
     moments.iter().enumerate().map(both).collect()
 }
 
-/// The kinds of data in a difference that Kafka's writer drops at this level and ELR setting. `None` if that does not
-/// explain the difference.
-// Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord, BrokerRegistration.toRecord.
+/// The kinds of data in a difference that Kafka's writer drops at this level and ELR setting.
+/// `None` if that does not explain the difference.
+// Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord,
+// BrokerRegistration.toRecord.
 fn dropped_kinds(difference: &Difference, level: i16, elr: bool) -> Option<Vec<&'static str>> {
-    let gone = |below: i16, name| (difference.action == Action::Removed && level < below).then(|| vec![name]);
+    let gone = |below: i16, name| {
+        (difference.action == Action::Removed && level < below).then(|| vec![name])
+    };
     let nothing = |value: &Option<Value>| match value {
         Some(Value::Bool(yes)) => !yes,
         value => value.as_ref().is_some_and(Value::is_empty),
@@ -246,8 +251,9 @@ fn count_dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
         // Also selects the fields that the tree does not show.
         let selectors = ["image", "quotas", "scram"];
         for difference in differences(&state, &snapshot, &only(&selectors)) {
-            let kinds = dropped_kinds(&difference, level, elr)
-                .unwrap_or_else(|| panic!("{} before {end}, level {level}: {difference:?}", path.display()));
+            let kinds = dropped_kinds(&difference, level, elr).unwrap_or_else(|| {
+                panic!("{} before {end}, level {level}: {difference:?}", path.display())
+            });
             for kind in kinds {
                 *all.entry(kind).or_default() += 1;
             }
@@ -258,7 +264,8 @@ fn count_dropped(moments: &[(PathBuf, i64)]) -> BTreeMap<&'static str, usize> {
 
 #[test]
 fn kafka_snapshot_of_sample_equals_state() {
-    // A few offsets of each sample, and the last. Kafka writes no snapshot without a metadata.version.
+    // A few offsets of each sample, and the last. Kafka writes no snapshot without a
+    // metadata.version.
     let mut moments = Vec::new();
     for sample in sample_moments() {
         let step = sample.len().div_ceil(6).max(1);
@@ -288,12 +295,17 @@ fn kafka_snapshot_of_history_equals_state() {
     assert_eq!(count_dropped(&moments), BTreeMap::new());
 }
 
-/// Writes a log at the lowest level with everything that Kafka's writer can drop. Returns its end offset.
+/// Writes a log at the lowest level with everything that Kafka's writer can drop. Returns its end
+/// offset.
 fn write_droppable_state(dir: &Path) -> i64 {
     let (topic, directory) = (Uuid([7; 16]), Uuid([9; 16]));
-    let feature = |name: &str, level: i16| record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level);
-    let range =
-        fields().set("Name", "metadata.version").set("MinSupportedVersion", 7i16).set("MaxSupportedVersion", 33i16);
+    let feature = |name: &str, level: i16| {
+        record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
+    };
+    let range = fields()
+        .set("Name", "metadata.version")
+        .set("MinSupportedVersion", 7i16)
+        .set("MaxSupportedVersion", 33i16);
     let records = [
         feature("metadata.version", 7),
         record("RegisterBrokerRecord", 4)

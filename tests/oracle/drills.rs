@@ -1,4 +1,5 @@
-//! Two of the drills in `tests/drills` are repeated on three real nodes: `backup-only` and `metadata-lost`.
+//! Two of the drills in `tests/drills` are repeated on three real nodes: `backup-only` and
+//! `metadata-lost`.
 
 use crate::harness;
 use crate::support::{copy_dir, project};
@@ -27,8 +28,12 @@ fn configure(root: &Path, id: u16) -> String {
     let settings = [
         &format!("node.id={id}\nprocess.roles=broker,controller\nlog.dirs={}", dir.display()),
         &format!("listeners=PLAINTEXT://127.0.0.1:{broker},CONTROLLER://127.0.0.1:{controller}"),
-        &format!("controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers={controllers}"),
-        "min.insync.replicas=2\nauto.create.topics.enable=false\nlog.cleaner.dedupe.buffer.size=2097152",
+        &format!(
+            "controller.listener.names=CONTROLLER\n\
+             controller.quorum.bootstrap.servers={controllers}"
+        ),
+        "min.insync.replicas=2\nauto.create.topics.enable=false\n\
+         log.cleaner.dedupe.buffer.size=2097152",
         "log.retention.check.interval.ms=1000\nlog.initial.task.delay.ms=1000",
         "initial.broker.registration.timeout.ms=600000\ncontroller.quorum.fetch.timeout.ms=5000\n",
     ];
@@ -51,11 +56,14 @@ impl Nodes {
         Self(NODES.map(start).into())
     }
 
-    /// Writes to the topics and adds to `acknowledged`, all of which must then be readable at the same offsets.
+    /// Writes to the topics and adds to `acknowledged`, all of which must then be readable at the
+    /// same offsets.
     fn write_and_read(&self, topics: &[&str], acknowledged: &mut BTreeSet<String>) {
         let server = format!("127.0.0.1:{}", BROKER_PORT + 1);
         let output = harness::run(["messages", &server].iter().chain(topics));
-        let lines = |prefix| output.lines().filter_map(move |line| Some(line.strip_prefix(prefix)?.to_owned()));
+        let lines = |prefix| {
+            output.lines().filter_map(move |line| Some(line.strip_prefix(prefix)?.to_owned()))
+        };
         assert_eq!(lines("acknowledged ").count(), 30 * topics.len());
         acknowledged.extend(lines("acknowledged "));
         assert_eq!(lines("read ").collect::<BTreeSet<_>>(), *acknowledged);
@@ -74,12 +82,19 @@ fn kraftlens(root: &Path, args: &[&str]) -> Output {
 }
 
 fn apply(root: &Path, id: u16, more: &[&str]) -> Output {
-    kraftlens(root, &[&["apply", "plan", "--yes", "--node", &id.to_string(), &format!("{id}/data")], more].concat())
+    kraftlens(
+        root,
+        &[&["apply", "plan", "--yes", "--node", &id.to_string(), &format!("{id}/data")], more]
+            .concat(),
+    )
 }
 
 #[track_caller]
 fn assert_refused(output: &Output, reason: &str) {
-    assert!(output.status.code() == Some(2) && String::from_utf8_lossy(&output.stderr).contains(reason), "{output:?}");
+    assert!(
+        output.status.code() == Some(2) && String::from_utf8_lossy(&output.stderr).contains(reason),
+        "{output:?}"
+    );
 }
 
 fn repair_and_check(root: &Path, options: &[&str], mut acknowledged: BTreeSet<String>) {
@@ -100,8 +115,11 @@ fn repair_and_check(root: &Path, options: &[&str], mut acknowledged: BTreeSet<St
 #[test]
 fn repaired_clusters_keep_every_acknowledged_message() {
     let temp = tempfile::tempdir().unwrap();
-    let [restored, wiped, backup] = ["restored", "wiped", "backup"].map(|name| temp.path().join(name));
-    let voters = NODES.map(|id| format!("{id}@127.0.0.1:{}:EBAQEBAQEBAQEBAQEBAQ{id}A", CONTROLLER_PORT + id)).join(",");
+    let [restored, wiped, backup] =
+        ["restored", "wiped", "backup"].map(|name| temp.path().join(name));
+    let voters = NODES
+        .map(|id| format!("{id}@127.0.0.1:{}:EBAQEBAQEBAQEBAQEBAQ{id}A", CONTROLLER_PORT + id))
+        .join(",");
     for id in NODES {
         let config = configure(&restored, id);
         harness::run([
@@ -117,13 +135,17 @@ fn repaired_clusters_keep_every_acknowledged_message() {
     }
     let (nodes, mut acknowledged) = (Nodes::start(&restored), BTreeSet::new());
     nodes.write_and_read(&TOPICS[..1], &mut acknowledged);
-    NODES.iter().for_each(|id| copy_dir(&metadata_dir(&restored, *id), &metadata_dir(&backup, *id)));
+    NODES
+        .iter()
+        .for_each(|id| copy_dir(&metadata_dir(&restored, *id), &metadata_dir(&backup, *id)));
     nodes.write_and_read(&TOPICS, &mut acknowledged);
     drop(nodes);
 
     NODES.iter().for_each(|id| fs::remove_dir_all(metadata_dir(&restored, *id)).unwrap());
     copy_dir(&restored, &wiped);
-    NODES.iter().for_each(|id| copy_dir(&metadata_dir(&backup, *id), &metadata_dir(&restored, *id)));
+    NODES
+        .iter()
+        .for_each(|id| copy_dir(&metadata_dir(&backup, *id), &metadata_dir(&restored, *id)));
     repair_and_check(&restored, &[], acknowledged.clone());
     repair_and_check(&wiped, &["--release", "4.4"], acknowledged);
 }

@@ -16,8 +16,11 @@ fn golden_files_match_kafka() {
         }
         let name = golden.strip_prefix(goldens()).unwrap();
         let again = fs::read_to_string(fresh.path().join(name)).unwrap();
-        let differing =
-            fs::read_to_string(&golden).unwrap().lines().zip(again.lines()).position(|(stored, made)| stored != made);
+        let differing = fs::read_to_string(&golden)
+            .unwrap()
+            .lines()
+            .zip(again.lines())
+            .position(|(stored, made)| stored != made);
         assert_eq!(differing, None, "{}: first line that differs, from 0", name.display());
         assert_eq!(fs::metadata(&golden).unwrap().len(), again.len() as u64, "{}", name.display());
         compared += 1;

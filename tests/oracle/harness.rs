@@ -7,7 +7,8 @@ use std::process::Command;
 /// Runs a harness command to completion and returns its stdout.
 pub(crate) fn run<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> String {
     let script = project().join("tests/oracle/run");
-    let output = Command::new("bash").arg(&script).args(arguments).output().expect("bash runs the harness");
+    let output =
+        Command::new("bash").arg(&script).args(arguments).output().expect("bash runs the harness");
     assert!(
         output.status.success(),
         "{}: {}\n{}",

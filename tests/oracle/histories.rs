@@ -52,13 +52,15 @@ fn kafka_and_kraftlens_agree_on_every_history() {
     assert!(failed.is_empty(), "{} histories:\n{}", failed.len(), failed.join("\n"));
 }
 
-/// Has Kafka write one or two snapshots into half of the directories. In some, also deletes the segments that a cluster
-/// would have cleaned up, or adds the files that a crash would have left.
+/// Has Kafka write one or two snapshots into half of the directories. In some, also deletes the
+/// segments that a cluster would have cleaned up, or adds the files that a crash would have left.
 fn add_snapshots(histories: &[(u64, History)], seed_dir: &dyn Fn(u64) -> PathBuf) {
     let with: Vec<_> = histories
         .iter()
         .filter(|(seed, history)| seed % 2 == 1 && history.ends.len() > 4)
-        .map(|(seed, history)| (seed, history, history.ends[history.ends.len() / (2 + *seed as usize % 3)]))
+        .map(|(seed, history)| {
+            (seed, history, history.ends[history.ends.len() / (2 + *seed as usize % 3)])
+        })
         .collect();
     let mut arguments = vec![OsString::from("snapshot")];
     for (seed, history, end) in &with {
@@ -87,10 +89,12 @@ fn add_snapshots(histories: &[(u64, History)], seed_dir: &dyn Fn(u64) -> PathBuf
             let name = snapshot_name(Offset(end + 1_000_000), Epoch(i32::MAX));
             let snapshot = files_ending(&dir, ".checkpoint").pop().unwrap();
             let bytes = fs::read(&snapshot).unwrap();
-            // A snapshot without its 75-byte footer batch is incomplete. The other two names are not snapshots.
+            // A snapshot without its 75-byte footer batch is incomplete. The other two names are
+            // not snapshots.
             fs::write(dir.join(&name), &bytes[..bytes.len() - 75]).unwrap();
             fs::write(dir.join(format!("{name}.deleted")), &bytes).unwrap();
-            fs::write(dir.join(name.replace(".checkpoint", "-123.checkpoint.part")), &bytes).unwrap();
+            fs::write(dir.join(name.replace(".checkpoint", "-123.checkpoint.part")), &bytes)
+                .unwrap();
         }
     }
 }
@@ -101,7 +105,8 @@ fn files_ending(dir: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Runs kraftlens and returns its stdout. Damage in an ignored file does not change the exit status.
+/// Runs kraftlens and returns its stdout. Damage in an ignored file does not change the exit
+/// status.
 fn kraftlens(arguments: &[&OsStr]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens")).args(arguments).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
@@ -138,15 +143,18 @@ fn history_dumps_match_kafka() {
         let ours = dump(file);
         let start = format!("Dumping {}\n", file.display());
         assert!(ours.starts_with(&start), "{}", file.display());
-        let (expected, after) = rest.split_at(rest[1..].find("Dumping ").map_or(rest.len(), |position| position + 1));
-        let differing = ours.lines().zip(expected.lines()).find(|(ours, expected)| ours != expected);
+        let (expected, after) =
+            rest.split_at(rest[1..].find("Dumping ").map_or(rest.len(), |position| position + 1));
+        let differing =
+            ours.lines().zip(expected.lines()).find(|(ours, expected)| ours != expected);
         assert_eq!(differing, None, "{}", file.display());
         assert_eq!(ours.len(), expected.len(), "{}", file.display());
         rest = after;
     }
 }
 
-/// Reports the first lines that only one side has. A duplicate line must be duplicated on both sides.
+/// Reports the first lines that only one side has. A duplicate line must be duplicated on both
+/// sides.
 fn differences(seed: u64, expected: &str, ours: &str) -> Option<String> {
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     let (mut expected, mut ours) = (lines(expected), lines(ours));

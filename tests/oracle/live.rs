@@ -1,5 +1,5 @@
-//! Follows the log of a running node across segments and snapshots. The followed state must equal a fresh read at the
-//! same offset, and at the end Kafka's own tree of the files.
+//! Follows the log of a running node across segments and snapshots. The followed state must equal a
+//! fresh read at the same offset, and at the end Kafka's own tree of the files.
 
 use crate::harness;
 use crate::support::live::{open_live, poll_and_apply};
@@ -18,7 +18,9 @@ fn live_node_is_followed() {
     let log = node_dir.join("__cluster_metadata-0");
     let node = {
         let node_dir = node_dir.clone();
-        std::thread::spawn(move || harness::run(["node".as_ref(), node_dir.as_os_str(), ROUNDS.as_ref()]))
+        std::thread::spawn(move || {
+            harness::run(["node".as_ref(), node_dir.as_os_str(), ROUNDS.as_ref()])
+        })
     };
     let started = Instant::now();
     let mut followed = loop {
@@ -35,7 +37,9 @@ fn live_node_is_followed() {
         let has_finished = node.is_finished();
         match poll_and_apply(&mut followed).unwrap() {
             Some(LiveUpdate::Appended { snapshots, .. }) => snapshots_taken += snapshots.len(),
-            Some(LiveUpdate::Reopened(reopened)) => assert!(!reopened.has_truncation_or_gap(), "{reopened:?}"),
+            Some(LiveUpdate::Reopened(reopened)) => {
+                assert!(!reopened.has_truncation_or_gap(), "{reopened:?}")
+            }
             None if has_finished => break,
             None => {
                 std::thread::sleep(Duration::from_millis(5));

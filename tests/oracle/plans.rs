@@ -1,6 +1,9 @@
-//! Repeats a few rows of `tests/cases/quorums.jsonl`: real controllers start on disks that a plan has repaired.
+//! Repeats a few rows of `tests/cases/quorums.jsonl`: real controllers start on disks that a plan
+//! has repaired.
 
-use crate::support::faulty_quorum::{Scenario, TOPICS, assess_dir, contains, follow, metadata_dir, real_outcomes};
+use crate::support::faulty_quorum::{
+    Scenario, TOPICS, assess_dir, contains, follow, metadata_dir, real_outcomes,
+};
 use crate::support::{project, walk};
 use std::fs;
 use std::path::Path;
@@ -19,7 +22,10 @@ impl Controller {
         let quorum = if scenario.is_dynamic {
             format!("bootstrap.servers={}", ids.map(address).collect::<Vec<_>>().join(","))
         } else {
-            format!("voters={}", ids.map(|id| format!("{id}@{}", address(id))).collect::<Vec<_>>().join(","))
+            format!(
+                "voters={}",
+                ids.map(|id| format!("{id}@{}", address(id))).collect::<Vec<_>>().join(",")
+            )
         };
         let config = root.join(format!("{id}.properties"));
         let settings = [
@@ -45,9 +51,12 @@ impl Drop for Controller {
 fn log_after_election(node: &Path) -> Option<Vec<u8>> {
     let dir = metadata_dir(node);
     let epochs = fs::read_to_string(dir.join("leader-epoch-checkpoint")).ok()?;
-    let segments = walk(&dir).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "log"));
+    let segments = walk(&dir)
+        .into_iter()
+        .filter(|path| path.extension().is_some_and(|extension| extension == "log"));
     // A version, a count, and a line for each epoch.
-    (epochs.lines().count() > 3).then(|| segments.flat_map(|path| fs::read(path).unwrap()).collect())
+    (epochs.lines().count() > 3)
+        .then(|| segments.flat_map(|path| fs::read(path).unwrap()).collect())
 }
 
 #[test]
@@ -59,7 +68,8 @@ fn controllers_keep_expected_topics() {
         let temp = tempfile::tempdir().unwrap();
         scenario.write(temp.path(), PORT);
         let started = follow(&assess_dir(temp.path())).started;
-        let _running: Vec<_> = started.iter().map(|&id| Controller::start(*scenario, temp.path(), id)).collect();
+        let _running: Vec<_> =
+            started.iter().map(|&id| Controller::start(*scenario, temp.path(), id)).collect();
         // The first start may have to download Kafka.
         let deadline = Instant::now() + Duration::from_secs(600);
         for id in started {
@@ -70,7 +80,8 @@ fn controllers_keep_expected_topics() {
                 assert!(Instant::now() < deadline, "{name}: node {id} has seen no leader");
                 std::thread::sleep(Duration::from_millis(200));
             };
-            let mut topics: Vec<&str> = TOPICS.into_iter().filter(|topic| contains(&log, topic.as_bytes())).collect();
+            let mut topics: Vec<&str> =
+                TOPICS.into_iter().filter(|topic| contains(&log, topic.as_bytes())).collect();
             topics.sort_unstable();
             assert_eq!(real["topics"], serde_json::json!(topics), "{name}: node {id}");
         }

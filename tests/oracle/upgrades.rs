@@ -1,5 +1,5 @@
-//! On random clusters, `preflight` agrees with Kafka's FeatureControlManager, QuorumFeatures and ClusterControlManager:
-//! the same decision, the same reason and the same blocking nodes.
+//! On random clusters, `preflight` agrees with Kafka's FeatureControlManager, QuorumFeatures and
+//! ClusterControlManager: the same decision, the same reason and the same blocking nodes.
 
 use crate::harness;
 use crate::support::builder;
@@ -13,8 +13,8 @@ use kraftlens::internal::kafka::releases::Release;
 use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::upgrade::{
-    BlockingNode, ClusterFeatures, ClusterOverrides, FeatureChange, FeatureVerdict, KafkaVariant, RangeSource, Refusal,
-    Request, UpgradeType, VoterSource, decide_updates,
+    BlockingNode, ClusterFeatures, ClusterOverrides, FeatureChange, FeatureVerdict, KafkaVariant,
+    RangeSource, Refusal, Request, UpgradeType, VoterSource, decide_updates,
 };
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,7 +100,8 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
     let dynamic = random.percent(50);
     let live: Vec<i32> = (3000..3000 + random.within(1, 3) as i32).collect();
     let leader = *random.pick(&live);
-    // Raising kraft.version came with 4.1, and older releases know other levels than the reference Kafka.
+    // Raising kraft.version came with 4.1, and older releases know other levels than the reference
+    // Kafka.
     let software = Release::new(4, random.within(1, 4) as u16);
     let (_, newest) = supported_range(METADATA_VERSION, software).unwrap();
     let lowest = if random.percent(20) { 7 } else { 15 };
@@ -170,7 +171,8 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
         records.push(builder::voters(&all));
         configured.clear();
     }
-    // Sometimes pass controller.quorum.voters. In a dynamic quorum it may be a leftover, with ids of departed nodes.
+    // Sometimes pass controller.quorum.voters. In a dynamic quorum it may be a leftover, with ids
+    // of departed nodes.
     if random.percent(40) {
         configured = live.clone();
         if random.percent(50) {
@@ -185,7 +187,13 @@ fn cluster(random: &mut Random, shapes: &mut BTreeMap<Shape, u32>) -> RandomClus
     if software == Release::new(4, 4) && random.percent(50) {
         overrides.active_controller_release = Some(software);
     }
-    RandomCluster { records, leader, voters: configured, kraft_version: i16::from(dynamic), overrides }
+    RandomCluster {
+        records,
+        leader,
+        voters: configured,
+        kraft_version: i16::from(dynamic),
+        overrides,
+    }
 }
 
 fn request(random: &mut Random) -> Vec<FeatureChange> {
@@ -199,7 +207,8 @@ fn request(random: &mut Random) -> Vec<FeatureChange> {
         return Request::for_release(level, kind).changes;
     }
     // Kafka 4.4.0 does not know the features of 4.5.
-    let mut names: Vec<&str> = FEATURES.iter().map(|f| f.name).filter(|name| *name != "mirror.version").collect();
+    let mut names: Vec<&str> =
+        FEATURES.iter().map(|f| f.name).filter(|name| *name != "mirror.version").collect();
     names.extend([METADATA_VERSION; 6]);
     names.push("no.such.feature");
     let mut changes: Vec<FeatureChange> = Vec::new();
@@ -231,7 +240,12 @@ fn ours(verdicts: &[FeatureVerdict], leader: i32) -> (BTreeSet<String>, String) 
                     BlockingNode::Controller(id) => format!("Controller {id}"),
                 },
                 Refusal::NotRegistered { id, .. } => format!("Missing {id}"),
-                other => return (nodes, serde_json::to_value(other).unwrap()["reason"].as_str().unwrap().to_owned()),
+                other => {
+                    return (
+                        nodes,
+                        serde_json::to_value(other).unwrap()["reason"].as_str().unwrap().to_owned(),
+                    );
+                }
             });
         }
     }
@@ -277,17 +291,24 @@ fn preflight_matches_kafka() {
         let path = dir.path().join(seed.to_string());
         builder::write(&path, &generated.records);
         let state = read(&path);
-        // Controllers do not register below 3.7-IV0. Some do here, which no real controller would load.
+        // Controllers do not register below 3.7-IV0. Some do here, which no real controller would
+        // load.
         let errors = state.defects().stored().iter();
         let mut errors = errors.filter(|f| f.severity == Severity::Error);
         // Other logs lack metadata.version on purpose, to test Kafka's answer to that.
-        let other = errors.find(|f| !matches!(f.code, Code::UnrepresentableState | Code::NoMetadataVersion));
+        let other = errors
+            .find(|f| !matches!(f.code, Code::UnrepresentableState | Code::NoMetadataVersion));
         assert!(other.is_none(), "seed {seed}: {other:?}");
         let mut cluster = ClusterFeatures::from_image(state.image(), &generated.overrides);
-        if matches!(cluster.active_controller.source, RangeSource::Brokers | RangeSource::Controllers) {
+        if matches!(
+            cluster.active_controller.source,
+            RangeSource::Brokers | RangeSource::Controllers
+        ) {
             // The reference Kafka uses the ranges of its own release.
             let overrides = ClusterOverrides {
-                active_controller_release: levels::latest_level_by_release().last().map(|(release, _)| release),
+                active_controller_release: levels::latest_level_by_release()
+                    .last()
+                    .map(|(release, _)| release),
                 ..generated.overrides.clone()
             };
             cluster = ClusterFeatures::from_image(state.image(), &overrides);

@@ -1,4 +1,5 @@
-//! Random record values, intact and damaged: kraftlens prints the same text as kafka-dump-log for each.
+//! Random record values, intact and damaged: kraftlens prints the same text as kafka-dump-log for
+//! each.
 
 use crate::harness;
 use crate::support::random_history::random::Random;
@@ -17,8 +18,10 @@ const VALUES_PER_BATCH: usize = 50;
 fn random_values_print_as_in_kafka() {
     let seed = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let mut random = Random::new(seed);
-    let values: Vec<Vec<u8>> =
-        std::iter::repeat_with(|| value(&mut random)).filter(|value| !is_draft(value)).take(VALUES).collect();
+    let values: Vec<Vec<u8>> = std::iter::repeat_with(|| value(&mut random))
+        .filter(|value| !is_draft(value))
+        .take(VALUES)
+        .collect();
     let dir = tempfile::tempdir().unwrap();
     let segment = dir.path().join(segment_name(Offset(0)));
     let mut bytes = Vec::new();
@@ -41,20 +44,23 @@ fn random_values_print_as_in_kafka() {
         let start = format!("\n| offset: {offset} ");
         rest = &rest[rest.find(&start).unwrap_or_else(|| panic!("Kafka printed no {start}"))..];
         let (_, text) = rest.split_once("payload: ").unwrap();
-        let end = ["\n| offset: ", "\nbaseOffset: "].iter().filter_map(|next| text.find(next)).min();
+        let end =
+            ["\n| offset: ", "\nbaseOffset: "].iter().filter_map(|next| text.find(next)).min();
         let expected = text[..end.unwrap_or(text.len())].trim_end_matches('\n');
         let print = |value: &[u8]| match decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => record_json(&record),
             Err(refusal) => format!("Error at {offset}, skipping. {refusal}"),
         };
         let ours = print(value);
-        // Damage may produce tag 9 of a PartitionChangeRecord, which is just another unknown tag for 4.4.0.
+        // Damage may produce tag 9 of a PartitionChangeRecord, which is just another unknown tag
+        // for 4.4.0.
         let is_new_tag = |from: usize| {
             let mut renamed = value.clone();
             renamed[from..].iter_mut().filter(|byte| **byte == 9).for_each(|byte| *byte = 99);
             print(&renamed) == expected
         };
-        let is_same = ours == expected || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
+        let is_same =
+            ours == expected || value.starts_with(&[1, 5]) && (0..value.len()).any(is_new_tag);
         refused += usize::from(expected.starts_with("Error at "));
         // `is_draft` misses type 30 if its varint has more bytes than needed.
         if !is_same && !expected.contains("Unknown metadata id 30") {
@@ -64,11 +70,16 @@ fn random_values_print_as_in_kafka() {
     }
     // The comparison is only useful with a mix of accepted and rejected values.
     assert!((VALUES / 10..VALUES / 2).contains(&refused), "{refused} refused");
-    assert!(failed.is_empty(), "{} of {VALUES} differ:\n{}", failed.len(), failed[..failed.len().min(10)].join("\n"));
+    assert!(
+        failed.is_empty(),
+        "{} of {VALUES} differ:\n{}",
+        failed.len(),
+        failed[..failed.len().min(10)].join("\n")
+    );
 }
 
-/// Whether kraftlens knows the record but Kafka 4.4.0 does not: RegisterBrokerRecord above version 4,
-/// MirrorTopicStateChangeRecord, and PartitionChangeRecord above version 2.
+/// Whether kraftlens knows the record but Kafka 4.4.0 does not: RegisterBrokerRecord above version
+/// 4, MirrorTopicStateChangeRecord, and PartitionChangeRecord above version 2.
 fn is_draft(value: &[u8]) -> bool {
     matches!(value, [1, 0, version, ..] if *version > 4)
         || value.starts_with(&[1, 30])
@@ -82,7 +93,10 @@ fn value(random: &mut Random) -> Vec<u8> {
     let fields = fields(random, &schema.layout, version as i16);
     let mut value = Vec::new();
     put_frame(&mut value, schema.type_id, version as i16);
-    value.extend(encode_body(schema, version as i16, &fields).expect("the fields were generated from the schema"));
+    value.extend(
+        encode_body(schema, version as i16, &fields)
+            .expect("the fields were generated from the schema"),
+    );
     if random.percent(50) {
         damage(random, schema, &mut value);
     }
@@ -138,13 +152,15 @@ fn owned(random: &mut Random, kind: &Type, version: i16) -> OwnedValue {
             let count = random.below(20);
             OwnedValue::Bytes(random.bytes(count))
         }
-        Type::Array(item) => OwnedValue::List((0..random.below(4)).map(|_| owned(random, item, version)).collect()),
+        Type::Array(item) => {
+            OwnedValue::List((0..random.below(4)).map(|_| owned(random, item, version)).collect())
+        }
         Type::Struct(layout) => OwnedValue::Struct(fields(random, layout, version)),
     }
 }
 
-/// Truncates, adds or changes bytes. A quota's double is never changed, because older Java releases print most doubles
-/// with different digits.
+/// Truncates, adds or changes bytes. A quota's double is never changed, because older Java releases
+/// print most doubles with different digits.
 fn damage(random: &mut Random, schema: &RecordSchema, value: &mut Vec<u8>) {
     match random.below(if schema.name() == "ClientQuotaRecord" { 2 } else { 6 }) {
         0 => value.truncate(random.below(value.len())),

@@ -1,7 +1,8 @@
-//! Controller quorums with faults on some disks, and a simulated operator who follows the repair plan.
+//! Controller quorums with faults on some disks, and a simulated operator who follows the repair
+//! plan.
 //!
-//! Node 1 was the leader. It has the first fault, and the rest of a bare majority has the second. Real Kafka starts on
-//! these directories.
+//! Node 1 was the leader. It has the first fault, and the rest of a bare majority has the second.
+//! Real Kafka starts on these directories.
 
 use crate::support::builder::{LogBuilder, feature, snapshot, topic};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -39,7 +40,17 @@ pub(crate) enum Fault {
 
 const FAULTS: [Fault; 9] = {
     use Fault::*;
-    [Sound, Lagging, Emptied, Foreign, Corrupt, Torn, NoSegment, EmptyQuorumState, TruncatedSnapshot]
+    [
+        Sound,
+        Lagging,
+        Emptied,
+        Foreign,
+        Corrupt,
+        Torn,
+        NoSegment,
+        EmptyQuorumState,
+        TruncatedSnapshot,
+    ]
 };
 
 #[derive(Clone, Copy, Debug)]
@@ -55,8 +66,14 @@ impl Scenario {
     pub(crate) fn all() -> Vec<Self> {
         let mut all = Vec::new();
         for (voters, is_dynamic) in [(3, false), (3, true), (5, false), (5, true)] {
-            for faults in FAULTS.into_iter().flat_map(|first| FAULTS.map(|second| [first, second])) {
-                all.extend([false, true].map(|minority_lags| Self { voters, is_dynamic, faults, minority_lags }));
+            for faults in FAULTS.into_iter().flat_map(|first| FAULTS.map(|second| [first, second]))
+            {
+                all.extend([false, true].map(|minority_lags| Self {
+                    voters,
+                    is_dynamic,
+                    faults,
+                    minority_lags,
+                }));
             }
         }
         all
@@ -90,16 +107,20 @@ impl Scenario {
         let cluster = if fault == Fault::Foreign { "YW5vdGhlci1jbHVzdGVyMQ" } else { CLUSTER_ID };
         let directory = directory_id(if is_new { id + 100 } else { id });
         fs::create_dir_all(dir).unwrap();
-        let identity = format!("version=1\nnode.id={id}\ncluster.id={cluster}\ndirectory.id={directory}\n");
+        let identity =
+            format!("version=1\nnode.id={id}\ncluster.id={cluster}\ndirectory.id={directory}\n");
         fs::write(dir.join("meta.properties"), identity).unwrap();
         if is_new {
             return;
         }
         let records = self.records(port);
-        let log = LogBuilder::from_timed((0..).map(|offset| Timestamp(TIME + 500 * offset)).zip(&records));
+        let log = LogBuilder::from_timed(
+            (0..).map(|offset| Timestamp(TIME + 500 * offset)).zip(&records),
+        );
         let mut batches: Vec<Vec<u8>> = log.batches.into_iter().map(|batch| batch.bytes).collect();
-        let [middle, late] =
-            [1, 2].map(|n| batches.iter().position(|bytes| contains(bytes, TOPICS[n].as_bytes())).unwrap());
+        let [middle, late] = [1, 2].map(|n| {
+            batches.iter().position(|bytes| contains(bytes, TOPICS[n].as_bytes())).unwrap()
+        });
         match fault {
             Fault::Lagging => batches.truncate(late),
             Fault::Corrupt => *batches[middle].last_mut().unwrap() ^= 1,
@@ -115,7 +136,8 @@ impl Scenario {
             fs::write(dir.join(segment_name(Offset(0))), batches.concat()).unwrap();
         }
         fs::write(dir.join("leader-epoch-checkpoint"), "0\n1\n1 0\n").unwrap();
-        let quorum_state = if fault == Fault::EmptyQuorumState { String::new() } else { self.quorum_state() };
+        let quorum_state =
+            if fault == Fault::EmptyQuorumState { String::new() } else { self.quorum_state() };
         fs::write(dir.join("quorum-state"), quorum_state).unwrap();
         if fault == Fault::TruncatedSnapshot {
             let name = snapshot_name(Offset(records.len().try_into().unwrap()), Epoch(1));
@@ -127,39 +149,57 @@ impl Scenario {
     fn quorum_state(self) -> String {
         let leader = r#""leaderId":1,"leaderEpoch":1,"votedId":-1"#;
         if self.is_dynamic {
-            return format!(r#"{{{leader},"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}}"#);
+            return format!(
+                r#"{{{leader},"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}}"#
+            );
         }
-        let voters: Vec<String> = (1..=self.voters).map(|id| format!(r#"{{"voterId":{id}}}"#)).collect();
+        let voters: Vec<String> =
+            (1..=self.voters).map(|id| format!(r#"{{"voterId":{id}}}"#)).collect();
         let voters = voters.join(",");
-        format!(r#"{{"clusterId":"",{leader},"appliedOffset":0,"currentVoters":[{voters}],"data_version":0}}"#)
+        format!(
+            r#"{{"clusterId":"",{leader},"appliedOffset":0,"currentVoters":[{voters}],"data_version":0}}"#
+        )
     }
 
     fn records(self, port: u16) -> Vec<RecordBuilder> {
         let ids: Vec<Fields> = (1..=self.voters).map(|id| fields().set("VoterId", id)).collect();
-        let election = record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", ids.clone());
+        let election =
+            record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", ids.clone());
         let mut records = vec![election.set("GrantingVoters", ids)];
         let endpoint = |id| {
             let port = port + u16::try_from(id).unwrap();
             fields().set("Name", "CONTROLLER").set("Host", "127.0.0.1").set("Port", port)
         };
-        let range = |max: i16| fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", max);
+        let range =
+            |max: i16| fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", max);
         if self.is_dynamic {
             let voter = |id| {
                 let voter = fields().set("VoterId", id).set("VoterDirectoryId", directory_id(id));
                 voter.set("Endpoints", vec![endpoint(id)]).set("KRaftVersionFeature", range(1))
             };
             records.push(record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16));
-            records.push(record("VotersRecord", 0).set("Voters", (1..=self.voters).map(voter).collect::<Vec<_>>()));
+            records.push(
+                record("VotersRecord", 0)
+                    .set("Voters", (1..=self.voters).map(voter).collect::<Vec<_>>()),
+            );
         }
         records.push(feature("metadata.version", 25));
         records.extend((1..=self.voters).map(|id| {
-            let features = vec![range(25).set("Name", "metadata.version"), range(1).set("Name", "kraft.version")];
+            let features = vec![
+                range(25).set("Name", "metadata.version"),
+                range(1).set("Name", "kraft.version"),
+            ];
             let controller = record("RegisterControllerRecord", 0).set("ControllerId", id);
-            let controller = controller.set("IncarnationId", directory_id(id + 50)).set("Features", features);
+            let controller =
+                controller.set("IncarnationId", directory_id(id + 50)).set("Features", features);
             controller.set("EndPoints", vec![endpoint(id).set("SecurityProtocol", 0i16)])
         }));
         for (index, name) in (0x11..).zip(TOPICS) {
-            records.extend([topic(name, Uuid([index; 16])), record("NoOpRecord", 0), record("NoOpRecord", 0)]);
+            records.extend([
+                topic(name, Uuid([index; 16])),
+                record("NoOpRecord", 0),
+                record("NoOpRecord", 0),
+            ]);
         }
         records
     }
@@ -196,12 +236,17 @@ pub(crate) struct FollowedPlan {
 /// Carries out the steps up to the first start.
 pub(crate) fn follow(Assessment { cluster, plan, .. }: &Assessment) -> FollowedPlan {
     let mut followed = FollowedPlan::default();
-    for step in plan.steps.iter().filter(|step| matches!(step.only_if, None | Some(Condition::LossAccepted))) {
+    for step in plan
+        .steps
+        .iter()
+        .filter(|step| matches!(step.only_if, None | Some(Condition::LossAccepted)))
+    {
         match &step.action {
             Action::Edit { edit, .. } if followed.started.is_empty() => apply(edit),
             Action::Edit { edit, .. } => followed.later.push(edit.clone()),
             Action::Start { nodes } if followed.started.is_empty() => {
-                followed.started = nodes.iter().map(|&node| cluster.nodes[node].id().unwrap().0).collect();
+                followed.started =
+                    nodes.iter().map(|&node| cluster.nodes[node].id().unwrap().0).collect();
             }
             _ => {}
         }
@@ -224,22 +269,31 @@ pub(crate) fn apply(edit: &FileEdit) {
             remove(to);
             crate::support::copy_dir(from, to);
         }
-        FileEdit::WriteMetaProperties { path, lines } => fs::write(path, lines.join("\n") + "\n").unwrap(),
+        FileEdit::WriteMetaProperties { path, lines } => {
+            fs::write(path, lines.join("\n") + "\n").unwrap()
+        }
         FileEdit::ChangeOwner { .. } => panic!("no fault here changes file owners"),
     }
 }
 
 /// The rows of `tests/cases/quorums.jsonl`: plans that were carried out on Kafka 4.4.0.
 pub(crate) fn real_outcomes() -> Vec<(Scenario, serde_json::Value)> {
-    let text = fs::read_to_string(crate::support::project().join("tests/cases/quorums.jsonl")).unwrap();
+    let text =
+        fs::read_to_string(crate::support::project().join("tests/cases/quorums.jsonl")).unwrap();
     let rows = text.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
-    rows.map(|row| (Scenario::all().into_iter().find(|one| one.name() == row["scenario"]).unwrap(), row)).collect()
+    rows.map(|row| {
+        (Scenario::all().into_iter().find(|one| one.name() == row["scenario"]).unwrap(), row)
+    })
+    .collect()
 }
 
 /// A checksum of the names and contents of all files below `root`.
 pub(crate) fn checksum(root: &Path) -> u32 {
     crate::support::walk(root).iter().fold(0, |sum, path| {
-        let sum = crc32c::crc32c_append(sum, path.strip_prefix(root).unwrap().to_str().unwrap().as_bytes());
+        let sum = crc32c::crc32c_append(
+            sum,
+            path.strip_prefix(root).unwrap().to_str().unwrap().as_bytes(),
+        );
         crc32c::crc32c_append(sum, &fs::read(path).unwrap())
     })
 }

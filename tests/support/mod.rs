@@ -1,7 +1,7 @@
 //! What the test binaries share: paths of samples and cases, and builders of logs.
 //!
-//! `hostile` is not declared here because it has tests of its own. `large` uses nothing else in this directory, so that
-//! the benchmarks can include it alone.
+//! `hostile` is not declared here because it has tests of its own. `large` uses nothing else in
+//! this directory, so that the benchmarks can include it alone.
 
 #![allow(dead_code, reason = "each test binary uses only a part")]
 
@@ -72,12 +72,14 @@ pub(crate) fn trees() -> Vec<Golden> {
         .collect()
 }
 
-/// Whether this is the sample that is by far the largest. It has no record type that the others lack.
+/// Whether this is the sample that is by far the largest. It has no record type that the others
+/// lack.
 pub(crate) fn is_large(sample: &Path) -> bool {
     sample.starts_with(samples().join("kafka-4.3.1-dynamic/controller-3001"))
 }
 
-/// [`trees`] without the large sample, for tests of the output's structure, where it would only add time.
+/// [`trees`] without the large sample, for tests of the output's structure, where it would only add
+/// time.
 pub(crate) fn small_trees() -> Vec<Golden> {
     trees().into_iter().filter(|golden| !is_large(&golden.sample)).collect()
 }
@@ -110,7 +112,8 @@ pub(crate) fn walk(dir: &Path) -> Vec<PathBuf> {
 
 /// The directories directly in `dir`, sorted.
 pub(crate) fn subdirs(dir: &Path) -> Vec<PathBuf> {
-    let mut all: Vec<PathBuf> = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut all: Vec<PathBuf> =
+        fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).collect();
     all.retain(|path| path.is_dir());
     all.sort();
     all
@@ -133,11 +136,15 @@ pub(crate) fn copy_dir(from: &Path, to: &Path) {
 /// Whether one line contains these strings in this order, none as part of a longer word or number.
 pub(crate) fn has_facts(text: &str, facts: &[&str]) -> bool {
     fn after<'t>(text: &'t str, fact: &str) -> Option<&'t str> {
-        let joins =
-            |left: &str, right: &str| left.ends_with(char::is_alphanumeric) && right.starts_with(char::is_alphanumeric);
-        let mut around =
-            text.match_indices(fact).map(|(position, _)| (&text[..position], &text[position + fact.len()..]));
-        around.find(|(left, right)| !joins(left, fact) && !joins(fact, right)).map(|(_, right)| right)
+        let joins = |left: &str, right: &str| {
+            left.ends_with(char::is_alphanumeric) && right.starts_with(char::is_alphanumeric)
+        };
+        let mut around = text
+            .match_indices(fact)
+            .map(|(position, _)| (&text[..position], &text[position + fact.len()..]));
+        around
+            .find(|(left, right)| !joins(left, fact) && !joins(fact, right))
+            .map(|(_, right)| right)
     }
     text.lines().any(|line| facts.iter().try_fold(line, |rest, fact| after(rest, fact)).is_some())
 }
@@ -159,5 +166,7 @@ fn sample_for_golden(golden: &Path) -> PathBuf {
 pub(crate) fn count_leaders_not_live(image: &kraftlens::internal::image::Image) -> u64 {
     let is_live = |id: i32| image.cluster().brokers().get(&id).is_some_and(|broker| !broker.fenced);
     let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
-    partitions.filter(|partition| partition.leader().0 != -1 && !is_live(partition.leader().0)).count() as u64
+    partitions
+        .filter(|partition| partition.leader().0 != -1 && !is_live(partition.leader().0))
+        .count() as u64
 }

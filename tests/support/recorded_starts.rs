@@ -1,4 +1,5 @@
-//! Recorded node starts: log directories, some of them damaged, and what a real Kafka 4.4.0 node did with each.
+//! Recorded node starts: log directories, some of them damaged, and what a real Kafka 4.4.0 node
+//! did with each.
 
 use crate::support::{copy_dir, project};
 use serde_json::Value;
@@ -39,7 +40,8 @@ pub(crate) fn starts() -> Vec<RecordedStart> {
     intact.chain(damaged).collect()
 }
 
-/// Applies one damage entry of the table. A file that an earlier entry removed is skipped, unless this one writes it.
+/// Applies one damage entry of the table. A file that an earlier entry removed is skipped, unless
+/// this one writes it.
 fn apply_damage(node: &Path, damage: &Value) {
     let (how, file) = ["cut", "zero", "flip", "remove", "write"]
         .into_iter()
@@ -53,8 +55,12 @@ fn apply_damage(node: &Path, damage: &Value) {
     match how {
         "remove" => return fs::remove_file(file).unwrap(),
         "cut" => bytes.truncate(number("at")),
-        "zero" => bytes.iter_mut().skip(number("at")).take(number("length")).for_each(|byte| *byte = 0),
-        _ => bytes.iter_mut().skip(number("at")).take(1).for_each(|byte| *byte ^= 1 << number("bit")),
+        "zero" => {
+            bytes.iter_mut().skip(number("at")).take(number("length")).for_each(|byte| *byte = 0)
+        }
+        _ => {
+            bytes.iter_mut().skip(number("at")).take(1).for_each(|byte| *byte ^= 1 << number("bit"))
+        }
     }
     fs::write(file, bytes).unwrap();
 }

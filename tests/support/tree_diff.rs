@@ -1,4 +1,5 @@
-//! Checks `diff --only image` against two of Kafka's trees: a difference for every node that differs, and no others.
+//! Checks `diff --only image` against two of Kafka's trees: a difference for every node that
+//! differs, and no others.
 
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::diff::{Action, Difference, Selection, diff};
@@ -13,7 +14,10 @@ use std::sync::Arc;
 
 /// The state after the record at `offset`, or at the end of the log.
 pub(crate) fn open(path: &Path, offset: Option<i64>) -> State {
-    let options = LogOptions { at: offset.map(|offset| Moment::Offset(Offset(offset))), ..LogOptions::default() };
+    let options = LogOptions {
+        at: offset.map(|offset| Moment::Offset(Offset(offset))),
+        ..LogOptions::default()
+    };
     let log = Log::open(path, &options).unwrap_or_else(|error| panic!("{error}"));
     State::read(Arc::new(log))
 }
@@ -85,8 +89,8 @@ fn has_descendant<V>(paths: &BTreeMap<String, V>, parent: &str) -> bool {
     next.is_some_and(|(path, _)| path.starts_with(&first))
 }
 
-/// Whether a topic's difference accounts for a node below that topic. It does, except for the partitions of a recreated
-/// topic under `/topics/byName`, which are compared one by one.
+/// Whether a topic's difference accounts for a node below that topic. It does, except for the
+/// partitions of a recreated topic under `/topics/byName`, which are compared one by one.
 fn covers(topic: Action, parent: &str, node: &str) -> bool {
     let partition = node
         .strip_prefix(parent)
@@ -120,7 +124,9 @@ pub(crate) fn assert_diff_matches_trees(
     for (node, directory) in &nodes {
         let mut parents = node.rmatch_indices('/').map(|(offset, _)| &node[..offset]);
         let found = named.contains_key(node)
-            || parents.any(|parent| topics.get(parent).is_some_and(|action| covers(*action, parent, node)))
+            || parents.any(|parent| {
+                topics.get(parent).is_some_and(|action| covers(*action, parent, node))
+            })
             || (*directory && has_descendant(&named, node));
         assert!(found, "{what}: {node} differs, and no difference names it");
     }

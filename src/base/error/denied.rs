@@ -8,7 +8,8 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
-/// The current user was denied access to a file or directory. Other users, including Kafka's, may still have access.
+/// The current user was denied access to a file or directory. Other users, including Kafka's, may
+/// still have access.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PermissionDenied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
@@ -33,8 +34,8 @@ impl PermissionDenied {
     }
 
     /// What to do about it.
-    pub(crate) const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: a copy \
-         that you make yourself would miss this file";
+    pub(crate) const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: a \
+         copy that you make yourself would miss this file";
 }
 
 impl fmt::Display for PermissionDenied {
@@ -73,7 +74,8 @@ mod tests {
 
     #[test]
     fn uid_is_resolved_from_passwd() {
-        let passwd = "root:x:0:0:root:/root:/bin/bash\n# a note\n\nkafka:x:1000:1000::/opt/kafka:\n";
+        let passwd =
+            "root:x:0:0:root:/root:/bin/bash\n# a note\n\nkafka:x:1000:1000::/opt/kafka:\n";
         assert_eq!(user_name(1000, passwd).as_deref(), Some("kafka"));
         assert_eq!(user_name(1001, passwd), None);
     }

@@ -1,5 +1,5 @@
-//! Fatal errors and their locations. Anything that reading can continue past is a [`Problem`](crate::base::problem::Problem)
-//! instead.
+//! Fatal errors and their locations. Anything that reading can continue past is a
+//! [`Problem`](crate::base::problem::Problem) instead.
 
 mod denied;
 
@@ -42,7 +42,8 @@ impl Location {
     }
 }
 
-/// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a terminal.
+/// Formats the known parts as `file, byte 61, offset 7`. The caller must escape names for a
+/// terminal.
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let file = self.file.as_ref().map(|file| file.display().to_string());

@@ -1,10 +1,12 @@
-//! Problem codes, each with its severity, its meaning, and the messages that Kafka logs because of it.
+//! Problem codes, each with its severity, its meaning, and the messages that Kafka logs because of
+//! it.
 
 use super::Severity;
 use serde::Serialize;
 use std::fmt;
 
-/// The code of an audit rule. It is defined next to the rule, so that each rule's file is self-contained.
+/// The code of an audit rule. It is defined next to the rule, so that each rule's file is
+/// self-contained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RuleCode {
     /// The text form: lower case, words joined by hyphens.
@@ -38,7 +40,8 @@ macro_rules! codes {
                 match self { $(Self::$name => Severity::$severity,)* Self::Rule(rule) => rule.severity }
             }
 
-            /// What Kafka logs because of it, where `*` stands for any text. Empty for audit rules, which have their own.
+            /// What Kafka logs because of it, where `*` stands for any text. Empty for audit rules,
+            /// which have their own.
             pub fn kafka_log_patterns(self) -> &'static [&'static str] {
                 match self { $(Self::$name => &[$($($message),+)?],)* Self::Rule(_) => &[] }
             }
@@ -59,7 +62,8 @@ codes! {
         "Found invalid messages in log segment *__cluster_metadata",
     ];
     /// Fewer bytes remain than the last batch declares.
-    TruncatedBatch = "cut-batch", Warning, ["invalid bytes at the end of segment *__cluster_metadata"];
+    TruncatedBatch = "cut-batch", Warning,
+        ["invalid bytes at the end of segment *__cluster_metadata"];
     /// Zero bytes up to the end of the file.
     ZeroTail = "zero-tail", Warning, ["Found record size * smaller than minimum record overhead"];
     /// Bytes that are not the start of a batch.
@@ -82,7 +86,8 @@ codes! {
         "Invalid non-positive frame size",
     ];
     /// Fewer or more records in a batch than its header counts.
-    RecordCountMismatch = "record-count-mismatch", Error, ["Batch must contain at least one record"];
+    RecordCountMismatch = "record-count-mismatch", Error,
+        ["Batch must contain at least one record"];
     /// A record with a key, headers or a timestamp delta, which Kafka's Raft reader refuses.
     UnexpectedRecordForm = "unexpected-record-form", Warning, [
         "Got key in the record when no key was expected",
@@ -93,7 +98,8 @@ codes! {
     /// A batch that begins before the previous one ended.
     OffsetOverlap = "offset-overlap", Error;
     /// A batch whose base offset does not fit between its neighbors.
-    MisnumberedBatch = "misnumbered-batch", Error, ["Split operation is only permitted for segments with overflow"];
+    MisnumberedBatch = "misnumbered-batch", Error,
+        ["Split operation is only permitted for segments with overflow"];
     /// A leader epoch lower than that of an earlier batch.
     EpochDecreases = "epoch-falls", Error;
     /// A segment whose first offset does not match its name.
@@ -120,7 +126,8 @@ codes! {
     /// A snapshot whose epochs, offsets or times do not match its name or the log.
     SnapshotIdMismatch = "snapshot-mismatch", Error;
     /// A snapshot that ends inside a batch of the log.
-    SnapshotInsideBatch = "snapshot-inside-batch", Info, ["Unable to delete topic*no such topic found"];
+    SnapshotInsideBatch = "snapshot-inside-batch", Info,
+        ["Unable to delete topic*no such topic found"];
     /// A snapshot that does not match the log replayed up to its end.
     SnapshotDiffersFromLog = "snapshot-differs", Error;
     /// Other files in the directory show that the end of the log is missing.
@@ -161,9 +168,11 @@ codes! {
 
     // record: meaning of record values
     /// A value whose frame is not version 1.
-    BadValueFrame = "bad-frame", Error, ["Could not deserialize metadata record due to unknown frame version"];
+    BadValueFrame = "bad-frame", Error,
+        ["Could not deserialize metadata record due to unknown frame version"];
     /// A frame of the 2.8 preview.
-    PreviewFrame = "preview-frame", Error, ["Could not deserialize metadata record with frame version 0"];
+    PreviewFrame = "preview-frame", Error,
+        ["Could not deserialize metadata record with frame version 0"];
     /// A record type that no known release has.
     UnknownRecordType = "unknown-record-type", Warning, ["Unknown metadata id"];
     /// A version above the highest known of a known record type.
@@ -203,18 +212,22 @@ codes! {
         "no broker registration found for that id",
     ];
     /// A record for a controller that is not registered.
-    UnknownController = "unknown-controller", Error, ["no controller registration found for that id"];
+    UnknownController = "unknown-controller", Error,
+        ["no controller registration found for that id"];
     /// A removal of an ACL that does not exist.
-    UnknownAcl = "unknown-acl", Error, ["Failed to find existing ACL with ID", "no acl with that ID found"];
+    UnknownAcl = "unknown-acl", Error,
+        ["Failed to find existing ACL with ID", "no acl with that ID found"];
     /// A broker record whose epoch is not the registered one.
     BrokerEpochMismatch = "broker-epoch-mismatch", Error, [
         "did not match the current broker epoch",
         "no broker registration with that epoch found",
     ];
     /// Two topics with the same name.
-    DuplicateTopicName = "duplicate-topic-name", Error, ["Found duplicate TopicRecord*with a different ID"];
+    DuplicateTopicName = "duplicate-topic-name", Error,
+        ["Found duplicate TopicRecord*with a different ID"];
     /// A topic is created with the id of an existing one.
-    DuplicateTopicId = "duplicate-topic-id", Error, ["Found duplicate TopicRecord for * with topic ID"];
+    DuplicateTopicId = "duplicate-topic-id", Error,
+        ["Found duplicate TopicRecord for * with topic ID"];
     /// A field with a value that Kafka refuses.
     InvalidValue = "invalid-value", Error, [
         "Unable to replay *: unknown value for",
@@ -249,12 +262,14 @@ codes! {
         "No MetadataVersion with feature level",
         "Tried to apply FeatureLevelRecord * this controller only supports",
     ];
-    /// A state with objects that its own metadata.version has no records for: no controller starts with it.
+    /// A state with objects that its own metadata.version has no records for: no controller starts
+    /// with it.
     UnrepresentableState = "unwritable-state", Error, [
         "Metadata has been lost because the following could not be represented",
     ];
     /// A record in a version that no release reads yet: their controllers stop at it.
-    DraftVersion = "draft-version", Info, ["Failed to deserialize record with type", "Can't read version * of "];
+    DraftVersion = "draft-version", Info,
+        ["Failed to deserialize record with type", "Can't read version * of "];
     /// A log directory id that two brokers have registered: a controller stops at the second.
     SharedDirectoryId = "shared-directory", Error;
 
@@ -267,7 +282,8 @@ codes! {
         "Invalid reserved directory ID",
     ];
     /// A log directory without `meta.properties`.
-    NoMetaProperties = "no-identity", Error, ["No readable meta.properties files found", "No `meta.properties` found in"];
+    NoMetaProperties = "no-identity", Error,
+        ["No readable meta.properties files found", "No `meta.properties` found in"];
     /// A log directory without a directory.id.
     NoDirectoryId = "no-directory-id", Info;
     /// A log directory of a node that the metadata does not know.
@@ -277,7 +293,8 @@ codes! {
     /// A registered directory that is not among the broker's log directories.
     MissingLogDir = "absent-directory", Warning;
     /// Log directories whose topics are all unknown to the metadata.
-    ForeignMetadata = "foreign-metadata", Error, ["does not exist in the metadata image", "treat it as a stray log"];
+    ForeignMetadata = "foreign-metadata", Error,
+        ["does not exist in the metadata image", "treat it as a stray log"];
     /// A directory in a log directory that does not belong to a partition.
     UnexpectedDirectory = "unexpected-directory", Error, ["is not in the form of topic-partition"];
     /// Several directories of one partition.
@@ -288,9 +305,11 @@ codes! {
     /// The directory of a partition of a topic that was deleted and created again.
     RecreatedTopic = "recreated-topic", Warning;
     /// The directory of a partition that the metadata does not have.
-    OrphanDirectory = "orphan-directory", Warning, ["does not exist in the metadata image", "treat it as a stray log"];
+    OrphanDirectory = "orphan-directory", Warning,
+        ["does not exist in the metadata image", "treat it as a stray log"];
     /// The directory of a partition that has its replicas on other brokers.
-    NotAReplica = "not-a-replica", Warning, ["Found stray log * does not contain the local brokerId"];
+    NotAReplica = "not-a-replica", Warning,
+        ["Found stray log * does not contain the local brokerId"];
     /// The directory of a partition without its topic id.
     NoTopicId = "no-topic-id", Warning, ["treat it as a stray log"];
     /// The directory of a partition with the name of one topic and the id of another.
@@ -301,7 +320,8 @@ codes! {
     StrayDirectory = "stray-directory", Info;
     /// A replica without a directory, or without its newest messages.
     MissingReplica = "missing-replica", Warning;
-    /// A replica that lacks segments before the end of its log, which neither retention nor compaction explains.
+    /// A replica that lacks segments before the end of its log, which neither retention nor
+    /// compaction explains.
     MissingSegments = "missing-segments", Warning;
     /// A replica with a corrupt batch near its end, and valid ones after it.
     CorruptReplica = "corrupt-replica", Warning;
@@ -370,7 +390,8 @@ codes! {
         "Another broker is registered with that broker id",
     ];
     /// A node with a metadata log in two of its log directories.
-    TwoMetadataLogs = "two-metadata-logs", Error, ["Found unexpected metadata location in data directory"];
+    TwoMetadataLogs = "two-metadata-logs", Error,
+        ["Found unexpected metadata location in data directory"];
     /// Nodes of a static quorum that were started with different voters.
     VoterListsDiffer = "voter-lists-differ", Error, [
         "voter set*is different from the*state file",
@@ -379,7 +400,8 @@ codes! {
     /// Snapshots with the same name, but different states.
     SnapshotsDisagree = "snapshots-disagree", Error;
     /// A follower's log that ends inside a batch of the leader.
-    LogEndsInsideBatch = "log-ends-inside-batch", Error, ["Unexpected offset in append to __cluster_metadata"];
+    LogEndsInsideBatch = "log-ends-inside-batch", Error,
+        ["Unexpected offset in append to __cluster_metadata"];
 }
 
 impl Code {
@@ -396,7 +418,8 @@ impl Code {
         )
     }
 
-    /// Whether a node that stops at such a problem may start with another release of Kafka, so that no file is at fault.
+    /// Whether a node that stops at such a problem may start with another release of Kafka, so that
+    /// no file is at fault.
     pub(crate) fn depends_on_release(self) -> bool {
         matches!(
             self,
@@ -410,8 +433,9 @@ impl Code {
         )
     }
 
-    /// Whether the code means that bytes or records are damaged, lost or not understood, as opposed to a problem in a
-    /// readable state, in the log directories or between nodes. `--strict` depends on this.
+    /// Whether the code means that bytes or records are damaged, lost or not understood, as opposed
+    /// to a problem in a readable state, in the log directories or between nodes. `--strict`
+    /// depends on this.
     pub(crate) fn is_data_damage(self) -> bool {
         let is_harmless = matches!(
             self,
@@ -430,7 +454,8 @@ impl Code {
                 | Self::DraftVersion
                 | Self::SharedDirectoryId
         );
-        // The codes are ordered by layer, and those of the log directories come after all of reading.
+        // The codes are ordered by layer, and those of the log directories come after all of
+        // reading.
         self == Self::NoMetaProperties || self < Self::IdentityMismatch && !is_harmless
     }
 }

@@ -36,7 +36,13 @@ impl Problem {
     }
 
     pub(crate) fn without_advice(defect: Defect) -> Self {
-        Self { defect, labeled_facts: Vec::new(), affected: None, consequences: Vec::new(), fixes: Vec::new() }
+        Self {
+            defect,
+            labeled_facts: Vec::new(),
+            affected: None,
+            consequences: Vec::new(),
+            fixes: Vec::new(),
+        }
     }
 
     /// Overrides the code's default severity.
@@ -175,7 +181,8 @@ pub struct Command {
 }
 
 impl Command {
-    /// A command that works without a running cluster: `Command::needing_no_cluster(["mv", from, to])`.
+    /// A command that works without a running cluster:
+    /// `Command::needing_no_cluster(["mv", from, to])`.
     pub(crate) fn needing_no_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
     }

@@ -12,7 +12,11 @@ pub(crate) struct CodeHelp {
     pub multi_controller_advice: &'static str,
 }
 
-const fn help(meaning: &'static str, kafka_behavior: &'static str, advice: &'static str) -> CodeHelp {
+const fn help(
+    meaning: &'static str,
+    kafka_behavior: &'static str,
+    advice: &'static str,
+) -> CodeHelp {
     CodeHelp { meaning, kafka_behavior, advice, multi_controller_advice: "" }
 }
 
@@ -22,77 +26,92 @@ impl CodeHelp {
     }
 }
 
-const BYTES_CHANGED: &str = "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
-const KAFKA_TRUNCATES: &str =
-    "At start Kafka truncates the segment there and deletes all later ones. A damaged snapshot stops the node.";
+const BYTES_CHANGED: &str =
+    "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
+const KAFKA_TRUNCATES: &str = "At start Kafka truncates the segment there and deletes all later ones. A damaged \
+     snapshot stops the node.";
 const KAFKA_STOPS_AT_BATCH: &str = "Kafka stops reading at this batch: no node starts on this log.";
 const SAVE_COPY: &str = "Save a copy of the metadata directory before the node starts.";
-const FETCH_FROM_LEADER: &str = "If the other controllers have a leader, move the metadata directory away and start the node: it copies the \
-                    log. If they have none, start the other voters first, and never a voter with an empty directory.";
-const NO_NODE_STARTS: &str = "No node starts with this record in its log, and a running node stops when it fetches it.";
+const FETCH_FROM_LEADER: &str = "If the other controllers have a leader, move the metadata directory away and start \
+     the node: it copies the log. If they have none, start the other voters first, and \
+     never a voter with an empty directory.";
+const NO_NODE_STARTS: &str =
+    "No node starts with this record in its log, and a running node stops when it fetches it.";
 const START_SAME_RELEASE: &str = "Start the release that wrote the record.";
 const FORMATTING_WONT_HELP: &str =
     "All controllers have the record in their logs, so it does not help to format one of them.";
-const EARLIER_RECORD_MISSING: &str =
-    "An earlier record is missing or damaged, or a controller wrote one that it should not have written.";
+const EARLIER_RECORD_MISSING: &str = "An earlier record is missing or damaged, or a controller wrote one that it should not \
+     have written.";
 const STOPS_CONTROLLERS: &str =
     "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
-const KEEP_COPY_WITHOUT_RECORD: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the record. If \
-                        all have it, do not format a controller, because that does not help.";
+const KEEP_COPY_WITHOUT_RECORD: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that \
+     lacks the record. If all have it, do not format a controller, because that does not \
+     help.";
 const CHECK_MIXED_COPIES: &str = "Check whether files from two copies were mixed.";
 const COMPARE_COPIES: &str =
     "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
-const AUDIT_ALL_NODES: &str =
-    "Start no node yet. Run `kraftlens audit` on the directories of all nodes together, and follow its plan.";
-const NOT_WRITTEN_BY_KAFKA: &str =
-    "It is readable, but Kafka does not write it this way. Another program created or edited the file.";
+const AUDIT_ALL_NODES: &str = "Start no node yet. Run `kraftlens audit` on the directories of all nodes together, \
+     and follow its plan.";
+const NOT_WRITTEN_BY_KAFKA: &str = "It is readable, but Kafka does not write it this way. Another program created or \
+     edited the file.";
 const KAFKA_READS_NORMALLY: &str = "Kafka reads it like any other.";
 const NO_ACTION_NEEDED: &str = "Nothing needs to be done.";
-const RENAMES_TO_STRAY: &str =
-    "A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 may delete it.";
-const SAVE_PARTITION_DIR: &str = "Copy the directory before the broker starts, if its data matters.";
+const RENAMES_TO_STRAY: &str = "A broker renames the directory to -stray at start and does not serve it. Releases \
+     before 3.7 may delete it.";
+const SAVE_PARTITION_DIR: &str =
+    "Copy the directory before the broker starts, if its data matters.";
 const REFUSES_TO_START: &str = "Kafka refuses to start.";
 
 impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
     pub(crate) fn help(self) -> Option<CodeHelp> {
         Some(match self {
-            Self::CrcMismatch => {
-                help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
-            }
+            Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY)
+                .multi_controller_advice(FETCH_FROM_LEADER),
             Self::TruncatedBatch => help(
-                "The process or the machine stopped during a write, or the copy was taken from a running node.",
+                "The process or the machine stopped during a write, or the copy was taken from a \
+                 running node.",
                 "Kafka truncates the partial batch at startup.",
-                "Nothing needs to be done at the end of the newest segment: the node had not finished writing the batch.",
+                "Nothing needs to be done at the end of the newest segment: the node had not \
+                 finished writing the batch.",
             ),
             Self::ZeroTail => help(
-                "The file system had reserved the space, and the data was not written before a crash or a power cut.",
+                "The file system had reserved the space, and the data was not written before a \
+                 crash or a power cut.",
                 "Kafka truncates the zero bytes at startup.",
                 NO_ACTION_NEEDED,
             )
             .multi_controller_advice("The node fetches the missing records from the leader."),
-            Self::NotABatch => {
-                help("The file is damaged there, or a part of it comes from another file.", KAFKA_TRUNCATES, SAVE_COPY)
-                    .multi_controller_advice(FETCH_FROM_LEADER)
-            }
-            Self::UnsupportedMagic => {
-                help("The file is damaged, or it is not a metadata log.", KAFKA_STOPS_AT_BATCH, SAVE_COPY)
-                    .multi_controller_advice(FETCH_FROM_LEADER)
-            }
-            Self::BadCompression | Self::BadRecordFrame | Self::RecordCountMismatch | Self::BadControlRecord => {
-                help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
-            }
+            Self::NotABatch => help(
+                "The file is damaged there, or a part of it comes from another file.",
+                KAFKA_TRUNCATES,
+                SAVE_COPY,
+            )
+            .multi_controller_advice(FETCH_FROM_LEADER),
+            Self::UnsupportedMagic => help(
+                "The file is damaged, or it is not a metadata log.",
+                KAFKA_STOPS_AT_BATCH,
+                SAVE_COPY,
+            )
+            .multi_controller_advice(FETCH_FROM_LEADER),
+            Self::BadCompression
+            | Self::BadRecordFrame
+            | Self::RecordCountMismatch
+            | Self::BadControlRecord => help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY)
+                .multi_controller_advice(FETCH_FROM_LEADER),
             Self::BatchTooLarge => help(
                 "kraftlens limits decompression, because a small file could fill the memory.",
                 "Kafka has no such limit.",
                 "Give a higher --max-batch if you trust the file.",
             ),
             Self::UnexpectedRecordForm => {
-                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY).multi_controller_advice(FETCH_FROM_LEADER)
+                help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY)
+                    .multi_controller_advice(FETCH_FROM_LEADER)
             }
             Self::OffsetGap => help(
                 "A segment was deleted, truncated, or left out of the copy.",
-                "Kafka opens the log and skips the missing records. If no record follows them, the node hangs.",
+                "Kafka opens the log and skips the missing records. If no record follows them, \
+                 the node hangs.",
                 SAVE_COPY,
             )
             .multi_controller_advice(FETCH_FROM_LEADER),
@@ -101,10 +120,12 @@ impl Code {
                 "Kafka refuses to start, reads the offsets twice, or reuses them for new records.",
                 "Move away what belongs to another copy before the node starts.",
             ),
-            Self::MisnumberedBatch => {
-                help(BYTES_CHANGED, "Kafka refuses to start, or reads the records at the wrong offsets.", SAVE_COPY)
-                    .multi_controller_advice(FETCH_FROM_LEADER)
-            }
+            Self::MisnumberedBatch => help(
+                BYTES_CHANGED,
+                "Kafka refuses to start, or reads the records at the wrong offsets.",
+                SAVE_COPY,
+            )
+            .multi_controller_advice(FETCH_FROM_LEADER),
             Self::EpochDecreases => help(
                 "Epochs only increase, so two different logs were spliced together.",
                 "Kafka opens the log without an error.",
@@ -117,21 +138,24 @@ impl Code {
                 "Rename the file after its first offset, or move it away if that name is taken.",
             ),
             Self::NoFooter => help(
-                "The node stopped while it wrote the snapshot, or the copy is truncated. Objects may be missing.",
+                "The node stopped while it wrote the snapshot, or the copy is truncated. Objects \
+                 may be missing.",
                 "Kafka checks only the file name, and silently loads what is there.",
                 "Do not delete older snapshots: one of them may hold more.",
             )
             .multi_controller_advice(FETCH_FROM_LEADER),
-            Self::NoHeader => help(BYTES_CHANGED, "The node stops while it loads the snapshot.", SAVE_COPY)
-                .multi_controller_advice(FETCH_FROM_LEADER),
+            Self::NoHeader => {
+                help(BYTES_CHANGED, "The node stops while it loads the snapshot.", SAVE_COPY)
+                    .multi_controller_advice(FETCH_FROM_LEADER)
+            }
             Self::LoneSegment => help(
                 "The segment was opened by itself, and what was before it is in other files.",
                 "Kafka never reads one segment alone.",
                 "Open the whole metadata directory.",
             ),
             Self::NoBaseSnapshot => help(
-                "The log begins later than the newest snapshot ends, or the snapshots were left out of the copy: only \
-                 Kafka's own user may read them.",
+                "The log begins later than the newest snapshot ends, or the snapshots were left \
+                 out of the copy: only Kafka's own user may read them.",
                 REFUSES_TO_START,
                 "Look for the snapshots in the original directory.",
             )
@@ -139,7 +163,8 @@ impl Code {
             Self::EmptyLog => help(
                 "The node has never had a leader, or it has lost its log.",
                 "Kafka starts with an empty log, and fetches the leader's.",
-                "Nothing needs to be done for a new node. One that had a log must not start before the other voters.",
+                "Nothing needs to be done for a new node. One that had a log must not start \
+                 before the other voters.",
             ),
             Self::EmptySnapshot => help(
                 "The data was lost, or another program wrote it.",
@@ -149,33 +174,39 @@ impl Code {
             .multi_controller_advice(FETCH_FROM_LEADER),
             Self::SnapshotIdMismatch => help(
                 "The snapshot was renamed, or it is from another cluster.",
-                "Kafka uses the name. It may delete the whole log for a snapshot that seems to be ahead.",
-                "Move the snapshot away before the node starts, unless the log begins where it ends.",
+                "Kafka uses the name. It may delete the whole log for a snapshot that seems to \
+                 be ahead.",
+                "Move the snapshot away before the node starts, unless the log begins where it \
+                 ends.",
             ),
             Self::SnapshotInsideBatch => help(
                 "Kafka makes snapshots between batches only.",
-                "It applies the whole batch again, so some records are applied twice. A controller may stop there.",
+                "It applies the whole batch again, so some records are applied twice. A \
+                 controller may stop there.",
                 SAVE_COPY,
             )
             .multi_controller_advice("Compare with the snapshot of another controller."),
             Self::SnapshotDiffersFromLog => help(
                 "The snapshot lacks objects that the log has, or has others.",
-                "Kafka starts from the snapshot. Brokers treat the partitions of missing topics as strays.",
+                "Kafka starts from the snapshot. Brokers treat the partitions of missing topics \
+                 as strays.",
                 "Move the snapshot away before the node starts, if the log has everything.",
             )
             .multi_controller_advice("Otherwise compare with the other controllers."),
             Self::MissingLogEnd => help(
                 "The newest segments are gone, or the copy was made without its *.log files.",
-                "Kafka silently opens what is there, and forgets that there was more. Without any log it starts an \
-                 empty cluster, and brokers treat all their partitions as strays.",
+                "Kafka silently opens what is there, and forgets that there was more. Without \
+                 any log it starts an empty cluster, and brokers treat all their partitions as \
+                 strays.",
                 SAVE_COPY,
             )
             .multi_controller_advice(FETCH_FROM_LEADER),
             Self::SnapshotAhead => help(
-                "A follower that was far behind copies a snapshot from the leader. The only voter cannot: its log was \
-                 truncated, or replaced by an older one.",
+                "A follower that was far behind copies a snapshot from the leader. The only \
+                 voter cannot: its log was truncated, or replaced by an older one.",
                 "Kafka deletes the old segments at start and continues from the snapshot.",
-                "Nothing needs to be done for a follower. Otherwise look for a newer copy of the log first.",
+                "Nothing needs to be done for a follower. Otherwise look for a newer copy of the \
+                 log first.",
             ),
             Self::UnreadableFile => help(
                 "The disk has an error, or the file has the wrong owner or permissions.",
@@ -183,13 +214,14 @@ impl Code {
                 "Check the system log for disk errors, and check the file's owner and permissions.",
             ),
             Self::NotPermitted => help(
-                "You do not have permission to read the file. Kafka runs as another user and may be unaffected.",
+                "You do not have permission to read the file. Kafka runs as another user and may \
+                 be unaffected.",
                 KAFKA_READS_NORMALLY,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
             Self::LeaderChangeMismatch => help(
-                "An epoch has one leader, and begins with its record. Parts of two logs were put together, or a node \
-                 led that was not elected.",
+                "An epoch has one leader, and begins with its record. Parts of two logs were put \
+                 together, or a node led that was not elected.",
                 "Kafka does not check it at start.",
                 CHECK_MIXED_COPIES,
             )
@@ -199,7 +231,9 @@ impl Code {
                 "Kafka usually keeps the file and trusts it.",
                 CHECK_MIXED_COPIES,
             )
-            .multi_controller_advice("If they have a leader, the node can fetch everything from it."),
+            .multi_controller_advice(
+                "If they have a leader, the node can fetch everything from it.",
+            ),
             Self::BadArchive => help(
                 "The archive was not written or copied completely.",
                 "The node itself may be fine.",
@@ -213,8 +247,9 @@ impl Code {
             Self::BadSideFile => help(
                 "The disk was full, or the machine lost power while the file was written.",
                 REFUSES_TO_START,
-                "Recreate meta.properties from the node's other log directories. Remove quorum-state only while the \
-                 other voters have a leader: without it the node may vote twice.",
+                "Recreate meta.properties from the node's other log directories. Remove \
+                 quorum-state only while the other voters have a leader: without it the node may \
+                 vote twice.",
             ),
             Self::BadValueFrame | Self::BadRecord | Self::LeftoverBytes => help(
                 "The record is damaged, or a release wrote it in a nonstandard format.",
@@ -230,7 +265,8 @@ impl Code {
             Self::UnknownRecordType | Self::UnknownRecordVersion => help(
                 "A newer or patched Kafka wrote the record.",
                 NO_NODE_STARTS,
-                "Start the release that wrote the record. To read it here, give its kafka-metadata jar with --schema.",
+                "Start the release that wrote the record. To read it here, give its \
+                 kafka-metadata jar with --schema.",
             ),
             Self::UnknownTag => help(
                 "A newer or patched Kafka wrote the field.",
@@ -253,8 +289,10 @@ impl Code {
             | Self::UnknownBroker
             | Self::UnknownController
             | Self::UnknownAcl
-            | Self::RemovesAbsentObject => help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY)
-                .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
+            | Self::RemovesAbsentObject => {
+                help(EARLIER_RECORD_MISSING, STOPS_CONTROLLERS, SAVE_COPY)
+                    .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD)
+            }
             Self::BrokerEpochMismatch => help(
                 "The record was meant for an earlier or later registration of the broker.",
                 STOPS_CONTROLLERS,
@@ -263,7 +301,8 @@ impl Code {
             .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
             Self::DuplicateTopicName | Self::DuplicateTopicId => help(
                 "Two controllers led at once, or parts of two logs were put together.",
-                "A controller stops at the second record. Brokers keep both topics, but find only one by name.",
+                "A controller stops at the second record. Brokers keep both topics, but find \
+                 only one by name.",
                 SAVE_COPY,
             )
             .multi_controller_advice(KEEP_COPY_WITHOUT_RECORD),
@@ -282,7 +321,8 @@ impl Code {
             Self::RecordsAfterAbort => help(
                 "Records follow the end of an aborted transaction in one batch.",
                 "Controllers drop the aborted records. Brokers apply them, so the two disagree.",
-                "Restart the brokers after the next snapshot: they load the state of the controllers.",
+                "Restart the brokers after the next snapshot: they load the state of the \
+                 controllers.",
             ),
             Self::OpenTransaction => help(
                 "The controller stopped in the middle, or the copy was taken from a running node.",
@@ -291,9 +331,10 @@ impl Code {
             ),
             Self::DecommissionedVoter => help(
                 "The controller was decommissioned but still votes.",
-                "Patched Kafka does not check it before it raises a level, which this voter may not be able to read.",
-                "Do not raise any feature. Restart the controller, so that it registers again, or remove it from the \
-                 quorum.",
+                "Patched Kafka does not check it before it raises a level, which this voter may \
+                 not be able to read.",
+                "Do not raise any feature. Restart the controller, so that it registers again, \
+                 or remove it from the quorum.",
             ),
             Self::NoMetadataVersion => help(
                 "Kafka 3.0 to 3.2 wrote no metadata.version.",
@@ -301,8 +342,10 @@ impl Code {
                 "Raise metadata.version with Kafka 3.9 before the upgrade to 4.x.",
             ),
             Self::PrematureRecordVersion => help(
-                "The cluster went back to a lower metadata.version, or a patched release wrote the record.",
-                "Releases that know the record read it. An older one that only knows the finalized level stops.",
+                "The cluster went back to a lower metadata.version, or a patched release wrote \
+                 the record.",
+                "Releases that know the record read it. An older one that only knows the \
+                 finalized level stops.",
                 "Do not start an older release on this log.",
             ),
             Self::UnsupportedLevel => help(
@@ -311,13 +354,16 @@ impl Code {
                 "Start a release that supports the level.",
             ),
             Self::UnrepresentableState => help(
-                "The state has objects that came with a higher metadata.version, as after a downgrade.",
+                "The state has objects that came with a higher metadata.version, as after a \
+                 downgrade.",
                 "No controller starts, because it cannot write the state at that level.",
-                "Save copies of all metadata directories, and go back to a snapshot from before the downgrade.",
+                "Save copies of all metadata directories, and go back to a snapshot from before \
+                 the downgrade.",
             ),
             Self::DraftVersion => help(
                 "A development build wrote the record.",
-                "A controller of a released Kafka stops at this record, and so does a broker that cannot decode it.",
+                "A controller of a released Kafka stops at this record, and so does a broker \
+                 that cannot decode it.",
                 "Start the build that wrote it.",
             ),
             Self::SharedDirectoryId => help(
@@ -326,15 +372,18 @@ impl Code {
                 "Stop the copy, and format its disk, so that it gets a new directory.id.",
             ),
             Self::IdentityMismatch => help(
-                "A disk of another node or another cluster is mounted here, or meta.properties was copied.",
+                "A disk of another node or another cluster is mounted here, or meta.properties \
+                 was copied.",
                 REFUSES_TO_START,
                 "Mount the right disk. Do not change the cluster.id of a disk whose data you need.",
             ),
             Self::NoMetaProperties => help(
-                "The disk is not mounted, or is new. Or meta.properties was deleted, or left out of the copy.",
+                "The disk is not mounted, or is new. Or meta.properties was deleted, or left out \
+                 of the copy.",
                 REFUSES_TO_START,
-                "If the directory has data, do not format it: write the file again with version=1 and the node.id, \
-                 cluster.id and directory.id of the registration. If it is empty, check that its disk is mounted.",
+                "If the directory has data, do not format it: write the file again with \
+                 version=1 and the node.id, cluster.id and directory.id of the registration. If \
+                 it is empty, check that its disk is mounted.",
             ),
             Self::NoDirectoryId => help(
                 "A release before 3.7 formatted the directory.",
@@ -343,7 +392,8 @@ impl Code {
             ),
             Self::UnregisteredNode => help(
                 "The node is new, was unregistered, or belongs to another cluster.",
-                "It registers when it starts, and has no replicas yet. The partitions on its disk become strays.",
+                "It registers when it starts, and has no replicas yet. The partitions on its \
+                 disk become strays.",
                 "Check that this is the right disk and the right metadata.",
             ),
             Self::UnregisteredDirectory => help(
@@ -352,14 +402,17 @@ impl Code {
                 "Check that this is the right disk.",
             ),
             Self::MissingLogDir => help(
-                "A disk failed, is not mounted, or was taken out of log.dirs. Or you did not name all log directories.",
+                "A disk failed, is not mounted, or was taken out of log.dirs. Or you did not \
+                 name all log directories.",
                 "The broker recreates the missing replicas, and copies them from their leaders.",
                 "Mount the disk before the broker starts, if it has the only copy of a partition.",
             ),
             Self::ForeignMetadata => help(
-                "The controllers were formatted again, or the broker points at the wrong controllers.",
+                "The controllers were formatted again, or the broker points at the wrong \
+                 controllers.",
                 "The broker treats all its partitions as strays, and does not serve them.",
-                "Do not start the broker before you have found the metadata that its data belongs to.",
+                "Do not start the broker before you have found the metadata that its data \
+                 belongs to.",
             ),
             Self::UnexpectedDirectory => help(
                 "Somebody made a directory in the log directory.",
@@ -372,12 +425,14 @@ impl Code {
                 "Keep the one that has all offsets, and move the other out of the log directories.",
             ),
             Self::RecreatedTopic => help(
-                "The topic was deleted while the broker was down, and another one has its name now.",
+                "The topic was deleted while the broker was down, and another one has its name \
+                 now.",
                 RENAMES_TO_STRAY,
                 SAVE_PARTITION_DIR,
             ),
             Self::OrphanDirectory => help(
-                "The topic was deleted while the broker was down, or the disk is from another cluster.",
+                "The topic was deleted while the broker was down, or the disk is from another \
+                 cluster.",
                 RENAMES_TO_STRAY,
                 SAVE_PARTITION_DIR,
             ),
@@ -394,8 +449,8 @@ impl Code {
             Self::MisnamedDirectory => help(
                 "Somebody renamed the directory, or copied partition.metadata from another one.",
                 "The broker opens it under its name, and does not find it for its topic.",
-                "Give the directory its right name before the broker starts. If that name is taken, move it out of the log \
-                 directory instead.",
+                "Give the directory its right name before the broker starts. If that name is \
+                 taken, move it out of the log directory instead.",
             ),
             Self::WrongLogDir => help(
                 "The replica was moved from disk to disk by hand.",
@@ -405,70 +460,93 @@ impl Code {
             Self::StrayDirectory => help(
                 "The broker found a directory that the metadata did not have, and renamed it.",
                 "Kafka never deletes it.",
-                "Keep it unless you know that its topic was deleted or its replica moved: it may be the only copy, which \
-                 `kraftlens recover` can bring back.",
+                "Keep it unless you know that its topic was deleted or its replica moved: it may \
+                 be the only copy, which `kraftlens recover` can bring back.",
             ),
             Self::MissingReplica => help(
-                "A disk failed or is not mounted, the directory or its last segments were deleted, or the power \
-                 failed. In a copy of a running broker, a log can also seem to end too early.",
-                "The broker recreates the replica empty, and copies the data from the leader. If it had the only \
-                 complete copy, its records are lost.",
-                "Restore the directory or its segments before the broker starts. If other brokers have the data, start them first.",
+                "A disk failed or is not mounted, the directory or its last segments were \
+                 deleted, or the power failed. In a copy of a running broker, a log can also seem \
+                 to end too early.",
+                "The broker recreates the replica empty, and copies the data from the leader. If \
+                 it had the only complete copy, its records are lost.",
+                "Restore the directory or its segments before the broker starts. If other \
+                 brokers have the data, start them first.",
             ),
             Self::MissingSegments => help(
-                "Segment files were deleted or emptied, often to free space. A topic that was compacted earlier has such \
-                 gaps too, and has lost nothing.",
-                "Kafka does not notice, and never copies them again. While this replica leads, consumers skip those \
-                 messages, and followers delete what is before its first segment.",
-                "Unless the topic was once compacted, restore the segments from a backup or from another replica.",
+                "Segment files were deleted or emptied, often to free space. A topic that was \
+                 compacted earlier has such gaps too, and has lost nothing.",
+                "Kafka does not notice, and never copies them again. While this replica leads, \
+                 consumers skip those messages, and followers delete what is before its first \
+                 segment.",
+                "Unless the topic was once compacted, restore the segments from a backup or from \
+                 another replica.",
             ),
             Self::CorruptReplica => help(
                 "The disk has damaged the segment.",
-                "After an unclean shutdown the broker cuts the log at that batch. Otherwise consumers fail there.",
-                "Save a copy of the directory, and restore the segment from a backup or from another replica.",
+                "After an unclean shutdown the broker cuts the log at that batch. Otherwise \
+                 consumers fail there.",
+                "Save a copy of the directory, and restore the segment from a backup or from \
+                 another replica.",
             ),
             Self::UnreadableDirectory => help(
-                "You do not have permission to read the directory, or it is a link, which kraftlens does not follow.",
+                "You do not have permission to read the directory, or it is a link, which \
+                 kraftlens does not follow.",
                 KAFKA_READS_NORMALLY,
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
             Self::MetadataBehindData => help(
-                "The metadata was restored from a backup, or lost its end, while the partition directories stayed as they were.",
-                "Brokers rename newer topics to -stray. Leader epochs and producer ids go back, so writes can fail or be dropped.",
+                "The metadata was restored from a backup, or lost its end, while the partition \
+                 directories stayed as they were.",
+                "Brokers rename newer topics to -stray. Leader epochs and producer ids go back, \
+                 so writes can fail or be dropped.",
                 "Do not start the brokers. Look for newer metadata on any node or in a backup.",
             ),
             Self::DeletedTopicData => help(
                 "A topic was deleted shortly before the node was stopped or copied.",
                 "A broker deletes these directories a minute after it starts.",
-                "If the topic was deleted by mistake, copy the directories before the broker starts.",
+                "If the topic was deleted by mistake, copy the directories before the broker \
+                 starts.",
             ),
             Self::ZookeeperDirectory => help(
-                "meta.properties has version 0. The topics of this broker are in ZooKeeper, not in a metadata log.",
-                "Kafka in KRaft mode accepts the directory, and renames all partitions that its metadata lacks to -stray.",
-                "Run the broker in ZooKeeper mode until it is migrated. Do not delete meta.properties, and do not format.",
+                "meta.properties has version 0. The topics of this broker are in ZooKeeper, not \
+                 in a metadata log.",
+                "Kafka in KRaft mode accepts the directory, and renames all partitions that its \
+                 metadata lacks to -stray.",
+                "Run the broker in ZooKeeper mode until it is migrated. Do not delete \
+                 meta.properties, and do not format.",
             ),
             Self::WrongOwner => help(
-                "Another user, often root, wrote the file: Kafka ran as that user once, or the file was copied in.",
-                "Unless it runs as root, Kafka takes the log directory offline. If the metadata is on that disk, it stops.",
-                "Give the log directory and all in it back to Kafka's user with chown -R. Delete nothing.",
+                "Another user, often root, wrote the file: Kafka ran as that user once, or the \
+                 file was copied in.",
+                "Unless it runs as root, Kafka takes the log directory offline. If the metadata \
+                 is on that disk, it stops.",
+                "Give the log directory and all in it back to Kafka's user with chown -R. Delete \
+                 nothing.",
             ),
             Self::PartlyAppliedPlan => help(
                 "`kraftlens apply` has not been run on every node, or it was undone on some.",
-                "A node without the plan starts on its old metadata, and can stray or truncate its partitions.",
+                "A node without the plan starts on its old metadata, and can stray or truncate \
+                 its partitions.",
                 "Start no node. Apply the plan on the others, or undo it everywhere.",
             ),
             Self::SplitBrain => help(
-                "Two groups of nodes each had a leader, usually after controller.quorum.voters was changed on some of them.",
-                "The side that loses the next election loses its topics: brokers rename their partitions to -stray.",
+                "Two groups of nodes each had a leader, usually after controller.quorum.voters \
+                 was changed on some of them.",
+                "The side that loses the next election loses its topics: brokers rename their \
+                 partitions to -stray.",
                 AUDIT_ALL_NODES,
             ),
             Self::ReformattedVoter => help(
-                "A controller lost its disk, often one on temporary storage, and was formatted again.",
-                "Brokers that reach it truncate their own copies of the log, and rename their partitions to -stray.",
-                "Stop all nodes, and give the controllers a copy of the newest log that a broker has. Use persistent disks.",
+                "A controller lost its disk, often one on temporary storage, and was formatted \
+                 again.",
+                "Brokers that reach it truncate their own copies of the log, and rename their \
+                 partitions to -stray.",
+                "Stop all nodes, and give the controllers a copy of the newest log that a broker \
+                 has. Use persistent disks.",
             ),
             Self::RolledBackVoter => help(
-                "The machine or its disk was restored from an older image, and the node has run since.",
+                "The machine or its disk was restored from an older image, and the node has run \
+                 since.",
                 "Kafka does not notice. Topics that were created in between are unknown to it.",
                 "Keep the older copy, and recreate what only it has.",
             ),
@@ -478,27 +556,32 @@ impl Code {
                 NO_ACTION_NEEDED,
             ),
             Self::HarmlessFork => help(
-                "The first voter ran alone, and the others then elected a leader for the same epoch.",
+                "The first voter ran alone, and the others then elected a leader for the same \
+                 epoch.",
                 "Kafka does not notice, and all nodes have the same state.",
                 NO_ACTION_NEEDED,
             ),
             Self::DisjointLogs => help(
-                "One copy ends before the other begins, so nothing proves that they have the same history.",
+                "One copy ends before the other begins, so nothing proves that they have the \
+                 same history.",
                 "The node that is behind fetches a snapshot from the leader.",
                 NO_ACTION_NEEDED,
             ),
             Self::BatchHeadersDiffer => help(
                 BYTES_CHANGED,
-                "The CRC covers neither the offset nor the epoch, so the node can win an election and truncate the intact logs.",
+                "The CRC covers neither the offset nor the epoch, so the node can win an \
+                 election and truncate the intact logs.",
                 AUDIT_ALL_NODES,
             ),
             Self::RecordsAtRisk => help(
                 "Most voters are behind, or have new disks, or were restored from a backup.",
-                "If they elect a leader among themselves, the other nodes truncate their logs to match it.",
+                "If they elect a leader among themselves, the other nodes truncate their logs to \
+                 match it.",
                 AUDIT_ALL_NODES,
             ),
             Self::TooFewVoters => help(
-                "A leader needs the votes of a majority. In a dynamic quorum only the disk that a voter registered has its vote.",
+                "A leader needs the votes of a majority. In a dynamic quorum only the disk that \
+                 a voter registered has its vote.",
                 "No leader is elected, and commands that change the voters time out.",
                 "Bring back the missing voters with their own disks.",
             ),
@@ -508,19 +591,23 @@ impl Code {
                 "Start it only after the other voters have elected a leader.",
             ),
             Self::StandaloneVoter => help(
-                "The node was formatted with --standalone, which is only for the first voter of a new cluster.",
-                "It elects itself with an empty log, and a healthy voter that follows it truncates its own.",
+                "The node was formatted with --standalone, which is only for the first voter of \
+                 a new cluster.",
+                "It elects itself with an empty log, and a healthy voter that follows it \
+                 truncates its own.",
                 AUDIT_ALL_NODES,
             ),
             Self::NeverElected => help(
                 "The controllers cannot reach or authenticate each other.",
                 "They keep asking for votes. From Kafka 4.0 on, the epoch stays at 0 meanwhile.",
-                "Check the addresses, certificates and authentication between the controllers. Do not format.",
+                "Check the addresses, certificates and authentication between the controllers. \
+                 Do not format.",
             ),
             Self::ClusterIdMismatch => help(
                 "A node was formatted with another cluster.id, or has a disk of another cluster.",
                 "Nodes refuse votes and fetches that come with another cluster.id.",
-                "Mount the right disk, or correct cluster.id in the meta.properties of a disk that holds nothing.",
+                "Mount the right disk, or correct cluster.id in the meta.properties of a disk \
+                 that holds nothing.",
             ),
             Self::DuplicateNodeId => help(
                 "A disk was cloned, or two nodes were formatted with the same node.id.",
@@ -530,22 +617,29 @@ impl Code {
             Self::TwoMetadataLogs => help(
                 "metadata.log.dir was changed, and the old metadata directory stayed.",
                 REFUSES_TO_START,
-                "Keep the newer one in metadata.log.dir. Move the other __cluster_metadata-0 away, and nothing else.",
+                "Keep the newer one in metadata.log.dir. Move the other __cluster_metadata-0 \
+                 away, and nothing else.",
             ),
             Self::VoterListsDiffer => help(
                 "controller.quorum.voters was changed on some nodes of a static quorum.",
-                "Each list has its own majority, so there can be two leaders. Kafka 3.x refuses a list that differs from quorum-state.",
-                "Stop all controllers, give them the same list, and delete quorum-state where it has another.",
+                "Each list has its own majority, so there can be two leaders. Kafka 3.x refuses \
+                 a list that differs from quorum-state.",
+                "Stop all controllers, give them the same list, and delete quorum-state where it \
+                 has another.",
             ),
             Self::SnapshotsDisagree => help(
-                "Nodes wrote different states for the same records, or a snapshot comes from another copy.",
+                "Nodes wrote different states for the same records, or a snapshot comes from \
+                 another copy.",
                 "Kafka never compares snapshots, so nodes that load them disagree permanently.",
-                "Run `kraftlens diff` on the two files, and move the wrong one away before its node starts.",
+                "Run `kraftlens diff` on the two files, and move the wrong one away before its \
+                 node starts.",
             ),
             Self::LogEndsInsideBatch => help(
                 "The same records are cut into other batches on this node than on the leader.",
-                "The node stops at its first fetch, because the batch that it gets begins before its own end.",
-                "Once the others have a leader, move the metadata directory away and start the node.",
+                "The node stops at its first fetch, because the batch that it gets begins before \
+                 its own end.",
+                "Once the others have a leader, move the metadata directory away and start the \
+                 node.",
             ),
             Self::Rule(_) => return None,
         })

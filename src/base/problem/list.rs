@@ -14,8 +14,8 @@ pub type Defects = BoundedProblemList<Defect>;
 /// What a diagnosis found.
 pub(crate) type Problems = BoundedProblemList<Problem>;
 
-/// Defects or problems in the order found. At most [`Self::MAX_STORED_PER_CODE`] per code and severity are stored, or
-/// fewer if they use too much memory. The rest are only counted.
+/// Defects or problems in the order found. At most [`Self::MAX_STORED_PER_CODE`] per code and
+/// severity are stored, or fewer if they use too much memory. The rest are only counted.
 #[derive(Clone, Debug)]
 pub struct BoundedProblemList<T> {
     stored: Vec<T>,
@@ -42,11 +42,14 @@ impl Defects {
 }
 
 impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
-    /// How many problems of one code and severity are stored, so that hostile input cannot fill the memory.
+    /// How many problems of one code and severity are stored, so that hostile input cannot fill the
+    /// memory.
     pub(crate) const MAX_STORED_PER_CODE: u64 = 1000;
-    /// The memory budget for stored problems: 2 MiB. A diagnosis and its table hold several copies of each.
+    /// The memory budget for stored problems: 2 MiB. A diagnosis and its table hold several copies
+    /// of each.
     const MAX_STORED_BYTES: usize = 2 << 20;
-    /// This many problems per code and severity are stored even over budget, so that no code is crowded out.
+    /// This many problems per code and severity are stored even over budget, so that no code is
+    /// crowded out.
     const ALWAYS_STORED_PER_CODE: u64 = 10;
     /// The maximum size in bytes of a problem stored over budget.
     const MAX_ALWAYS_STORED_ITEM_BYTES: usize = 2 << 10;
@@ -56,7 +59,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         *count += 1;
         let bytes = problem.borrow().memory_size();
         let fits = self.stored_bytes + bytes <= Self::MAX_STORED_BYTES;
-        let is_guaranteed = *count <= Self::ALWAYS_STORED_PER_CODE && bytes <= Self::MAX_ALWAYS_STORED_ITEM_BYTES;
+        let is_guaranteed =
+            *count <= Self::ALWAYS_STORED_PER_CODE && bytes <= Self::MAX_ALWAYS_STORED_ITEM_BYTES;
         if *count <= Self::MAX_STORED_PER_CODE && (fits || is_guaranteed) {
             self.stored_bytes += bytes;
             self.stored.push(problem);
@@ -81,7 +85,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         }
     }
 
-    /// Returns the problems that are not in `known`, the result of another pass over the same files.
+    /// Returns the problems that are not in `known`, the result of another pass over the same
+    /// files.
     pub fn without(mut self, known: &Self) -> Self {
         // Problems that were not stored can only be compared by count.
         for (key, count) in &mut self.counts {
@@ -103,7 +108,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         &self.stored
     }
 
-    /// Groups the stored problems by file, so that per-file reports need not scan the whole list each time.
+    /// Groups the stored problems by file, so that per-file reports need not scan the whole list
+    /// each time.
     pub(crate) fn by_file(&self) -> DefectsByFile<'_> {
         let mut by_file = DefectsByFile::new();
         for found in self.stored.iter().map(T::borrow) {
@@ -131,7 +137,12 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
 
     /// Lowers all problems with these codes to info, whether stored or only counted.
     pub(crate) fn downgrade_to_info(&mut self, codes: &[Code]) {
-        for problem in self.stored.iter_mut().map(T::borrow_mut).filter(|problem| codes.contains(&problem.code)) {
+        for problem in self
+            .stored
+            .iter_mut()
+            .map(T::borrow_mut)
+            .filter(|problem| codes.contains(&problem.code))
+        {
             problem.severity = Severity::Info;
         }
         for ((code, severity), count) in std::mem::take(&mut self.counts) {
@@ -143,7 +154,8 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
     pub(crate) fn retain_stored(&mut self, mut predicate: impl FnMut(&T) -> bool) {
         self.stored.retain(|problem| {
             let keep = predicate(problem);
-            if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().code_and_severity()) {
+            if !keep && let Some(count) = self.counts.get_mut(&problem.borrow().code_and_severity())
+            {
                 *count = count.saturating_sub(1);
             }
             keep
@@ -167,9 +179,12 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         self.counts().filter(|c| c.1 == severity).map(|c| c.2).sum()
     }
 
-    /// Whether there is an error about damaged or lost data, as opposed to a readable state that breaks a rule.
+    /// Whether there is an error about damaged or lost data, as opposed to a readable state that
+    /// breaks a rule.
     pub fn has_damage_errors(&self) -> bool {
-        self.counts.keys().any(|(code, severity)| *severity == Severity::Error && code.is_data_damage())
+        self.counts
+            .keys()
+            .any(|(code, severity)| *severity == Severity::Error && code.is_data_damage())
     }
 
     /// Whether nothing was found.

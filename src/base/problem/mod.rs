@@ -1,5 +1,6 @@
-//! What is wrong, in two stages that share one set of codes. A reader records a [`Defect`] with its location and
-//! continues. Only a diagnosis makes a [`Problem`], which adds what is affected and what to do.
+//! What is wrong, in two stages that share one set of codes. A reader records a [`Defect`] with its
+//! location and continues. Only a diagnosis makes a [`Problem`], which adds what is affected and
+//! what to do.
 
 mod code;
 mod diagnosed;
@@ -8,7 +9,9 @@ mod list;
 
 pub use code::Code;
 pub(crate) use code::RuleCode;
-pub use diagnosed::{AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem};
+pub use diagnosed::{
+    AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem,
+};
 pub use list::Defects;
 pub(crate) use list::Problems;
 
@@ -67,8 +70,8 @@ named! {
     }
 }
 
-/// Something wrong or unusual that a reader found: a fact, without advice. Text fields contain unescaped names from
-/// the input, so escape them when printing.
+/// Something wrong or unusual that a reader found: a fact, without advice. Text fields contain
+/// unescaped names from the input, so escape them when printing.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Defect {
     /// The kind of defect.
@@ -89,7 +92,8 @@ pub struct Defect {
     pub salvageable_batches: Vec<SalvageableBatch>,
     /// A description of what Kafka does about it at startup.
     pub kafka_behavior: Option<String>,
-    /// What it does to the start of a node. Readers set it where they know; a diagnosis completes it.
+    /// What it does to the start of a node. Readers set it where they know; a diagnosis completes
+    /// it.
     pub startup_effect: Option<StartupEffect>,
     /// A file or directory that has the wrong name, and the path at which Kafka expects it.
     pub suggested_rename: Option<(PathBuf, PathBuf)>,
@@ -146,8 +150,8 @@ impl DataLoss {
     }
 }
 
-/// A complete or partial batch that is readable, but is not reachable through a trusted length or lacks a valid CRC. It
-/// is shown, but only applied on request.
+/// A complete or partial batch that is readable, but is not reachable through a trusted length or
+/// lacks a valid CRC. It is shown, but only applied on request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SalvageableBatch {
     /// The byte in the file where it begins.
@@ -168,7 +172,8 @@ impl Defect {
     /// How many salvageable batches one defect lists.
     pub(crate) const MAX_SALVAGEABLE_BATCHES: usize = 100;
 
-    /// Creates the defect for a file that the current user may not read. Kafka itself may be unaffected.
+    /// Creates the defect for a file that the current user may not read. Kafka itself may be
+    /// unaffected.
     pub(crate) fn permission_denied(path: &Path, denied: &PermissionDenied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let message = format!("{name} is not read: {denied}");

@@ -30,7 +30,8 @@ pub(crate) fn counted(count: impl fmt::Display, singular: &str, plural: &str) ->
 pub(crate) fn join_and(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
     const MAX_LISTED: usize = 7;
     let mut items = items.into_iter().fuse();
-    let listed: Vec<String> = items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
+    let listed: Vec<String> =
+        items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
     match (listed.as_slice(), items.count()) {
         ([], _) => String::new(),
         ([only], _) => only.clone(),
@@ -76,14 +77,15 @@ impl fmt::Display for ByteSize {
     }
 }
 
-/// A duration in milliseconds, shown in its two largest units: `3d 4h`, `5m 6s`, `2s 250ms`. The second unit is omitted
-/// if zero. Negative durations get a minus sign.
+/// A duration in milliseconds, shown in its two largest units: `3d 4h`, `5m 6s`, `2s 250ms`. The
+/// second unit is omitted if zero. Negative durations get a minus sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct HumanDuration(pub i64);
 
 impl fmt::Display for HumanDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const UNITS: [(u64, &str); 5] = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
+        const UNITS: [(u64, &str); 5] =
+            [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
         if self.0 < 0 {
             f.write_char('-')?;
         }
@@ -103,8 +105,8 @@ impl fmt::Display for HumanDuration {
     }
 }
 
-/// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB` for segment.bytes.
-/// Returns `None` if that adds no information.
+/// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB`
+/// for segment.bytes. Returns `None` if that adds no information.
 pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
     const UNITS: [(i64, &str, &str); 4] = [
         (86_400_000, "day", "days"),
@@ -113,7 +115,8 @@ pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
         (1000, "second", "seconds"),
     ];
     let number: i64 = number.trim().parse().ok()?;
-    let (is_time, is_size) = (key.ends_with(".ms"), key.ends_with("bytes") || key.ends_with("byte_rate"));
+    let (is_time, is_size) =
+        (key.ends_with(".ms"), key.ends_with("bytes") || key.ends_with("byte_rate"));
     match number {
         -1 | i64::MAX if is_time || is_size => Some("no limit".to_owned()),
         1000.. if is_time => {

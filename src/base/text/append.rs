@@ -12,7 +12,8 @@ pub(crate) trait Append {
     fn add_rfc3339(&mut self, time: Timestamp) -> &mut Self;
 }
 
-/// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters, with its digit count.
+/// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters,
+/// with its digit count.
 #[inline(always)]
 pub(crate) fn lookup_padded_digits(number: impl TryInto<usize>) -> Option<(&'static str, usize)> {
     const COUNT: usize = 2048;

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
 
-/// Text with control and invisible characters escaped: `\n`, `\r`, `\t`, `\x1b` for other ASCII controls, and
-/// `\u{202e}` for other control, bidirectional, zero-width and format characters. A backslash becomes `\\`, so the
-/// output is unambiguous.
+/// Text with control and invisible characters escaped: `\n`, `\r`, `\t`, `\x1b` for other ASCII
+/// controls, and `\u{202e}` for other control, bidirectional, zero-width and format characters. A
+/// backslash becomes `\\`, so the output is unambiguous.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Escaped<'a>(pub &'a str);
 
@@ -60,8 +60,8 @@ pub(super) fn needs_escape(c: char) -> bool {
     if c.is_ascii() { c == '\\' || c.is_ascii_control() } else { c.is_control() || is_invisible(c) }
 }
 
-/// Invisible non-ASCII characters in Unicode 16: general category Cf, the line and paragraph separators, and
-/// default-ignorable ones (fillers, variation selectors, tags).
+/// Invisible non-ASCII characters in Unicode 16: general category Cf, the line and paragraph
+/// separators, and default-ignorable ones (fillers, variation selectors, tags).
 fn is_invisible(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}'

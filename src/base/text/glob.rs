@@ -1,5 +1,5 @@
-//! Globs for path components, as in MetadataShell's `GlobComponent`: `?` matches one character, `*` any sequence,
-//! `{a,b}` alternatives, and `\` escapes the next character.
+//! Globs for path components, as in MetadataShell's `GlobComponent`: `?` matches one character, `*`
+//! any sequence, `{a,b}` alternatives, and `\` escapes the next character.
 
 /// A pattern for one component.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,8 +14,8 @@ enum Token {
 }
 
 impl GlobPattern {
-    /// Parses a component. Returns `None` for a literal name: one without wildcards, or with a nested or unclosed
-    /// group.
+    /// Parses a component. Returns `None` for a literal name: one without wildcards, or with a
+    /// nested or unclosed group.
     pub fn new(component: &str) -> Option<Self> {
         let mut tokens = Vec::new();
         let mut group: Option<Vec<Vec<Token>>> = None;
@@ -62,7 +62,10 @@ impl GlobPattern {
 
     fn is_match(&self, name: &str, is_prefix: bool) -> bool {
         // Most names differ in the literal start, which needs no allocation to check.
-        let start = self.0.iter().map_while(|token| if let Token::Char(c) = token { Some(*c) } else { None });
+        let start = self
+            .0
+            .iter()
+            .map_while(|token| if let Token::Char(c) = token { Some(*c) } else { None });
         if start.zip(name.chars()).any(|(wanted, found)| wanted != found) {
             return false;
         }
@@ -73,9 +76,14 @@ impl GlobPattern {
     }
 }
 
-/// Advances the set of possible match positions through `tokens`. Each part takes linear time, so no pattern is
-/// exponential.
-fn advance_match_ends(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_prefix: bool) -> Vec<bool> {
+/// Advances the set of possible match positions through `tokens`. Each part takes linear time, so
+/// no pattern is exponential.
+fn advance_match_ends(
+    tokens: &[Token],
+    mut ends: Vec<bool>,
+    name: &[char],
+    is_prefix: bool,
+) -> Vec<bool> {
     for token in tokens {
         if is_prefix && ends.last() == Some(&true) {
             break;
@@ -84,7 +92,8 @@ fn advance_match_ends(tokens: &[Token], mut ends: Vec<bool>, name: &[char], is_p
             Token::Alternatives(alternatives) => {
                 let mut any = vec![false; ends.len()];
                 for alternative in alternatives {
-                    let alternative_ends = advance_match_ends(alternative, ends.clone(), name, is_prefix);
+                    let alternative_ends =
+                        advance_match_ends(alternative, ends.clone(), name, is_prefix);
                     for (end, reached) in any.iter_mut().zip(alternative_ends) {
                         *end |= reached;
                     }
@@ -138,10 +147,17 @@ mod tests {
 
     #[test]
     fn prefix_matches_if_it_can_be_completed() {
-        for (pattern, prefix, expected) in
-            [("pay*", "pa", true), ("pay*", "payments", true), ("*-dlq", "pay", true), ("pay?", "payments", false)]
-        {
-            assert_eq!(GlobPattern::new(pattern).unwrap().can_match_prefix(prefix), expected, "{pattern} {prefix}");
+        for (pattern, prefix, expected) in [
+            ("pay*", "pa", true),
+            ("pay*", "payments", true),
+            ("*-dlq", "pay", true),
+            ("pay?", "payments", false),
+        ] {
+            assert_eq!(
+                GlobPattern::new(pattern).unwrap().can_match_prefix(prefix),
+                expected,
+                "{pattern} {prefix}"
+            );
         }
     }
 

@@ -1,7 +1,8 @@
-//! Text formatting: Java's formats where Kafka prints a value, and human-readable ones for terminals.
+//! Text formatting: Java's formats where Kafka prints a value, and human-readable ones for
+//! terminals.
 //!
-//! Everything here is a `Display` wrapper or a pure function, independent of the output. JSON escaping is left to
-//! `serde_json`.
+//! Everything here is a `Display` wrapper or a pure function, independent of the output. JSON
+//! escaping is left to `serde_json`.
 
 mod amount;
 mod append;
@@ -18,7 +19,9 @@ mod time;
 pub(crate) mod tree_path;
 mod width;
 
-pub(crate) use amount::{ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and, join_with_noun};
+pub(crate) use amount::{
+    ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and, join_with_noun,
+};
 pub(crate) use append::{Append, lookup_padded_digits};
 pub(crate) use encoded::{Base64, Hex};
 pub(crate) use escape::{Escaped, escape, is_plain_ascii};
@@ -40,10 +43,16 @@ pub(crate) use width::{PadLeft, PadRight, display_width, truncate_end, truncate_
 use std::path::{Path, PathBuf};
 
 /// Writes a path as a string, also if it is not UTF-8: for `#[serde(serialize_with)]`.
-pub(crate) fn serialize_path<S: serde::Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn serialize_path<S: serde::Serializer>(
+    path: &Path,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     serializer.collect_str(&path.display())
 }
 
-pub(crate) fn serialize_paths<S: serde::Serializer>(paths: &[PathBuf], serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn serialize_paths<S: serde::Serializer>(
+    paths: &[PathBuf],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(paths.iter().map(|path| path.to_string_lossy()))
 }

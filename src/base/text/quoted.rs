@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// A double-quoted name for use in a sentence. Names longer than Kafka accepts are truncated, since a log may contain
-/// thousands of 32,767-byte names.
+/// A double-quoted name for use in a sentence. Names longer than Kafka accepts are truncated, since
+/// a log may contain thousands of 32,767-byte names.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Quoted<'a>(pub &'a str);
 

@@ -4,8 +4,8 @@ use super::escape::{Escaped, escape, needs_escape};
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-/// Quotes a word so that bash reads it back byte for byte, with no expansion and no raw terminal controls. It must not
-/// contain NUL, which no argument can.
+/// Quotes a word so that bash reads it back byte for byte, with no expansion and no raw terminal
+/// controls. It must not contain NUL, which no argument can.
 pub fn shell_quote(word: &str) -> Cow<'_, str> {
     let is_safe = |b: u8| b.is_ascii_alphanumeric() || b"_@%+=:,./-".contains(&b);
     if !word.is_empty() && word.bytes().all(is_safe) {
@@ -38,8 +38,9 @@ pub fn shell_quote(word: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// Escapes a sentence that may contain a command. Backslashes between single quotes are not doubled, so a
-/// [`shell_quote`] after a space stays as it is. Control characters are escaped everywhere.
+/// Escapes a sentence that may contain a command. Backslashes between single quotes are not
+/// doubled, so a [`shell_quote`] after a space stays as it is. Control characters are escaped
+/// everywhere.
 pub(crate) fn escape_keeping_shell_quotes(text: &str) -> Cow<'_, str> {
     if !text.contains('\\') {
         return escape(text);
@@ -49,7 +50,11 @@ pub(crate) fn escape_keeping_shell_quotes(text: &str) -> Cow<'_, str> {
     let parts = text.split_inclusive('\'').map(|part| {
         let is_quoted = is_open && part.ends_with('\'');
         is_open = [" '", "$'", "\"'"].iter().any(|opening| part.ends_with(opening));
-        if is_quoted { part.split('\\').map(escape).collect::<Vec<_>>().join("\\").into() } else { escape(part) }
+        if is_quoted {
+            part.split('\\').map(escape).collect::<Vec<_>>().join("\\").into()
+        } else {
+            escape(part)
+        }
     });
     Cow::Owned(parts.collect())
 }
@@ -88,7 +93,10 @@ mod tests {
 
     #[test]
     fn only_quoted_backslashes_stay_single() {
-        assert_eq!(escape_keeping_shell_quotes(r"it's a\b: ls 'a\b' a\b 'c\"), r"it's a\\b: ls 'a\b' a\\b 'c\\");
+        assert_eq!(
+            escape_keeping_shell_quotes(r"it's a\b: ls 'a\b' a\b 'c\"),
+            r"it's a\\b: ls 'a\b' a\\b 'c\\"
+        );
         assert_eq!(escape_keeping_shell_quotes("ls '\\ \x1b\n'"), r"ls '\ \x1b\n'");
     }
 }

@@ -3,9 +3,9 @@
 use super::escape;
 use std::borrow::Cow;
 
-/// Quotes a component if it is empty, is `.` or `..`, contains a slash or invisible characters, or starts with a quote.
-/// Inside quotes, quotes and backslashes are backslash-escaped, and invisible characters are written as by
-/// `Escaped`.
+/// Quotes a component if it is empty, is `.` or `..`, contains a slash or invisible characters, or
+/// starts with a quote. Inside quotes, quotes and backslashes are backslash-escaped, and invisible
+/// characters are written as by `Escaped`.
 pub fn quote(name: &str) -> Cow<'_, str> {
     let is_visible = |part| matches!(escape(part), Cow::Borrowed(_));
     let is_plain = !name.is_empty()
@@ -38,8 +38,9 @@ pub enum Component {
     Unquoted(String),
 }
 
-/// Splits a path at unquoted slashes. Empty components and `.` are dropped, and `..` removes the previous component but
-/// stops at the root, as in MetadataShell (`CommandUtils.stripDotPathComponents`).
+/// Splits a path at unquoted slashes. Empty components and `.` are dropped, and `..` removes the
+/// previous component but stops at the root, as in MetadataShell
+/// (`CommandUtils.stripDotPathComponents`).
 pub fn split(path: &str) -> Vec<Component> {
     let mut components = Vec::new();
     let mut rest = path;
@@ -70,7 +71,9 @@ fn parse_quoted(text: &str) -> Option<(String, &str)> {
     let mut chars = text.chars();
     loop {
         match chars.next()? {
-            '"' => return matches!(chars.next(), None | Some('/')).then_some((name, chars.as_str())),
+            '"' => {
+                return matches!(chars.next(), None | Some('/')).then_some((name, chars.as_str()));
+            }
             '\\' => name.push(parse_escape(&mut chars)?),
             c => name.push(c),
         }

@@ -1,4 +1,5 @@
-//! Terminal column widths. Escape text before measuring it: control characters have no defined width.
+//! Terminal column widths. Escape text before measuring it: control characters have no defined
+//! width.
 
 use std::fmt::{self, Write as _};
 use unicode_width::UnicodeWidthStr as _;

@@ -1,4 +1,5 @@
-//! A point in time as every command takes it: an offset, a time, or the last one at which nothing was wrong.
+//! A point in time as every command takes it: an offset, a time, or the last one at which nothing
+//! was wrong.
 
 use super::global::GlobalArgs;
 use crate::base::ids::Offset;
@@ -14,8 +15,8 @@ use std::path::Path;
 pub(crate) struct AtArg {
     /// Show the state at this offset or time, or at last-healthy
     ///
-    /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`, `14:00` and `-2h`
-    /// are relative to the last record.
+    /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`,
+    /// `14:00` and `-2h` are relative to the last record.
     #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
     pub(crate) at: Option<MomentSpec>,
 }
@@ -39,7 +40,10 @@ pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
             (Ok(offset), _) => Ok(MomentSpec::Absolute(Moment::Offset(Offset(offset)))),
             (_, Ok(TimeSpec::Exact(time))) => Ok(MomentSpec::Absolute(Moment::Time(time))),
             (_, Ok(time)) => Ok(MomentSpec::Relative(time)),
-            _ => Err("expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy".to_owned()),
+            _ => Err(
+                "expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy"
+                    .to_owned(),
+            ),
         },
     }
 }
@@ -58,8 +62,13 @@ pub(crate) struct FromToArgs {
 
 impl FromToArgs {
     /// Resolves them against the log at a path.
-    pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<HistoryBounds, Failure> {
-        let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
+    pub(crate) fn resolve(
+        self,
+        path: &Path,
+        global: &GlobalArgs,
+    ) -> Result<HistoryBounds, Failure> {
+        let resolve =
+            |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
         let (from, to) = (resolve(self.from)?, resolve(self.to)?);
         check_from_not_after_to(from, to)?;
         // Start after these states, not with the record that led to them.
@@ -74,10 +83,17 @@ impl FromToArgs {
 }
 
 /// Refuses a `--from` that is after the `--to`.
-pub(crate) fn check_from_not_after_to(from: Option<Moment>, to: Option<Moment>) -> Result<(), Failure> {
+pub(crate) fn check_from_not_after_to(
+    from: Option<Moment>,
+    to: Option<Moment>,
+) -> Result<(), Failure> {
     let is_reversed = matches!((from, to), (Some(Moment::Offset(from)), Some(Moment::Offset(to))) if from > to)
         || matches!((from, to), (Some(Moment::Time(from)), Some(Moment::Time(to))) if from > to);
-    if is_reversed { Err(usage_error("--from is after --to, so nothing would be shown")) } else { Ok(()) }
+    if is_reversed {
+        Err(usage_error("--from is after --to, so nothing would be shown"))
+    } else {
+        Ok(())
+    }
 }
 
 impl MomentSpec {
@@ -88,7 +104,9 @@ impl MomentSpec {
             Self::Relative(time) => {
                 let log = global.with_moment(None).open_log(path)?;
                 let last = log.batches().rev().find(|batch| batch.may_be_applied());
-                let last = last.ok_or_else(|| usage_error("the log has no record to count a relative time from"))?;
+                let last = last.ok_or_else(|| {
+                    usage_error("the log has no record to count a relative time from")
+                })?;
                 let end = last.header.max_timestamp;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
@@ -97,21 +115,31 @@ impl MomentSpec {
                 Ok(Moment::Offset(log.end_offset().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = global.with_moment(None).open_log_with_base(path, BaseSnapshot::EarliestWithDeleted)?;
-                let progress = TerminalProgress::new("looking for last-healthy", &global.interrupted);
+                let log = global
+                    .with_moment(None)
+                    .open_log_with_base(path, BaseSnapshot::EarliestWithDeleted)?;
+                let progress =
+                    TerminalProgress::new("looking for last-healthy", &global.interrupted);
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(interrupted_error)?;
                 let reason = match history.problem_onset() {
-                    ProblemOnset::NoProblem => "the end of the log, where all brokers are up and in sync".to_owned(),
+                    ProblemOnset::NoProblem => {
+                        "the end of the log, where all brokers are up and in sync".to_owned()
+                    }
                     ProblemOnset::StartedWith(first) => {
-                        let cause =
-                            history.cause(first).map_or_else(|| first.title(), ClusterEvent::title_without_duration);
+                        let cause = history
+                            .cause(first)
+                            .map_or_else(|| first.title(), ClusterEvent::title_without_duration);
                         format!("just before {}: {cause}", Utc(first.start.time))
                     }
-                    ProblemOnset::BeforeLog(first) => format!("this was so from the start: {}", first.title()),
+                    ProblemOnset::BeforeLog(first) => {
+                        format!("this was so from the start: {}", first.title())
+                    }
                 };
                 let offset = history.last_healthy_offset(&log);
-                let offset = offset.ok_or_else(|| usage_error(format!("the log has no healthy state; {reason}")))?;
+                let offset = offset.ok_or_else(|| {
+                    usage_error(format!("the log has no healthy state; {reason}"))
+                })?;
                 global.queue_note(format!("last-healthy is offset {offset}, {reason}"));
                 Ok(Moment::Offset(offset))
             }

@@ -39,14 +39,15 @@ pub(crate) struct GlobalArgs {
 
     /// Show the state that Kafka would have after a restart
     ///
-    /// Kafka truncates the log at its first bad batch, deletes all later segments, and loads the newest snapshot,
-    /// finished or not.
+    /// Kafka truncates the log at its first bad batch, deletes all later segments, and loads the
+    /// newest snapshot, finished or not.
     #[arg(long, global = true)]
     pub(crate) as_kafka: bool,
 
     /// Load the record schemas of a newer or patched Kafka
     ///
-    /// PATH is its kafka-metadata-VERSION.jar, the directory where it is installed, or one with .json files.
+    /// PATH is its kafka-metadata-VERSION.jar, the directory where it is installed, or one with
+    /// .json files.
     #[arg(long, global = true, value_name = "PATH", value_hint = clap::ValueHint::AnyPath)]
     pub(crate) schema: Option<PathBuf>,
 
@@ -147,7 +148,10 @@ impl GlobalArgs {
         let supplied = SuppliedSchemas::load(path)?;
         self.schemas = Some(supplied.schemas);
         if !supplied.skipped.is_empty() {
-            let skipped = supplied.skipped.iter().map(|file| format!("{} ({})", file_name(&file.path), file.reason));
+            let skipped = supplied
+                .skipped
+                .iter()
+                .map(|file| format!("{} ({})", file_name(&file.path), file.reason));
             self.queue_note(format!("--schema: skipped {}", join_and(skipped)));
         }
         Ok(())
@@ -162,14 +166,19 @@ impl GlobalArgs {
         self.notes.push_unique(message);
     }
 
-    /// For another thread, so that the order of the messages does not depend on which thread is faster.
+    /// For another thread, so that the order of the messages does not depend on which thread is
+    /// faster.
     pub(crate) fn with_own_queues(self) -> Self {
         Self { notes: MessageQueue::default(), warnings: MessageQueue::default(), ..self }
     }
 
     pub(crate) fn take_messages_from(&self, other: &Self) {
         other.notes.take_new().into_iter().for_each(|note| self.notes.push_unique(note));
-        other.warnings.take_new().into_iter().for_each(|warning| self.warnings.push_unique(warning));
+        other
+            .warnings
+            .take_new()
+            .into_iter()
+            .for_each(|warning| self.warnings.push_unique(warning));
     }
 
     /// Prints the pending notes and warnings about how the inputs were read.
@@ -198,7 +207,8 @@ impl GlobalArgs {
 
     /// The flags that decide how files are read, whatever the moment and the secrets.
     pub(crate) fn file_reading_flags(&self) -> Vec<String> {
-        Self { at: None, reveal: false, properties_paths: Vec::new(), ..self.clone() }.inherited_flags(&[])
+        Self { at: None, reveal: false, properties_paths: Vec::new(), ..self.clone() }
+            .inherited_flags(&[])
     }
 
     /// A ready-to-paste command about the same state.
@@ -214,7 +224,8 @@ impl GlobalArgs {
         std::iter::once("kraftlens".to_owned()).chain(tokens).collect::<Vec<_>>().join(" ")
     }
 
-    /// The flags that another command needs to see the same state, unless `tokens` has them already.
+    /// The flags that another command needs to see the same state, unless `tokens` has them
+    /// already.
     pub(crate) fn inherited_flags(&self, tokens: &[String]) -> Vec<String> {
         let has_flag = |flag: &str| {
             let mut tokens = tokens.iter().filter_map(|token| token.strip_prefix(flag));
@@ -235,7 +246,9 @@ impl GlobalArgs {
             };
             add("--at", Some(at));
         }
-        for path in self.properties_paths.iter().filter(|_| accepts_flag(command, "server_properties")) {
+        for path in
+            self.properties_paths.iter().filter(|_| accepts_flag(command, "server_properties"))
+        {
             add("--server-properties", Some(path.to_string_lossy().into_owned()));
         }
         if self.untrusted && !has_flag("--as-kafka") {
@@ -261,7 +274,9 @@ impl GlobalArgs {
 
     /// Whether both lead to the same state.
     pub(crate) fn reads_same_state(&self, other: &Self) -> bool {
-        self.at == other.at && self.trust() == other.trust() && self.assume_compatible == other.assume_compatible
+        self.at == other.at
+            && self.trust() == other.trust()
+            && self.assume_compatible == other.assume_compatible
     }
 
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
@@ -289,7 +304,9 @@ fn parse_size(text: &str) -> std::result::Result<u64, String> {
         "g" | "gb" | "gib" => 1 << 30,
         _ => return Err(format!("{unit} is not a unit of size: use K, M or G")),
     };
-    let count: u64 = digits.parse().map_err(|_| "a size is a whole number, then K, M or G, as in 64M".to_owned())?;
+    let count: u64 = digits
+        .parse()
+        .map_err(|_| "a size is a whole number, then K, M or G, as in 64M".to_owned())?;
     match count.checked_mul(factor) {
         Some(0) => Err("the size must be greater than 0".to_owned()),
         Some(bytes) => Ok(bytes),
@@ -303,12 +320,25 @@ mod tests {
 
     #[test]
     fn sizes_parse_with_units() {
-        for (text, bytes) in
-            [("1", 1), ("64k", 65_536), ("32M", 33_554_432), ("32MiB", 33_554_432), ("2G", 2_147_483_648)]
-        {
+        for (text, bytes) in [
+            ("1", 1),
+            ("64k", 65_536),
+            ("32M", 33_554_432),
+            ("32MiB", 33_554_432),
+            ("2G", 2_147_483_648),
+        ] {
             assert_eq!(parse_size(text), Ok(bytes), "{text}");
         }
-        for text in ["", "0", "M", "12 parsecs", "-1", "1.5M", "99999999999999999999", "18446744073709551615K"] {
+        for text in [
+            "",
+            "0",
+            "M",
+            "12 parsecs",
+            "-1",
+            "1.5M",
+            "99999999999999999999",
+            "18446744073709551615K",
+        ] {
             assert!(parse_size(text).is_err(), "{text}");
         }
     }

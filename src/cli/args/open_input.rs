@@ -4,7 +4,9 @@ use super::global::GlobalArgs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::problem::Defects;
 use crate::base::text::{Utc, counted, join_and};
-use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, collect, open_unless_damaged_bundle};
+use crate::evidence::{
+    Cluster, Evidence, ForkKind, Manifest, Node, collect, open_unless_damaged_bundle,
+};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
 use std::path::{Path, PathBuf};
@@ -26,7 +28,12 @@ impl GlobalArgs {
     /// Opens a log. If the path has several copies that agree, opens the newest intact one.
     pub(crate) fn open_log_with_base(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         match self.open_single_copy(path, base) {
-            Err(error) if matches!(error.kind(), ErrorKind::MultipleMetadataDirs { .. } | ErrorKind::NoMetadata) => {
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    ErrorKind::MultipleMetadataDirs { .. } | ErrorKind::NoMetadata
+                ) =>
+            {
                 self.open_single_copy(&self.choose_copy_cached(path)?, base)
             }
             result => result,
@@ -35,7 +42,10 @@ impl GlobalArgs {
 
     /// Resolves a path with several copies to the chosen one.
     pub(crate) fn path_of_best_copy(&self, path: &Path) -> Result<PathBuf> {
-        let found = self.log_options().open_storage(path).and_then(|files| crate::log::discover(&files, path));
+        let found = self
+            .log_options()
+            .open_storage(path)
+            .and_then(|files| crate::log::discover(&files, path));
         match found {
             Ok(found)
                 if found.metadata_dirs.len() > 1
@@ -68,9 +78,14 @@ impl GlobalArgs {
             checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
         }
         self.check_offset_in_range(&log)?;
-        log.damage_handling_note().into_iter().chain(log.deleted_files_note()).for_each(|note| self.queue_note(note));
+        log.damage_handling_note()
+            .into_iter()
+            .chain(log.deleted_files_note())
+            .for_each(|note| self.queue_note(note));
         if self.reveal && log.is_masked() {
-            self.queue_note("there is nothing to reveal: these files are from a masked bundle".to_owned());
+            self.queue_note(
+                "there is nothing to reveal: these files are from a masked bundle".to_owned(),
+            );
         }
         let denied: Vec<_> = log.unreadable_dirs().iter().map(|dir| dir.display()).collect();
         if !denied.is_empty() {
@@ -82,19 +97,24 @@ impl GlobalArgs {
         Ok(Arc::new(log))
     }
 
-    /// An offset past the end is a mistake. A time past the end is fine: the state was still the same.
+    /// An offset past the end is a mistake. A time past the end is fine: the state was still the
+    /// same.
     fn check_offset_in_range(&self, log: &Log) -> Result<()> {
         let end = log.end_offset().filter(|_| !log.segments().is_empty());
         match (self.at, end) {
             (Some(Moment::Offset(at)), Some(end)) if at >= end => {
-                let message = format!("offset {at} is past the end of the log, which ends at {}", end.plus(-1));
+                let message = format!(
+                    "offset {at} is past the end of the log, which ends at {}",
+                    end.plus(-1)
+                );
                 Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(log.path())))
             }
             _ => Ok(()),
         }
     }
 
-    /// The defects of a state, and those of the newest snapshot if `log` was opened from an earlier one.
+    /// The defects of a state, and those of the newest snapshot if `log` was opened from an earlier
+    /// one.
     pub(crate) fn defects_with_newest_snapshot(&self, log: &Log, state: &State) -> Result<Defects> {
         let mut defects = state.defects().clone();
         if log.has_other_snapshots() {
@@ -106,16 +126,20 @@ impl GlobalArgs {
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut read_errors, .. } = collect(paths, &[], &global.with_moment(None).log_options());
+    let Evidence { mut clusters, mut read_errors, .. } =
+        collect(paths, &[], &global.with_moment(None).log_options());
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }
     let is_split = |cluster: &Cluster| {
-        cluster.damaged_headers.is_empty() && cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail)
+        cluster.damaged_headers.is_empty()
+            && cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail)
     };
     let reason = match clusters.as_slice() {
         [] => {
-            return Err(read_errors.pop().unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Location::default())));
+            return Err(read_errors
+                .pop()
+                .unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Location::default())));
         }
         [cluster] if is_split(cluster) => "the copies here have different histories".to_owned(),
         [cluster] => {
@@ -130,7 +154,9 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
             read_errors.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
             return Ok(path);
         }
-        all => format!("copies of {} are here", counted(all.len(), "cluster", "different clusters")),
+        all => {
+            format!("copies of {} are here", counted(all.len(), "cluster", "different clusters"))
+        }
     };
     let choices = clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| {
         let ((epoch, end), time) = (node.log_end(), node.state().image().provenance().time);
@@ -142,7 +168,8 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
         ];
         (log_path(node), parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
     });
-    let location = paths.first().map_or_else(Location::default, |path| Location::file(path.as_path()));
+    let location =
+        paths.first().map_or_else(Location::default, |path| Location::file(path.as_path()));
     Err(Error::new(ErrorKind::AmbiguousCopies { reason, choices: choices.collect() }, location))
 }
 

@@ -21,22 +21,34 @@ impl SelectionArgs {
     /// Fails on a term that can match nothing in any cluster.
     pub(crate) fn parse(&self) -> Result<Selection, Failure> {
         let parse = |flag: &str, values: &[String]| -> Result<Vec<SelectionTerm>, Failure> {
-            terms(values).map(|text| text.parse().map_err(|error| usage_error(format!("{flag}: {error}")))).collect()
+            terms(values)
+                .map(|text| text.parse().map_err(|error| usage_error(format!("{flag}: {error}"))))
+                .collect()
         };
         let (only, ignore) = (parse("--only", &self.only)?, parse("--ignore", &self.ignore)?);
         Ok(Selection { only, ignore, ..Selection::default() })
     }
 
-    /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find what `--only` names.
-    pub(crate) fn check_terms_can_differ(&self, selection: &Selection, images: [&Image; 2]) -> Result<(), Failure> {
+    /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find
+    /// what `--only` names.
+    pub(crate) fn check_terms_can_differ(
+        &self,
+        selection: &Selection,
+        images: [&Image; 2],
+    ) -> Result<(), Failure> {
         let mut terms = terms(&self.only).zip(&selection.only);
-        match terms.find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?))) {
-            Some((text, reason)) => Err(usage_error(format!("--only: {text} would never differ: {reason}"))),
+        match terms
+            .find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?)))
+        {
+            Some((text, reason)) => {
+                Err(usage_error(format!("--only: {text} would never differ: {reason}")))
+            }
             None => self.check_names_exist(&images, |_| false),
         }
     }
 
-    /// Fails if `--only` names an object, without a wildcard, that none of the images has and that never `existed`.
+    /// Fails if `--only` names an object, without a wildcard, that none of the images has and that
+    /// never `existed`.
     pub(crate) fn check_names_exist(
         &self,
         images: &[&Image],
@@ -52,7 +64,8 @@ impl SelectionArgs {
             }
             let similar = images.iter().find_map(|image| {
                 let mut names = TopicNames::default();
-                let topics = image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
+                let topics =
+                    image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
                 topics.for_each(|record| names.insert(&record));
                 suggest_selectors(&selector, image, &names).into_iter().next()
             });
@@ -70,7 +83,8 @@ fn terms(values: &[String]) -> impl Iterator<Item = &str> {
     values.iter().flat_map(|value| split_terms(value))
 }
 
-/// Splits at commas, but not within `{a,b}`, a quoted name, or a name like `user=alice,client-id=app`.
+/// Splits at commas, but not within `{a,b}`, a quoted name, or a name like
+/// `user=alice,client-id=app`.
 fn split_terms(text: &str) -> Vec<&str> {
     let mut terms = Vec::new();
     let (mut from, mut braces, mut quoted, mut escaped) = (0, 0u32, false, false);
@@ -100,8 +114,14 @@ mod tests {
 
     #[test]
     fn commas_within_names_do_not_split() {
-        let terms =
-            ["topic", "topic:{a,b}", "/image/scram/*/\"x,y\"", "quota:user=a,client-id=b", "user:CN=a,O=b", "isr"];
+        let terms = [
+            "topic",
+            "topic:{a,b}",
+            "/image/scram/*/\"x,y\"",
+            "quota:user=a,client-id=b",
+            "user:CN=a,O=b",
+            "isr",
+        ];
         assert_eq!(split_terms(&terms.join(",")), terms);
     }
 }

@@ -19,7 +19,8 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
     }
 }
 
-/// Reads a `server.properties`. Nearly every text file parses as one, so it must contain a Kafka config.
+/// Reads a `server.properties`. Nearly every text file parses as one, so it must contain a Kafka
+/// config.
 pub(crate) fn read_server_properties(path: &Path) -> Result<ServerProperties> {
     let properties = ServerProperties::read_from_disk(path)?;
     let is_broker_config = |key| definition(ConfigResourceType::BROKER, key).is_some();
@@ -36,9 +37,18 @@ pub(crate) fn read_all_server_properties(paths: &[PathBuf]) -> Result<Vec<Server
     let mut files: Vec<ServerProperties> = Vec::new();
     for path in paths {
         let file = read_server_properties(path)?;
-        if let Some(other) = files.iter().find(|other| other.node_id().is_some() && other.node_id() == file.node_id()) {
-            let message = format!("it has the same node.id as {}; give one file per node", other.path.display());
-            return Err(Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), path));
+        if let Some(other) = files
+            .iter()
+            .find(|other| other.node_id().is_some() && other.node_id() == file.node_id())
+        {
+            let message = format!(
+                "it has the same node.id as {}; give one file per node",
+                other.path.display()
+            );
+            return Err(Error::io(
+                std::io::Error::new(std::io::ErrorKind::InvalidData, message),
+                path,
+            ));
         }
         files.push(file);
     }

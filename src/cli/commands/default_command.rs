@@ -22,14 +22,23 @@ pub(crate) struct BrowseArgs {
 }
 
 /// Runs the browser, or `info` if there is no terminal.
-pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: BrowseArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let is_dumb_terminal = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     // With the files on stdin, keys come from the terminal itself, as in less.
     #[allow(clippy::disallowed_methods, reason = "the terminal is not an input file")]
     let has_keyboard = std::io::stdin().is_terminal()
-        || args.path.iter().any(|path| path.as_os_str() == STDIN) && std::fs::File::open("/dev/tty").is_ok();
+        || args.path.iter().any(|path| path.as_os_str() == STDIN)
+            && std::fs::File::open("/dev/tty").is_ok();
     if is_dumb_terminal || !console.is_terminal || !has_keyboard {
-        return check::info(&check::InfoArgs::new(args.path, args.server_properties), global, console);
+        return check::info(
+            &check::InfoArgs::new(args.path, args.server_properties),
+            global,
+            console,
+        );
     }
     let server_properties = read_all_server_properties(&args.server_properties)?;
     let options = tui::Options {
@@ -53,6 +62,8 @@ pub(crate) fn run(args: BrowseArgs, global: &GlobalArgs, console: &mut Console<'
         }
         Err(tui::BrowseError::Load(error)) => Err(Failure::Error(error)),
         Err(tui::BrowseError::Terminal(error)) => Err(Failure::Write(error)),
-        Err(panic @ tui::BrowseError::Panicked(_)) => Err(Failure::Other { message: panic.to_string(), hint: None }),
+        Err(panic @ tui::BrowseError::Panicked(_)) => {
+            Err(Failure::Other { message: panic.to_string(), hint: None })
+        }
     }
 }

@@ -7,7 +7,8 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::log_activity::{
-    ControllerGap, Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType, SnapshotInfo, TimeBucket,
+    ControllerGap, Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType,
+    SnapshotInfo, TimeBucket,
 };
 use crate::image::TypeTally;
 use crate::log::Log;
@@ -22,8 +23,8 @@ use std::path::PathBuf;
 
 /// Show how fast the log grows, and why
 ///
-/// Also shows periods without an active controller, elections, snapshots, and nodes that keep re-registering. JSON lines and
-/// CSV have a row for each period and record type.
+/// Also shows periods without an active controller, elections, snapshots, and nodes that keep
+/// re-registering. JSON lines and CSV have a row for each period and record type.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -82,7 +83,11 @@ struct PeriodRow {
     bytes: u64,
 }
 
-pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &GrowthArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let log = global.open_log(&args.path)?;
     let activity = LogActivity::from_log(&log);
     let flapping = activity.flapping_nodes();
@@ -98,7 +103,12 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
         elections: &activity.elections,
         snapshots: &activity.snapshots,
         flapping: flapping
-            .map(|(node, run)| FlappingNode { role: node.role.name(), id: node.id, run, processes: &node.processes })
+            .map(|(node, run)| FlappingNode {
+                role: node.role.name(),
+                id: node.id,
+                run,
+                processes: &node.processes,
+            })
             .collect(),
         period_ms: activity.bucket_ms,
     };
@@ -106,9 +116,12 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
         console.show(&page(&log, &activity, &summary))?;
         return Ok(Outcome::new(log.defects()));
     }
-    let mut rows = RowWriter::begin(args.format, (&summary, "rows"), "from,type,records,bytes", console.out)?;
+    let mut rows =
+        RowWriter::begin(args.format, (&summary, "rows"), "from,type,records,bytes", console.out)?;
     for bucket in &activity.buckets {
-        for (r#type, _, TypeTally { records, bytes }) in types_by_size(&log, &bucket.tallies_by_type) {
+        for (r#type, _, TypeTally { records, bytes }) in
+            types_by_size(&log, &bucket.tallies_by_type)
+        {
             rows.write(&PeriodRow { from: bucket.start, r#type, records, bytes }, console.out)?;
         }
     }
@@ -117,14 +130,19 @@ pub(crate) fn run(args: &GrowthArgs, global: &GlobalArgs, console: &mut Console<
 }
 
 /// The types with their names, sorted by bytes.
-fn types_by_size(log: &Log, types: &BTreeMap<RecordType, TypeTally>) -> Vec<(String, RecordType, TypeTally)> {
+fn types_by_size(
+    log: &Log,
+    types: &BTreeMap<RecordType, TypeTally>,
+) -> Vec<(String, RecordType, TypeTally)> {
     let name = |record_type| match record_type {
         RecordType::Metadata(key) => log.schemas().type_name(false, Some(key)),
         RecordType::Control(key) => log.schemas().type_name(true, Some(key)),
         RecordType::Unknown => log.schemas().type_name(false, None),
     };
-    let mut named: Vec<_> =
-        types.iter().map(|(record_type, tally)| (name(*record_type), *record_type, *tally)).collect();
+    let mut named: Vec<_> = types
+        .iter()
+        .map(|(record_type, tally)| (name(*record_type), *record_type, *tally))
+        .collect();
     sort_by(&mut named, |a, b| b.2.bytes.cmp(&a.2.bytes).then_with(|| a.0.cmp(&b.0)));
     named
 }
@@ -149,18 +167,31 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     let rate = Thousands((summary.records.saturating_sub(1) as f64 / days) as u64);
     let headline = match summary.bytes_per_day {
         Some(bytes) => format!("The log grows by {:#} a day, or {rate} records.", ByteSize(bytes)),
-        None => "The log covers less than a minute, too little to estimate daily growth.".to_owned(),
+        None => {
+            "The log covers less than a minute, too little to estimate daily growth.".to_owned()
+        }
     };
     page.line(headline, Tone::Heading);
     let records = counted(Thousands(summary.records), "record", "records");
     let batches = counted(Thousands(summary.batches), "batch", "batches");
-    let size =
-        format!("{:#}: {records} in {batches}, offsets {} to {}", ByteSize(summary.bytes), span.first, span.last);
-    let mut rows = vec![Row::new("size", size), Row::new("time", format!("{} to {}", Utc(span.from), Utc(span.to)))];
+    let size = format!(
+        "{:#}: {records} in {batches}, offsets {} to {}",
+        ByteSize(summary.bytes),
+        span.first,
+        span.last
+    );
+    let mut rows = vec![
+        Row::new("size", size),
+        Row::new("time", format!("{} to {}", Utc(span.from), Utc(span.to))),
+    ];
     let no_ops = activity.no_op_tally();
     if no_ops.records > 0 {
-        let (share, size) = (100.0 * no_ops.records as f64 / summary.records as f64, ByteSize(no_ops.bytes));
-        let text = format!("{share:.1}% of the records are NoOp ({size:#}): an active controller writes two a second");
+        let (share, size) =
+            (100.0 * no_ops.records as f64 / summary.records as f64, ByteSize(no_ops.bytes));
+        let text = format!(
+            "{share:.1}% of the records are NoOp ({size:#}): an active controller writes two a \
+             second"
+        );
         rows.push(Row::new("idle", text));
     }
     let silences = last_rows("silent", summary.silences, |s| {
@@ -168,11 +199,22 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     });
     rows.extend(silences.into_iter().map(|row| row.with_tone(Tone::Warning)));
     rows.extend(last_rows("leaders", summary.elections, |e| {
-        format!("controller {} from offset {}, {} (epoch {})", e.leader, e.offset, Utc(e.time), e.epoch)
+        format!(
+            "controller {} from offset {}, {} (epoch {})",
+            e.leader,
+            e.offset,
+            Utc(e.time),
+            e.epoch
+        )
     }));
     rows.extend(last_rows("snapshots", summary.snapshots, |s| {
         let time = s.time.map(|time| format!(", {}", Utc(time)));
-        format!("{:#} up to offset {}{}", ByteSize(s.bytes), s.end.plus(-1), time.unwrap_or_default())
+        format!(
+            "{:#} up to offset {}{}",
+            ByteSize(s.bytes),
+            s.end.plus(-1),
+            time.unwrap_or_default()
+        )
     }));
     rows.extend(summary.flapping.iter().flat_map(flapping_rows));
     page.paragraph(rows);
@@ -199,7 +241,11 @@ fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
         let host = process.host.as_deref().unwrap_or("no endpoint");
         Row::new(
             "",
-            format!("{host}, {}, {}", process.incarnation, counted(process.registration_count, "time", "times")),
+            format!(
+                "{host}, {}, {}",
+                process.incarnation,
+                counted(process.registration_count, "time", "times")
+            ),
         )
     }));
     rows.extend(Row::and_n_more(node.processes.len().saturating_sub(MAX_LISTED) as u64));
@@ -225,11 +271,20 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
     let max = activity.buckets.iter().map(|bucket| bucket.total().bytes).max().unwrap_or(0);
     let rows = activity.buckets.iter().map(|bucket| {
         let bytes = bucket.total().bytes;
-        let changes =
-            scale_to_level(bytes - bytes_in(bucket, RecordType::Metadata(NoOpRecord::API_KEY)), max, BAR_WIDTH);
-        let bar = "█".repeat(changes) + &"░".repeat(scale_to_level(bytes, max, BAR_WIDTH) - changes);
+        let changes = scale_to_level(
+            bytes - bytes_in(bucket, RecordType::Metadata(NoOpRecord::API_KEY)),
+            max,
+            BAR_WIDTH,
+        );
+        let bar =
+            "█".repeat(changes) + &"░".repeat(scale_to_level(bytes, max, BAR_WIDTH) - changes);
         let size = format!("{:#}", ByteSize(bytes));
-        vec![Utc(bucket.start).to_string(), Thousands(bucket.total().records).to_string(), size, bar]
+        vec![
+            Utc(bucket.start).to_string(),
+            Thousands(bucket.total().records).to_string(),
+            size,
+            bar,
+        ]
     });
     std::iter::once(head.to_vec()).chain(rows).collect()
 }
@@ -237,18 +292,30 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
 fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
     let head = ["type", "records", "size", "share", "size over time"].map(str::to_owned);
     let total = activity.total().bytes.max(1) as f64;
-    let rows = types_by_size(log, &activity.tallies_by_type).into_iter().map(|(name, record_type, tally)| {
-        let sizes = activity.buckets.iter().map(|bucket| bytes_in(bucket, record_type));
-        let max = sizes.clone().max().unwrap_or(0);
-        let chart = sizes.map(|bytes| SPARKLINE_CHARS[scale_to_level(bytes, max, SPARKLINE_CHARS.len() - 1)]).collect();
-        let share = format!("{:.1}%", 100.0 * tally.bytes as f64 / total);
-        vec![name, Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes)), share, chart]
-    });
+    let rows = types_by_size(log, &activity.tallies_by_type).into_iter().map(
+        |(name, record_type, tally)| {
+            let sizes = activity.buckets.iter().map(|bucket| bytes_in(bucket, record_type));
+            let max = sizes.clone().max().unwrap_or(0);
+            let chart = sizes
+                .map(|bytes| SPARKLINE_CHARS[scale_to_level(bytes, max, SPARKLINE_CHARS.len() - 1)])
+                .collect();
+            let share = format!("{:.1}%", 100.0 * tally.bytes as f64 / total);
+            vec![
+                name,
+                Thousands(tally.records).to_string(),
+                format!("{:#}", ByteSize(tally.bytes)),
+                share,
+                chart,
+            ]
+        },
+    );
     std::iter::once(head.to_vec()).chain(rows).collect()
 }
 
 #[cfg(test)]
 #[test]
 fn schema_matches_types() {
-    crate::cli::json_schemas::check_streamed_schema::<GrowthSummary<'static>, PeriodRow, ()>("growth", "rows");
+    crate::cli::json_schemas::check_streamed_schema::<GrowthSummary<'static>, PeriodRow, ()>(
+        "growth", "rows",
+    );
 }

@@ -84,7 +84,9 @@ fn after_help() -> String {
     let kinds: Vec<&str> = Kind::ALL.iter().map(|kind| kind.plural()).collect();
     let kinds = wrap_text(&format!("Kinds: {}", kinds.join(", ")), 78).join("\n");
     format!(
-        "{kinds}\n\nExamples:\n  kraftlens list partitions /var/lib/kafka --where 'offline and topic !~ test-*'\n  \
+        "{kinds}\n\n\
+         Examples:\n  \
+         kraftlens list partitions /var/lib/kafka --where 'offline and topic !~ test-*'\n  \
          kraftlens list partitions /var/lib/kafka --count-by leader\n  \
          kraftlens list acl:topic:payments /var/lib/kafka"
     )
@@ -97,13 +99,19 @@ struct KindSelectorParser;
 impl TypedValueParser for KindSelectorParser {
     type Value = (Kind, Selector);
 
-    fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<Self::Value, clap::Error> {
+    fn parse_ref(
+        &self,
+        command: &Command,
+        arg: Option<&Arg>,
+        value: &OsStr,
+    ) -> Result<Self::Value, clap::Error> {
         // Elsewhere a bare word is a topic name; here it is a mistyped kind.
-        let text = value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
+        let text =
+            value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
         let selector = text.and_then(|text| text.parse::<Selector>().ok());
-        let kind = Kind::ALL
-            .into_iter()
-            .find(|kind| selector.as_ref().is_some_and(|selector| selector.targets_directly(*kind)));
+        let kind = Kind::ALL.into_iter().find(|kind| {
+            selector.as_ref().is_some_and(|selector| selector.targets_directly(*kind))
+        });
         kind.zip(selector).ok_or_else(|| {
             let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));
             let error = known.parse_ref(command, arg, value).err();
@@ -112,14 +120,21 @@ impl TypedValueParser for KindSelectorParser {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.description()))))
+        Some(Box::new(
+            Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.description())),
+        ))
     }
 }
 
-pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &ListArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     // KIND is required, except with --help.
     let Some((kind, selector)) = &args.kind else {
-        let page = super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
+        let page =
+            super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
         console.out.write_all(page.as_bytes())?;
         return Ok(Outcome::default());
     };
@@ -138,23 +153,34 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
     if let (Selector::AclsForResource(resource, name), RowFormat::Text) = (selector, args.format) {
-        console.show(&allowed_principals_page(&Acls::from_image(state.image()), *resource, name))?;
+        console.show(&allowed_principals_page(
+            &Acls::from_image(state.image()),
+            *resource,
+            name,
+        ))?;
     }
     console.out.flush()?;
-    let shows_offline = args.format == RowFormat::Text || args.filters.iter().any(|filter| filter.contains("offline"));
+    let shows_offline = args.format == RowFormat::Text
+        || args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {
-        Kind::Problem if unlisted > 0 => {
-            Some(format!("{} more problems with the same codes are not listed", Thousands(unlisted)))
-        }
+        Kind::Problem if unlisted > 0 => Some(format!(
+            "{} more problems with the same codes are not listed",
+            Thousands(unlisted)
+        )),
         Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => {
-            stopped_cluster_note(state.image()).map(|note| format!("{note}; --at last-healthy shows the state before"))
+            stopped_cluster_note(state.image())
+                .map(|note| format!("{note}; --at last-healthy shows the state before"))
         }
         Kind::EffectiveConfig | Kind::ConfigDifference => {
-            let notes = [refused_thread_count_note(&state, &files), static_config_source_note(table.derived(), &files)];
+            let notes = [
+                refused_thread_count_note(&state, &files),
+                static_config_source_note(table.derived(), &files),
+            ];
             notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
-            "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all ACLs for a topic"
+            "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all \
+             ACLs for a topic"
                 .into(),
         ),
         _ => None,
@@ -165,19 +191,25 @@ pub(crate) fn run(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_
     Ok(Outcome::new(state.defects()))
 }
 
-/// Says which dynamic configs are no longer in force after a restart. Only thread counts depend on earlier values.
+/// Says which dynamic configs are no longer in force after a restart. Only thread counts depend on
+/// earlier values.
 fn refused_thread_count_note(state: &State, files: &[ServerProperties]) -> Option<String> {
-    let mut keys = state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
+    let mut keys =
+        state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
     keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
     let mut options = AuditOptions::default();
     options.set_server_properties(files.first().cloned());
     let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
-    let refused = problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;
+    let refused =
+        problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;
     Some(format!("{}, and drops the dynamic configs beside it", refused.summary))
 }
 
 /// Says where static configs come from, unless all brokers reported theirs.
-fn static_config_source_note(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
+fn static_config_source_note(
+    derived: &DerivedState<'_>,
+    files: &[ServerProperties],
+) -> Option<String> {
     let brokers = derived.state().image().cluster().brokers();
     let mut notes = Vec::new();
     for file in files {
@@ -187,7 +219,8 @@ fn static_config_source_note(derived: &DerivedState<'_>, files: &[ServerProperti
             None => format!("{path} is ignored: its node.id is not that of a registered broker"),
         });
     }
-    let unknown: Vec<_> = brokers.keys().filter(|id| !derived.broker_configs().knows_static_configs(**id)).collect();
+    let unknown: Vec<_> =
+        brokers.keys().filter(|id| !derived.broker_configs().knows_static_configs(**id)).collect();
     if !unknown.is_empty() {
         let brokers = join_with_noun("broker", &unknown);
         notes.push(format!("unknown for {brokers}; add --server-properties FILE for each"));
@@ -199,18 +232,28 @@ fn static_config_source_note(derived: &DerivedState<'_>, files: &[ServerProperti
 fn allowed_principals_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Page {
     let mut page = Page::default();
     let operations = match resource {
-        AclResourceType::TOPIC => [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice(),
+        AclResourceType::TOPIC => {
+            [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice()
+        }
         AclResourceType::GROUP => &[("may join", AclOperation::READ)],
         _ => return page,
     };
     let row = |(label, operation): &(&str, AclOperation)| {
         let principals = acls.allowed_principals(*operation, resource, name);
-        Row::new(*label, if principals.is_empty() { "no ACL allows it".to_owned() } else { principals.join(", ") })
+        Row::new(
+            *label,
+            if principals.is_empty() {
+                "no ACL allows it".to_owned()
+            } else {
+                principals.join(", ")
+            },
+        )
     };
     page.line("", None);
     page.rows(operations.iter().map(row).collect());
     page.line(
-        "Users in super.users may do everything. Where no ACL applies, allow.everyone.if.no.acl.found decides.",
+        "Users in super.users may do everything. Where no ACL applies, \
+         allow.everyone.if.no.acl.found decides.",
         None,
     );
     page
@@ -226,8 +269,9 @@ struct ListRequest {
 
 impl ListRequest {
     fn parse(args: &ListArgs, kind: Kind) -> Result<Self, Failure> {
-        let field =
-            |flag: &str, name: &str| kind.field(name.trim()).map_err(|missing| unknown_column_failure(flag, &missing));
+        let field = |flag: &str, name: &str| {
+            kind.field(name.trim()).map_err(|missing| unknown_column_failure(flag, &missing))
+        };
         let filters = args.filters.iter().map(|text| Filter::parse(text, kind));
         let sort = args.sort.iter().map(|name| match name.trim().strip_prefix('-') {
             Some(name) => field("--sort", name).map(|field| (field, true)),
@@ -251,7 +295,10 @@ impl ListRequest {
 /// A syntax error with a marker under it.
 fn filter_failure(error: FilterError) -> Failure {
     let (text, marks) = error.text_and_carets();
-    Failure::Other { message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)), hint: error.hint }
+    Failure::Other {
+        message: format!("--where: {}\n  {text}\n  {marks}", Escaped(&error.message)),
+        hint: error.hint,
+    }
 }
 
 fn unknown_column_failure(flag: &str, missing: &UnknownField) -> Failure {
@@ -259,7 +306,10 @@ fn unknown_column_failure(flag: &str, missing: &UnknownField) -> Failure {
         Some(name) => format!("did you mean {name}"),
         None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
     };
-    Failure::Other { message: format!("{flag}: {}", Escaped(&missing.to_string())), hint: Some(hint) }
+    Failure::Other {
+        message: format!("{flag}: {}", Escaped(&missing.to_string())),
+        hint: Some(hint),
+    }
 }
 
 fn print(
@@ -275,7 +325,9 @@ fn print(
     if !matches!(selector, Selector::Kind(_)) {
         let mut cursor = table.cursor();
         rows.retain(|row| {
-            cursor.seek(*row).is_some_and(|object| selector.matches(&object.subject_with_id(object.id().clone())))
+            cursor.seek(*row).is_some_and(|object| {
+                selector.matches(&object.subject_with_id(object.id().clone()))
+            })
         });
     }
     let (screen_width, paint) = (console.terminal_width(), console.paint);
@@ -300,7 +352,9 @@ fn print(
                 buffer.push_cell(|sink| sink.scalar(&Value::Count(*count)));
             }
         };
-        return writer("counts", &columns).print(counts.len(), &write, console.out).map(|()| counts.len());
+        return writer("counts", &columns)
+            .print(counts.len(), &write, console.out)
+            .map(|()| counts.len());
     }
     if !request.sort.is_empty() {
         rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
@@ -319,7 +373,8 @@ fn print(
             let Some(object) = cursor.seek(*row) else { continue };
             let same_topic = topic.is_some() && topic == object.id().topic();
             topic = object.id().topic();
-            let same_snapshot = has_snapshot_fields && Origin::are_in_same_snapshot(origin.as_ref(), object.origin());
+            let same_snapshot = has_snapshot_fields
+                && Origin::are_in_same_snapshot(origin.as_ref(), object.origin());
             if has_snapshot_fields && !same_snapshot {
                 origin = object.origin().cloned();
             }
@@ -328,7 +383,8 @@ fn print(
             }
             for (&run, written) in runs.iter().zip(&mut written) {
                 if run.first().is_some_and(|field| {
-                    (field.same_per_topic && same_topic) || (field.same_for_snapshot_objects && same_snapshot)
+                    (field.same_per_topic && same_topic)
+                        || (field.same_for_snapshot_objects && same_snapshot)
                 }) {
                     buffer.repeat_cells(written);
                     continue;

@@ -1,4 +1,5 @@
-//! One module for each command: its arguments, whose doc comments are the help, and the function that runs it.
+//! One module for each command: its arguments, whose doc comments are the help, and the function
+//! that runs it.
 
 pub(crate) mod check;
 pub(crate) mod default_command;

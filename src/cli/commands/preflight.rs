@@ -12,7 +12,9 @@ use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::plan::upgrade::{Preflight, preflight};
-use crate::predict::upgrade::{ClusterOverrides, KafkaVariant, Request, RetirementKind, UpgradeType, VoterSource};
+use crate::predict::upgrade::{
+    ClusterOverrides, KafkaVariant, Request, RetirementKind, UpgradeType, VoterSource,
+};
 use crate::render;
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -22,9 +24,10 @@ use std::path::PathBuf;
 
 /// Check whether an upgrade or a decommissioning would work
 ///
-/// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If patched Kafka, which
-/// ignores decommissioned controllers, would answer differently, both answers are shown. Static configs are checked
-/// against the target release. If `audit PATH` finds an error, a warning comes before the answer.
+/// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If
+/// patched Kafka, which ignores decommissioned controllers, would answer differently, both answers
+/// are shown. Static configs are checked against the target release. If `audit PATH` finds an
+/// error, a warning comes before the answer.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -105,17 +108,25 @@ const CSV_HEADER: &str = "variant,role,id,cause,feature,range,release,status,end
 pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> {
     let release: Release = text.parse().map_err(|e| format!("{e}"))?;
     let newest = levels::NEXT_RELEASE;
-    levels::latest_production_level(release).map(|_| release).ok_or(format!("expected a release from 3.0 to {newest}"))
+    levels::latest_production_level(release)
+        .map(|_| release)
+        .ok_or(format!("expected a release from 3.0 to {newest}"))
 }
 
-pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &PreflightArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let kind = match (args.downgrade, args.unsafe_downgrade) {
         (false, _) => UpgradeType::Upgrade,
         (true, false) => UpgradeType::SafeDowngrade,
         (true, true) => UpgradeType::UnsafeDowngrade,
     };
     let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;
-    request.retirements.extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
+    request
+        .retirements
+        .extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
     request.retirements.extend(args.unregister.iter().map(|id| (RetirementKind::Unregister, *id)));
     let variants: &[KafkaVariant] = match args.kafka {
         Some(KafkaVariantArg::Stock) => &[KafkaVariant::Stock],
@@ -124,32 +135,49 @@ pub(crate) fn run(args: &PreflightArgs, global: &GlobalArgs, console: &mut Conso
     };
     let files = read_all_server_properties(&args.server_properties)?;
     let state = global.read_state(&args.path)?;
-    super::check::audit_before_prediction(&args.path, |diagnosis| !diagnosis.situation.has_cluster_state(), global)?;
+    super::check::audit_before_prediction(
+        &args.path,
+        |diagnosis| !diagnosis.situation.has_cluster_state(),
+        global,
+    )?;
     let static_voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), &files)?,
     };
-    let overrides =
-        ClusterOverrides { active_controller_release: args.release, static_voters, is_past_state: global.at.is_some() };
+    let overrides = ClusterOverrides {
+        active_controller_release: args.release,
+        static_voters,
+        is_past_state: global.at.is_some(),
+    };
     let preflight = preflight(&state, &request, &overrides, variants, &files);
     match args.format {
         RowFormat::Json => {
-            json::print(&Document { copy: CopyIdentity::new(&state, &args.path), preflight: &preflight }, console.out)?;
+            json::print(
+                &Document { copy: CopyIdentity::new(&state, &args.path), preflight: &preflight },
+                console.out,
+            )?;
         }
         RowFormat::Text => console.show(&render::preflight_page(&preflight, args.verbose))?,
         RowFormat::Jsonl | RowFormat::Csv => {
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
-            let mut blockers = preflight.variant_verdicts.iter().flat_map(|answer| &answer.blockers);
+            let mut blockers =
+                preflight.variant_verdicts.iter().flat_map(|answer| &answer.blockers);
             blockers.try_for_each(|row| writer.write(row, console.out))?;
         }
     }
-    let mut outcome = Outcome::from_verdict(state.defects(), preflight.accepted.is_some() && !preflight.can_proceed());
+    let mut outcome = Outcome::from_verdict(
+        state.defects(),
+        preflight.accepted.is_some() && !preflight.can_proceed(),
+    );
     outcome.has_failed |= preflight.accepted.is_none();
     Ok(outcome)
 }
 
 /// `controller.quorum.voters` from the leader's file, or else from the first file that sets it.
-fn static_voters(image: &Image, files: &[ServerProperties]) -> Result<Option<(Vec<i32>, VoterSource)>> {
+fn static_voters(
+    image: &Image,
+    files: &[ServerProperties],
+) -> Result<Option<(Vec<i32>, VoterSource)>> {
     let leader = image.quorum().leader_history().last().map(|leader| leader.leader.0);
     let file = files.iter().find(|file| leader.is_some() && file.node_id() == leader);
     let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS_KEY).is_some()));

@@ -22,12 +22,14 @@ use std::path::PathBuf;
 
 /// Show which brokers can be switched off, and the impact
 ///
-/// A PART is a node id, broker:ID, controller:ID, rack:NAME or directory:ID. The metadata has racks only for brokers,
-/// so list a rack's controllers too. For the loss of a metadata.log.dir, give the whole node.
+/// A PART is a node id, broker:ID, controller:ID, rack:NAME or directory:ID. The metadata has racks
+/// only for brokers, so list a rack's controllers too. For the loss of a metadata.log.dir, give the
+/// whole node.
 ///
-/// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions would lose records
-/// or their last leader, too few replicas would be in sync, or the quorum would lose its majority. If `audit PATH` finds an
-/// error, a warning comes before the answer. Without an active controller or a complete state, it exits with 2.
+/// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions
+/// would lose records or their last leader, too few replicas would be in sync, or the quorum would
+/// lose its majority. If `audit PATH` finds an error, a warning comes before the answer. Without an
+/// active controller or a complete state, it exits with 2.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -68,7 +70,8 @@ fn parse_components(text: &str) -> Result<Components, String> {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
-    /// The state that is checked. After a shutdown of the cluster, its brokers and partitions are as they were before.
+    /// The state that is checked. After a shutdown of the cluster, its brokers and partitions are
+    /// as they were before.
     copy: CopyIdentity,
     /// When the last broker was shut down; null when the log does not end with that.
     shutdown: Option<PointInTime>,
@@ -143,12 +146,19 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
 
 /// The simulation needs all partitions, and an active controller that elects their leaders.
 fn prevents_answer(diagnosis: &Diagnosis) -> bool {
-    let lacks_votes = diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::TooFewVoters);
+    let lacks_votes =
+        diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::TooFewVoters);
     let has_no_leader = lacks_votes || matches!(diagnosis.situation, Situation::NoLeader { .. });
-    has_no_leader || diagnosis.has_code(Code::LoneSegment) || !diagnosis.situation.has_cluster_state()
+    has_no_leader
+        || diagnosis.has_code(Code::LoneSegment)
+        || !diagnosis.situation.has_cluster_state()
 }
 
-pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &WhatifArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
     let audit = rule_runner::audit_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
@@ -163,7 +173,9 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
     } else {
         let all = Outage::simulate_each_broker(configs);
         let path = args.path.to_string_lossy();
-        let page = outage_per_broker_page(&all, |id| global.suggested_command(&["whatif", &path, &id.to_string()]));
+        let page = outage_per_broker_page(&all, |id| {
+            global.suggested_command(&["whatif", &path, &id.to_string()])
+        });
         let is_harmful = !all.is_empty() && !all.values().any(Outage::is_safe_to_stop);
         (all.into_values().collect(), page, is_harmful)
     };
@@ -174,8 +186,12 @@ pub(crate) fn run(args: &WhatifArgs, global: &GlobalArgs, console: &mut Console<
         }
         RowFormat::Json => {
             let shutdown = audit.shutdown_and_prior_state.as_ref().map(|(end, _)| end.last_event);
-            let answers = outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();
-            json::print(&Document { copy: CopyIdentity::new(state, &args.path), shutdown, answers }, console.out)?;
+            let answers =
+                outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();
+            json::print(
+                &Document { copy: CopyIdentity::new(state, &args.path), shutdown, answers },
+                console.out,
+            )?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;

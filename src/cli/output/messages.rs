@@ -20,7 +20,9 @@ impl MessageQueue {
 
     /// Adds the warnings about a state with unknown records.
     pub(crate) fn warn_if_incomplete(&self, state: &State) {
-        let warnings = IncompleteState::from_state(state).into_iter().flat_map(|incomplete| incomplete.summary);
+        let warnings = IncompleteState::from_state(state)
+            .into_iter()
+            .flat_map(|incomplete| incomplete.summary);
         warnings.for_each(|warning| self.push_unique(warning));
     }
 

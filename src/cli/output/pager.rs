@@ -23,7 +23,10 @@ impl<'a> Pager<'a> {
     /// Passes output straight through unless `is_enabled`.
     pub(crate) fn new(out: &'a mut dyn Write, is_enabled: bool) -> Self {
         let size = terminal_size::terminal_size().filter(|_| is_enabled);
-        let buffered = size.map(|(_, rows)| Destination::Buffer { buffer: Vec::new(), screen_height: rows.0.into() });
+        let buffered = size.map(|(_, rows)| Destination::Buffer {
+            buffer: Vec::new(),
+            screen_height: rows.0.into(),
+        });
         Self { out, destination: buffered.unwrap_or(Destination::Direct) }
     }
 
@@ -60,12 +63,15 @@ impl Write for Pager<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match &mut self.destination {
             Destination::Direct => self.out.write(bytes),
-            Destination::Pager(child) => child.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?.write(bytes),
+            Destination::Pager(child) => {
+                child.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?.write(bytes)
+            }
             Destination::Buffer { buffer, screen_height } => {
                 buffer.extend_from_slice(bytes);
                 if buffer.iter().filter(|byte| **byte == b'\n').count() >= *screen_height {
                     let buffer = std::mem::take(buffer);
-                    self.destination = spawn_pager().map_or(Destination::Direct, Destination::Pager);
+                    self.destination =
+                        spawn_pager().map_or(Destination::Direct, Destination::Pager);
                     self.write_all(&buffer)?;
                 }
                 Ok(bytes.len())

@@ -7,12 +7,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub(crate) struct DiscardingWriter<'a> {
     pub(crate) out: &'a mut dyn Write,
     pub(crate) is_discarded: &'a AtomicBool,
-    /// Whether a closed pipe sets `is_discarded`. Otherwise it is an error, which stops the command.
+    /// Whether a closed pipe sets `is_discarded`. Otherwise it is an error, which stops the
+    /// command.
     pub(crate) ignores_broken_pipe: bool,
 }
 
 impl DiscardingWriter<'_> {
-    fn write_or_discard(&mut self, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+    fn write_or_discard(
+        &mut self,
+        write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> io::Result<()> {
         if self.is_discarded.load(Ordering::Relaxed) {
             return Ok(());
         }

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 /// How long a terminal waits before the bar shows.
 const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
 
-/// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once `is_cancelled` is set.
+/// Shows the bytes of each pass over a log, if stderr is a terminal. It ends the pass once
+/// `is_cancelled` is set.
 pub(crate) struct TerminalProgress<'a> {
     message: &'static str,
     template: &'static str,
@@ -52,8 +53,12 @@ impl crate::image::Progress for TerminalProgress<'_> {
             let (done, total) = self.done_and_total.get();
             let bar = self.bar.get_or_init(|| {
                 let style = ProgressStyle::with_template(self.template);
-                let bar = ProgressBar::with_draw_target(Some(total as u64), ProgressDrawTarget::stderr_with_hz(10));
-                bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())).with_message(self.message)
+                let bar = ProgressBar::with_draw_target(
+                    Some(total as u64),
+                    ProgressDrawTarget::stderr_with_hz(10),
+                );
+                bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+                    .with_message(self.message)
             });
             bar.set_length(total as u64);
             bar.set_position(done as u64);

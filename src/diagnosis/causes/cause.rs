@@ -40,8 +40,18 @@ pub struct Cause {
 }
 
 impl Cause {
-    pub(crate) fn new(problem: Problem, scope: Scope, nodes: impl IntoIterator<Item = NodeIndex>) -> Self {
-        Self { problem, scope, nodes: nodes.into_iter().collect(), symptoms: Vec::new(), omitted_count: 0 }
+    pub(crate) fn new(
+        problem: Problem,
+        scope: Scope,
+        nodes: impl IntoIterator<Item = NodeIndex>,
+    ) -> Self {
+        Self {
+            problem,
+            scope,
+            nodes: nodes.into_iter().collect(),
+            symptoms: Vec::new(),
+            omitted_count: 0,
+        }
     }
 
     /// Whether it is a warning or an error.
@@ -51,12 +61,16 @@ impl Cause {
 
     /// Whether it is an error in a node's files that costs records.
     pub(crate) fn loses_records(&self) -> bool {
-        self.scope == Scope::Files && self.problem.lost.is_some() && self.problem.severity == Severity::Error
+        self.scope == Scope::Files
+            && self.problem.lost.is_some()
+            && self.problem.severity == Severity::Error
     }
 
     /// Its error about a dynamic config that keeps nodes from starting, if it has one.
     pub(crate) fn fatal_config(&self) -> Option<&Problem> {
-        self.problems().find(|own| Code::FATAL_CONFIG_CODES.contains(&own.code) && own.severity == Severity::Error)
+        self.problems().find(|own| {
+            Code::FATAL_CONFIG_CODES.contains(&own.code) && own.severity == Severity::Error
+        })
     }
 
     /// The problem and its symptoms.
@@ -68,7 +82,9 @@ impl Cause {
     pub(crate) fn title(&self, cluster: &Cluster) -> String {
         let summary = &self.problem.summary;
         match self.nodes.as_slice() {
-            _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => summary.clone(),
+            _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => {
+                summary.clone()
+            }
             nodes if nodes.len() == cluster.nodes.len() => format!("on every node, {summary}"),
             nodes => format!("on {}, {summary}", cluster.node_names(nodes)),
         }
@@ -80,9 +96,15 @@ impl Cause {
         let mut text = to_sentence(&self.title(cluster));
         if let Some(own) = self.problem.find_consequence(ConsequenceKind::Offline) {
             let all = total_offline_partitions.max(own.partition_count);
-            let name =
-                own.first_partition.as_ref().filter(|_| all == 1).map_or_else(String::new, |name| format!(": {name}"));
-            text.push_str(&format!(" {} offline{name}.", counted(Thousands(all), "partition is", "partitions are")));
+            let name = own
+                .first_partition
+                .as_ref()
+                .filter(|_| all == 1)
+                .map_or_else(String::new, |name| format!(": {name}"));
+            text.push_str(&format!(
+                " {} offline{name}.",
+                counted(Thousands(all), "partition is", "partitions are")
+            ));
         }
         text
     }
@@ -102,7 +124,8 @@ impl Cause {
         if other.caused_by.as_ref().is_some_and(is_named) && self.needs_action() {
             return own.caused_by.is_none() || own.code == other.code;
         }
-        // A rule reports all its objects in one problem, and what needs no action explains nothing that does.
+        // A rule reports all its objects in one problem, and what needs no action explains nothing
+        // that does.
         if own.affected.is_some()
             || other.affected.is_some()
             || self.needs_action() != (other.severity > Severity::Info)
@@ -110,7 +133,8 @@ impl Cause {
             return false;
         }
         // The fix for one small file or duplicate may lose data if applied to another.
-        let has_same_fix = own.location == other.location || !own.fixes.is_empty() && own.fixes == other.fixes;
+        let has_same_fix =
+            own.location == other.location || !own.fixes.is_empty() && own.fixes == other.fixes;
         let is_same_kind = own.code == other.code
             && (!matches!(own.code, Code::BadSideFile | Code::DuplicateDirectory) || has_same_fix);
         let is_same_file = own.location.file.as_ref().is_some_and(|file| {
@@ -120,11 +144,13 @@ impl Cause {
         });
         let is_same_cut = own.code == Code::MissingLogEnd
             && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
-            || (own.code, own.severity, other.code) == (Code::ZeroTail, Severity::Error, Code::MissingLogEnd);
+            || (own.code, own.severity, other.code)
+                == (Code::ZeroTail, Severity::Error, Code::MissingLogEnd);
         let lacks_history = own.code == Code::LoneSegment && other.kafka_behavior.is_none();
         // An owner says nothing about the content.
         is_same_kind
-            || self.needs_action() && (is_same_file && own.code != Code::WrongOwner || is_same_cut || lacks_history)
+            || self.needs_action()
+                && (is_same_file && own.code != Code::WrongOwner || is_same_cut || lacks_history)
     }
 }
 

@@ -1,4 +1,5 @@
-//! Which problem follows from which. A symptom is shown under its cause, and needs no action of its own.
+//! Which problem follows from which. A symptom is shown under its cause, and needs no action of its
+//! own.
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
@@ -16,8 +17,16 @@ const CAUSAL_LINKS: &[CausalLink] = {
             &[Code::FAILED_ELECTIONS],
             always,
         ),
-        (&[Code::BROKER_DOWN, Code::UNREGISTERED_BROKER], &[Code::UNAVAILABLE_PARTITION], leads_symptom_partitions),
-        (&[Code::RECOVERING_PARTITION], &[Code::UNDER_REPLICATED_PARTITION], covers_symptom_objects),
+        (
+            &[Code::BROKER_DOWN, Code::UNREGISTERED_BROKER],
+            &[Code::UNAVAILABLE_PARTITION],
+            leads_symptom_partitions,
+        ),
+        (
+            &[Code::RECOVERING_PARTITION],
+            &[Code::UNDER_REPLICATED_PARTITION],
+            covers_symptom_objects,
+        ),
         (
             &[Code::LOST_DIRECTORY, Code::REMOVED_DIRECTORY],
             &[Code::UNDER_REPLICATED_PARTITION, Code::OFFLINE_PARTITION],
@@ -50,7 +59,9 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),
         // That some nodes have less than others hardly matters if none has it all.
         (&[MissingLogEnd], &[RecordsAtRisk], |cause, symptom| {
-            is_error(cause) && covers_symptom_nodes(cause, symptom) && cause.nodes.len() > symptom.nodes.len()
+            is_error(cause)
+                && covers_symptom_nodes(cause, symptom)
+                && cause.nodes.len() > symptom.nodes.len()
         }),
         // Between files, log directories and the state.
         (&[MissingLogDir], &[NoMetaProperties], |cause, symptom| {
@@ -64,7 +75,9 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
         (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
         (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),
-        (&[], &[OrphanDirectory], |cause, symptom| cause.loses_records() && covers_symptom_nodes(cause, symptom)),
+        (&[], &[OrphanDirectory], |cause, symptom| {
+            cause.loses_records() && covers_symptom_nodes(cause, symptom)
+        }),
     ]
 };
 
@@ -107,17 +120,27 @@ fn covers_symptom_nodes(cause: &Cause, symptom: &Cause) -> bool {
 
 /// Whether the brokers of the cause lead all partitions of the symptom.
 fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
-    let led = cause.problem.find_consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
+    let led =
+        cause.problem.find_consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
     led.is_some() && led == symptom.problem.affected.as_ref().map(|affected| affected.count)
 }
 
 fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
-    let (Some(all), Some(some)) = (&cause.problem.affected, &symptom.problem.affected) else { return false };
+    let (Some(all), Some(some)) = (&cause.problem.affected, &symptom.problem.affected) else {
+        return false;
+    };
     some.count <= all.count
-        && some.first_objects.iter().all(|object| all.first_objects.iter().any(|own| own.tree_path == object.tree_path))
+        && some
+            .first_objects
+            .iter()
+            .all(|object| all.first_objects.iter().any(|own| own.tree_path == object.tree_path))
 }
 
-fn link_applies((causes, symptoms, condition): &CausalLink, cause: &Cause, symptom: &Cause) -> bool {
+fn link_applies(
+    (causes, symptoms, condition): &CausalLink,
+    cause: &Cause,
+    symptom: &Cause,
+) -> bool {
     let has = |codes: &[Code], one: &Cause| codes.is_empty() || codes.contains(&one.problem.code);
     has(causes, cause) && has(symptoms, symptom) && condition(cause, symptom)
 }
@@ -127,8 +150,12 @@ pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
         let symptom = causes.remove(index);
         // `demote_rule_symptoms` has done the problems of the state among each other.
-        let mut others = causes.iter_mut().filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
-        match others.find(|cause| CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, &symptom))) {
+        let mut others = causes
+            .iter_mut()
+            .filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
+        match others
+            .find(|cause| CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, &symptom)))
+        {
             Some(cause) => {
                 if cause.needs_action() {
                     cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
@@ -141,16 +168,18 @@ pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
     causes
 }
 
-/// Turns the problems of rules into notes if they follow from another rule, or from one of the log's `defects`. This
-/// needs no other evidence, so it also applies where only the rules run.
+/// Turns the problems of rules into notes if they follow from another rule, or from one of the
+/// log's `defects`. This needs no other evidence, so it also applies where only the rules run.
 pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) -> Vec<Problem> {
-    let mut all: Vec<Cause> = problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect();
+    let mut all: Vec<Cause> =
+        problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect();
     for link in CAUSAL_LINKS {
         for index in 0..all.len() {
             let mut symptom = all.remove(index);
             let mut causes = all.iter_mut().filter(|cause| cause.problem.caused_by.is_none());
             if symptom.problem.caused_by.is_none()
-                && let Some(Cause { problem: cause, .. }) = causes.find(|cause| link_applies(link, cause, &symptom))
+                && let Some(Cause { problem: cause, .. }) =
+                    causes.find(|cause| link_applies(link, cause, &symptom))
             {
                 add_as_consequence(cause, &symptom.problem);
                 demote_to_symptom(&mut symptom.problem, &cause.location, &cause.summary);
@@ -159,17 +188,28 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
         }
     }
     let mut problems: Vec<Problem> = all.into_iter().map(|cause| cause.problem).collect();
-    let missing_end =
-        defects.stored().iter().find(|defect| defect.code == Code::MissingLogEnd && defect.lost.is_some());
+    let missing_end = defects
+        .stored()
+        .iter()
+        .find(|defect| defect.code == Code::MissingLogEnd && defect.lost.is_some());
     for problem in &mut problems {
         if let Some(end) = missing_end.filter(|_| TRANSIENT_CODES.contains(&problem.code)) {
-            demote_to_symptom(problem, &end.location, "this may have changed in the missing records");
+            demote_to_symptom(
+                problem,
+                &end.location,
+                "this may have changed in the missing records",
+            );
         }
-        // No release writes such a record at this level, so it does not reflect a controller's decision.
-        let listed = problem.affected.as_ref().filter(|all| all.count == all.first_objects.len() as u64);
-        let mut early = defects.stored().iter().filter(|defect| defect.code == Code::PrematureRecordVersion);
-        let early = early
-            .find(|defect| listed.is_some_and(|all| all.first_objects.iter().all(|o| o.location == defect.location)));
+        // No release writes such a record at this level, so it does not reflect a controller's
+        // decision.
+        let listed =
+            problem.affected.as_ref().filter(|all| all.count == all.first_objects.len() as u64);
+        let mut early =
+            defects.stored().iter().filter(|defect| defect.code == Code::PrematureRecordVersion);
+        let early = early.find(|defect| {
+            listed
+                .is_some_and(|all| all.first_objects.iter().all(|o| o.location == defect.location))
+        });
         if let Some(defect) = early.filter(|_| problem.severity == Severity::Warning) {
             demote_to_symptom(problem, &defect.location, &defect.summary);
         }
@@ -177,14 +217,20 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
     problems
 }
 
-/// Adds the partitions of a symptom to the consequences of its cause, unless that has counted them itself.
+/// Adds the partitions of a symptom to the consequences of its cause, unless that has counted them
+/// itself.
 fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
-    let kind = CONSEQUENCE_CODES.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
+    let kind =
+        CONSEQUENCE_CODES.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
     if let Some((kind, affected)) =
         kind.filter(|kind| cause.find_consequence(*kind).is_none()).zip(symptom.affected.as_ref())
     {
         let first_partition = affected.first_objects.first().map(|object| object.name.clone());
-        cause.consequences.push(Consequence { kind, partition_count: affected.count, first_partition });
+        cause.consequences.push(Consequence {
+            kind,
+            partition_count: affected.count,
+            first_partition,
+        });
     }
 }
 

@@ -10,10 +10,12 @@ pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
     match cause.problem.code {
         // A removed controller that is not started harms no other node.
         Code::REMOVED_CONTROLLER if has_others => cause.problem.severity = Severity::Info,
-        // On a running broker this is normal for a minute after each deletion. But whoever stopped or collected the
-        // nodes within that minute may be trying to undo it, and the next start ends that chance.
+        // On a running broker this is normal for a minute after each deletion. But whoever stopped
+        // or collected the nodes within that minute may be trying to undo it, and the next start
+        // ends that chance.
         Code::DeletedTopicData
-            if has_others || !matches!(situation, Situation::Running { stopped_cleanly: false, .. }) =>
+            if has_others
+                || !matches!(situation, Situation::Running { stopped_cleanly: false, .. }) =>
         {
             cause.problem.severity = Severity::Warning;
         }
@@ -21,7 +23,8 @@ pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
     }
 }
 
-/// Nothing in the state can be fixed without a leader, so even a warning about that stands among the errors.
+/// Nothing in the state can be fixed without a leader, so even a warning about that stands among
+/// the errors.
 pub(crate) fn severity_for_sorting(cause: &Cause) -> Severity {
     if cause.needs_action() && rule_runner::means_no_quorum_leader(cause.problem.code) {
         Severity::Error

@@ -9,7 +9,9 @@ use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect
 use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
 use crate::diagnosis::node_files::metadata_files::at_risk_objects_fact;
 use crate::evidence::log_dirs::registered_dirs;
-use crate::evidence::{Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap};
+use crate::evidence::{
+    Cluster, Fork, ForkKind, NodeIndex, compare_snapshots, normalize_cluster_id, overlap,
+};
 use crate::predict::QuorumElection;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -44,7 +46,9 @@ pub(super) fn check_quorum(election: &QuorumElection<'_>) -> Vec<Cause> {
 
 /// A problem between nodes, located at the first of them.
 fn quorum_cause(cluster: &Cluster, nodes: &[NodeIndex], mut problem: Problem) -> Cause {
-    problem.location = nodes.first().map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
+    problem.location = nodes
+        .first()
+        .map_or_else(Location::default, |&node| Location::file(cluster.nodes[node].path()));
     Cause::new(problem, Scope::Quorum, nodes.iter().copied())
 }
 
@@ -54,7 +58,8 @@ fn singular_or_plural<'a>(nodes: &[NodeIndex], one: &'a str, many: &'a str) -> &
 
 fn check_partly_applied_plan(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
-        let summary = format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
+        let summary =
+            format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
         quorum_cause(cluster, &nodes, Problem::without_location(Code::PartlyAppliedPlan, summary))
     };
     cluster.partly_applied_recovery().map(report).into_iter().collect()
@@ -62,10 +67,13 @@ fn check_partly_applied_plan(QuorumElection { cluster, .. }: &QuorumElection<'_>
 
 fn check_damaged_headers(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(&node, location): (&NodeIndex, &Location)| {
-        let summary =
-            format!("a batch on {} has a damaged offset or epoch, which no CRC covers", cluster.node_name(node));
+        let summary = format!(
+            "a batch on {} has a damaged offset or epoch, which no CRC covers",
+            cluster.node_name(node)
+        );
         let kafka = "may take this log for the newest, and then truncates the intact ones";
-        let problem = Problem::new(Code::BatchHeadersDiffer, location.clone(), summary).kafka_behavior(kafka);
+        let problem =
+            Problem::new(Code::BatchHeadersDiffer, location.clone(), summary).kafka_behavior(kafka);
         Cause::new(problem, Scope::Quorum, [node])
     };
     cluster.damaged_headers.iter().map(report).collect()
@@ -82,12 +90,16 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         if cluster.agrees_with_best(fork.newest_per_side[1]) {
             std::mem::swap(&mut winning, &mut other);
         }
-        if [&winning, &other].iter().any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node))) {
+        if [&winning, &other]
+            .iter()
+            .any(|side| side.iter().all(|node| cluster.damaged_headers.contains_key(node)))
+        {
             return None;
         }
         let (winning_names, names) = (cluster.node_names(&winning), cluster.node_names(&other));
         let batch = cluster.nodes[winning[0]].log.trusted_batch_at(fork.offset);
-        let time = batch.map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
+        let time = batch
+            .map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
         let mut problem = match fork.kind {
             ForkKind::SplitBrain => {
                 let how = match fork.last_common {
@@ -95,43 +107,61 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
                     None => "began different logs for one quorum".to_owned(),
                 };
                 let action = format!(
-                    "to keep the log of {names}, move __cluster_metadata-0 out of the log directory on \
-                     {winning_names}, and run `kraftlens audit` again"
+                    "to keep the log of {names}, move __cluster_metadata-0 out of the log \
+                     directory on {winning_names}, and run `kraftlens audit` again"
                 );
-                Problem::without_location(Code::SplitBrain, format!("split brain: {winning_names} and {names} {how}"))
-                    .fix(Fix::new(action).when("if the other side matters more"))
+                Problem::without_location(
+                    Code::SplitBrain,
+                    format!("split brain: {winning_names} and {names} {how}"),
+                )
+                .fix(Fix::new(action).when("if the other side matters more"))
             }
             ForkKind::Reformatted => {
                 let were = singular_or_plural(&other, "was", "were");
-                let summary =
-                    format!("{names} {were} formatted again and lost the metadata, which is still on {winning_names}");
-                let kafka = "lets each broker truncate its own log to match, and rename its partitions to -stray";
-                let fix =
-                    Fix::new("put these files on a persistent disk").when("if a controller has temporary storage");
-                Problem::without_location(Code::ReformattedVoter, summary).kafka_behavior(kafka).fix(fix)
+                let summary = format!(
+                    "{names} {were} formatted again and lost the metadata, which is still on \
+                     {winning_names}"
+                );
+                let kafka = "lets each broker truncate its own log to match, and rename its \
+                     partitions to -stray";
+                let fix = Fix::new("put these files on a persistent disk")
+                    .when("if a controller has temporary storage");
+                Problem::without_location(Code::ReformattedVoter, summary)
+                    .kafka_behavior(kafka)
+                    .fix(fix)
             }
             ForkKind::DiskRolledBack => {
                 let last = fork.offset.plus(-1);
-                let summary =
-                    format!("this node was reset to offset {last}: {winning_names} is the current copy, not {names}");
+                let summary = format!(
+                    "this node was reset to offset {last}: {winning_names} is the current copy, \
+                     not {names}"
+                );
                 Problem::without_location(Code::RolledBackVoter, summary)
             }
             ForkKind::UncommittedTail => {
                 let summary = format!(
-                    "the log of {names} ends, from offset {} on, in records that were probably never committed",
+                    "the log of {names} ends, from offset {} on, in records that were probably \
+                     never committed",
                     fork.offset
                 );
                 Problem::without_location(Code::UncommittedTail, summary)
                     .kafka_behavior("truncates them when the node starts")
             }
         };
-        problem.labeled_facts.extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
-        for (nodes, rest) in
-            [(&winning, &other), (&other, &winning)].into_iter().filter(|_| fork.kind != ForkKind::UncommittedTail)
+        problem
+            .labeled_facts
+            .extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
+        for (nodes, rest) in [(&winning, &other), (&other, &winning)]
+            .into_iter()
+            .filter(|_| fork.kind != ForkKind::UncommittedTail)
         {
-            let objects =
-                at_risk_objects_fact(&cluster.nodes[nodes[0]], fork.offset, Some(cluster.nodes[rest[0]].state()));
-            let detail = objects.map(|(_, text)| (format!("changed on {}", cluster.node_names(nodes)), text));
+            let objects = at_risk_objects_fact(
+                &cluster.nodes[nodes[0]],
+                fork.offset,
+                Some(cluster.nodes[rest[0]].state()),
+            );
+            let detail = objects
+                .map(|(_, text)| (format!("changed on {}", cluster.node_names(nodes)), text));
             problem.labeled_facts.extend(detail);
         }
         Some(quorum_cause(cluster, &other, problem))
@@ -139,18 +169,28 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
     cluster.forks.iter().filter_map(report).collect()
 }
 
-// Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its log.
-fn check_standalone_voters(QuorumElection { cluster, voters, .. }: &QuorumElection<'_>) -> Vec<Cause> {
+// Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its
+// log.
+fn check_standalone_voters(
+    QuorumElection { cluster, voters, .. }: &QuorumElection<'_>,
+) -> Vec<Cause> {
     let is_standalone = |&node: &NodeIndex| {
         let own = &cluster.nodes[node];
-        let is_only_voter = own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
+        let is_only_voter =
+            own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
         !own.has_records() && is_only_voter && voters.ids != own.voter_ids()
     };
     let report = |node| {
-        let summary =
-            format!("{} was formatted as the only voter, but the cluster has others", cluster.node_name(node));
+        let summary = format!(
+            "{} was formatted as the only voter, but the cluster has others",
+            cluster.node_name(node)
+        );
         let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
-        quorum_cause(cluster, &[node], Problem::without_location(Code::StandaloneVoter, summary).kafka_behavior(kafka))
+        quorum_cause(
+            cluster,
+            &[node],
+            Problem::without_location(Code::StandaloneVoter, summary).kafka_behavior(kafka),
+        )
     };
     cluster.one_copy_per_node().into_iter().filter(is_standalone).map(report).collect()
 }
@@ -163,23 +203,31 @@ fn check_cluster_id_mismatches(QuorumElection { cluster, .. }: &QuorumElection<'
             by_id.entry(id).or_default().push(index);
         }
     }
-    let with_id: Vec<NodeIndex> =
-        cluster.node_indexes().filter(|&node| cluster.nodes[node].cluster_id() == Some(cluster_id)).collect();
+    let with_id: Vec<NodeIndex> = cluster
+        .node_indexes()
+        .filter(|&node| cluster.nodes[node].cluster_id() == Some(cluster_id))
+        .collect();
     let report = |(id, nodes): (&str, Vec<NodeIndex>)| {
         let names = cluster.node_names(&nodes);
-        let mut summary =
-            format!("the cluster.id is {id} on {names}, but {cluster_id} on {}", cluster.node_names(&with_id));
+        let mut summary = format!(
+            "the cluster.id is {id} on {names}, but {cluster_id} on {}",
+            cluster.node_names(&with_id)
+        );
         let mut fix =
-            "mount the right disks; if these are right, write the cluster.id of the running nodes into every \
-                       meta.properties"
+            "mount the right disks; if these are right, write the cluster.id of the running \
+             nodes into every meta.properties"
                 .to_owned();
         if normalize_cluster_id(id) == Some(cluster_id) {
-            summary = format!("the cluster.id is written as {id} on {names}, which to Kafka is another id");
-            fix = "write the cluster.id in the same way in every meta.properties, as the running nodes have it"
+            summary = format!(
+                "the cluster.id is written as {id} on {names}, which to Kafka is another id"
+            );
+            fix = "write the cluster.id in the same way in every meta.properties, as the running \
+                 nodes have it"
                 .to_owned();
         } else if cluster.nodes.iter().all(|node| node.is_blank()) {
             fix = format!(
-                "write cluster.id={cluster_id} into every meta.properties; no record exists yet, so nothing is lost"
+                "write cluster.id={cluster_id} into every meta.properties; no record exists yet, \
+                 so nothing is lost"
             );
         }
         let problem = Problem::without_location(Code::ClusterIdMismatch, summary)
@@ -191,48 +239,73 @@ fn check_cluster_id_mismatches(QuorumElection { cluster, .. }: &QuorumElection<'
 }
 
 /// Several disks with one node id, unless they are that node at different times.
-fn check_repeated_node_ids(QuorumElection { cluster, voters, .. }: &QuorumElection<'_>) -> Vec<Cause> {
+fn check_repeated_node_ids(
+    QuorumElection { cluster, voters, .. }: &QuorumElection<'_>,
+) -> Vec<Cause> {
     let current = cluster.one_copy_per_node();
     let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
         let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
         let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
-        let (other, labels) = (&cluster.nodes[newer], [older, newer].map(|node| cluster.path_label(node)));
+        let (other, labels) =
+            (&cluster.nodes[newer], [older, newer].map(|node| cluster.path_label(node)));
         let (own_dir, other_dir) = node.directory_id().zip(other.directory_id())?;
         let is_as_long = node.has_records() && node.log_end() == other.log_end();
         if own_dir == other_dir {
             let absent = cluster.absent_voters();
             let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
             let missing = join_with_noun("voter", &absent);
-            let summary = format!("both {} claim to be node {id}, and {missing} is not here", join_and(&labels));
-            let fix = "start only one of them, and look for the missing disk: a clone lacks its records and partitions";
-            let problem = Problem::without_location(Code::DuplicateNodeId, summary).severity(Severity::Warning);
+            let summary = format!(
+                "both {} claim to be node {id}, and {missing} is not here",
+                join_and(&labels)
+            );
+            let fix = "start only one of them, and look for the missing disk: a clone lacks its \
+                 records and partitions";
+            let problem = Problem::without_location(Code::DuplicateNodeId, summary)
+                .severity(Severity::Warning);
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len())
                 .then(|| quorum_cause(cluster, &[older, newer], problem.fix(Fix::new(fix))));
         }
         let disks = registered_dirs(other.state().image(), id.0);
         // Kafka goes by the name, so an empty metadata directory stops it too.
-        if current.len() == 1 && node.has_records() || disks.contains(&own_dir) && disks.contains(&other_dir) {
-            let summary = format!("node {id} has two metadata directories, and that in {} is the newer one", labels[1]);
-            let fix = Fix::new(format!("make sure that metadata.log.dir points to {}", other.path().display()));
+        if current.len() == 1 && node.has_records()
+            || disks.contains(&own_dir) && disks.contains(&other_dir)
+        {
+            let summary = format!(
+                "node {id} has two metadata directories, and that in {} is the newer one",
+                labels[1]
+            );
+            let fix = Fix::new(format!(
+                "make sure that metadata.log.dir points to {}",
+                other.path().display()
+            ));
             let problem = Problem::without_location(Code::TwoMetadataLogs, summary).startup_effect(
                 StartupEffect::Refuses,
                 "refuses to start with a metadata log outside metadata.log.dir",
             );
             return Some(quorum_cause(cluster, &[older], problem.fix(fix)));
         }
-        let summary = format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
-        let fix = Fix::new("find out whose disk each is, and correct node.id in the meta.properties of the wrong one");
+        let summary =
+            format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
+        let fix = Fix::new(
+            "find out whose disk each is, and correct node.id in the meta.properties of the \
+             wrong one",
+        );
         let problem = Problem::without_location(Code::DuplicateNodeId, summary).fix(fix);
         is_as_long.then(|| quorum_cause(cluster, &[older, newer], problem))
     };
     cluster.node_indexes().filter(|node| !current.contains(node)).filter_map(report).collect()
 }
 
-// Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in quorum-state.
-fn check_voter_list_mismatches(QuorumElection { cluster, voters, .. }: &QuorumElection<'_>) -> Vec<Cause> {
+// Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in
+// quorum-state.
+fn check_voter_list_mismatches(
+    QuorumElection { cluster, voters, .. }: &QuorumElection<'_>,
+) -> Vec<Cause> {
     let mut lists: BTreeMap<Vec<NodeId>, Vec<NodeIndex>> = BTreeMap::new();
-    for node in cluster.one_copy_per_node().into_iter().filter(|&node| cluster.agrees_with_best(node)) {
+    for node in
+        cluster.one_copy_per_node().into_iter().filter(|&node| cluster.agrees_with_best(node))
+    {
         let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
         let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
         ids.sort_unstable();
@@ -244,13 +317,18 @@ fn check_voter_list_mismatches(QuorumElection { cluster, voters, .. }: &QuorumEl
         return Vec::new();
     }
     let describe = |(ids, nodes): (&Vec<NodeId>, &Vec<NodeIndex>)| {
-        format!("{} {} {}", cluster.node_names(nodes), singular_or_plural(nodes, "has", "have"), join_and(ids))
+        format!(
+            "{} {} {}",
+            cluster.node_names(nodes),
+            singular_or_plural(nodes, "has", "have"),
+            join_and(ids)
+        )
     };
     let each: Vec<String> = lists.iter().map(describe).collect();
     let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
     let nodes: Vec<NodeIndex> = lists.into_values().flatten().collect();
-    let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete quorum-state where it \
-               has another list, and nothing else. Then start them all";
+    let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete \
+         quorum-state where it has another list, and nothing else. Then start them all";
     let problem = Problem::without_location(Code::VoterListsDiffer, summary)
         .kafka_behavior("can have two leaders at once, because each list has its own majority");
     vec![quorum_cause(cluster, &nodes, problem.fix(Fix::new(fix)))]
@@ -264,8 +342,10 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
         return Vec::new();
     }
     let voting = election.voting_nodes();
-    let mut lacking: Vec<(Offset, NodeIndex)> =
-        voting.iter().filter_map(|&node| Some((election.first_missing_change(node, source)?, node))).collect();
+    let mut lacking: Vec<(Offset, NodeIndex)> = voting
+        .iter()
+        .filter_map(|&node| Some((election.first_missing_change(node, source)?, node)))
+        .collect();
     lacking.sort_unstable();
     // At worst the majority with the shortest logs elects the longest of them.
     let Some(&(from, _)) = lacking.get(voters.majority() - 1) else { return Vec::new() };
@@ -274,20 +354,31 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
     if is_uncertain && cluster.lineage_of(source).committed_below <= from {
         return Vec::new();
     }
-    let is_holder =
-        |&node: &NodeIndex| election.has_usable_log(node) && election.first_missing_change(node, source).is_none();
+    let is_holder = |&node: &NodeIndex| {
+        election.has_usable_log(node) && election.first_missing_change(node, source).is_none()
+    };
     let mut holders: Vec<NodeIndex> = voting.iter().copied().filter(is_holder).collect();
     let mut vote = "";
     if holders.is_empty() {
-        holders.extend(cluster.node_indexes().filter(|node| is_holder(node) && cluster.agrees_with_best(*node)));
+        holders.extend(
+            cluster
+                .node_indexes()
+                .filter(|node| is_holder(node) && cluster.agrees_with_best(*node)),
+        );
         vote = singular_or_plural(&holders, ", which has no vote", ", which have no vote");
     }
     let last = startups[source].recovered_log_end.1.plus(-1);
-    let offsets = if from == last { format!("offset {from} is") } else { format!("offsets {from} to {last} are") };
+    let offsets = if from == last {
+        format!("offset {from} is")
+    } else {
+        format!("offsets {from} to {last} are")
+    };
     let summary = format!("{offsets} only on {}{vote}", cluster.node_names(&holders));
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
-    let kafka =
-        format!("lets {} elect a leader without these records, which are then lost", cluster.node_names(&nodes));
+    let kafka = format!(
+        "lets {} elect a leader without these records, which are then lost",
+        cluster.node_names(&nodes)
+    );
     let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
     problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from, None));
     problem.lost = Some(DataLoss::from_offsets(from..last.plus(1)));
@@ -298,17 +389,25 @@ fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     let QuorumElection { cluster, voters, .. } = election;
     let (current, voting) = (cluster.one_copy_per_node(), election.voting_nodes());
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
-    if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed {
+    if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed
+    {
         return Vec::new();
     }
-    // Copies of a few nodes say nothing of the others. A node that was meant to vote and cannot does.
+    // Copies of a few nodes say nothing of the others. A node that was meant to vote and cannot
+    // does.
     let has_lost_vote = |node: &NodeIndex| {
-        cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id)) && !voting.contains(node)
+        cluster.nodes[*node].id().is_some_and(|id| voters.ids.contains(&id))
+            && !voting.contains(node)
     };
     let lost: Vec<NodeIndex> = current.iter().copied().filter(has_lost_vote).collect();
-    let is_new = |&node: &NodeIndex| cluster.nodes[node].is_blank() && !cluster.nodes[node].uses_zookeeper();
+    let is_new =
+        |&node: &NodeIndex| cluster.nodes[node].is_blank() && !cluster.nodes[node].uses_zookeeper();
     let has_newcomer = !voting.is_empty() && current.iter().any(is_new);
-    let votes = format!("{} of the {} that a leader needs", voting.len(), counted(voters.majority(), "vote", "votes"));
+    let votes = format!(
+        "{} of the {} that a leader needs",
+        voting.len(),
+        counted(voters.majority(), "vote", "votes")
+    );
     let summary = if lost.is_empty() {
         format!("these nodes have only {votes}")
     } else {
@@ -317,14 +416,19 @@ fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     };
     let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
     let nodes = if lost.is_empty() { current } else { lost };
-    vec![quorum_cause(cluster, &nodes, Problem::without_location(Code::TooFewVoters, summary).severity(severity))]
+    vec![quorum_cause(
+        cluster,
+        &nodes,
+        Problem::without_location(Code::TooFewVoters, summary).severity(severity),
+    )]
 }
 
 fn check_empty_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
     nodes.retain(|&node| {
-        !cluster.nodes[node].has_records() && cluster.nodes[node].log.find_record_loss_defect().is_none()
+        !cluster.nodes[node].has_records()
+            && cluster.nodes[node].log.find_record_loss_defect().is_none()
     });
     if nodes.is_empty() || !cluster.best_node().has_records() {
         return Vec::new();
@@ -335,23 +439,50 @@ fn check_empty_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
         singular_or_plural(&nodes, "is a voter, but has", "are voters, but have")
     );
     let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
-    let kafka = "lets an empty voter vote for any candidate, also for one that lacks committed records";
-    let severity = if !is_needed && cluster.absent_voters().is_empty() { Severity::Warning } else { Severity::Error };
-    let problem = Problem::without_location(Code::EmptyVoter, summary).kafka_behavior(kafka).severity(severity);
+    let kafka =
+        "lets an empty voter vote for any candidate, also for one that lacks committed records";
+    let severity = if !is_needed && cluster.absent_voters().is_empty() {
+        Severity::Warning
+    } else {
+        Severity::Error
+    };
+    let problem = Problem::without_location(Code::EmptyVoter, summary)
+        .kafka_behavior(kafka)
+        .severity(severity);
     vec![quorum_cause(cluster, &nodes, problem)]
 }
 
-/// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch at 0 meanwhile.
+/// A new quorum whose voters ran without finding each other. From 4.0 on, pre-votes keep the epoch
+/// at 0 meanwhile.
 fn check_never_elected(election: &QuorumElection<'_>) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut nodes = election.voting_nodes();
-    nodes.retain(|&node| cluster.nodes[node].log.side_files().quorum_state.as_ref().is_some_and(|f| f.leader_id.0 < 0));
-    if cluster.nodes.iter().any(|node| node.has_records()) || nodes.len() < election.voters.majority().max(2) {
+    nodes.retain(|&node| {
+        cluster.nodes[node]
+            .log
+            .side_files()
+            .quorum_state
+            .as_ref()
+            .is_some_and(|f| f.leader_id.0 < 0)
+    });
+    if cluster.nodes.iter().any(|node| node.has_records())
+        || nodes.len() < election.voters.majority().max(2)
+    {
         return Vec::new();
     }
-    let summary = format!("{} were started, but none of them has ever seen a leader", cluster.node_names(&nodes));
-    let fix = Fix::new("check the addresses, certificates and authentication between the controllers; do not format");
-    vec![quorum_cause(cluster, &nodes, Problem::without_location(Code::NeverElected, summary).fix(fix))]
+    let summary = format!(
+        "{} were started, but none of them has ever seen a leader",
+        cluster.node_names(&nodes)
+    );
+    let fix = Fix::new(
+        "check the addresses, certificates and authentication between the controllers; do not \
+         format",
+    );
+    vec![quorum_cause(
+        cluster,
+        &nodes,
+        Problem::without_location(Code::NeverElected, summary).fix(fix),
+    )]
 }
 
 fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
@@ -363,8 +494,9 @@ fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>
             cluster.node_names(&[*one, *other]),
             counted(Thousands(mismatch.differing_object_count), "object", "objects")
         );
-        let mut problem = Problem::new(Code::SnapshotsDisagree, Location::file(Arc::clone(path)), summary)
-            .kafka_behavior("does not notice, and nodes that load them disagree permanently");
+        let mut problem =
+            Problem::new(Code::SnapshotsDisagree, Location::file(Arc::clone(path)), summary)
+                .kafka_behavior("does not notice, and nodes that load them disagree permanently");
         problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.first_object_paths)));
         Cause::new(problem, Scope::Quorum, [*one, *other])
     });
@@ -372,38 +504,56 @@ fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>
 }
 
 fn check_stuck_followers(election: &QuorumElection<'_>) -> Vec<Cause> {
-    let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else { return Vec::new() };
-    let is_stuck = |&node: &NodeIndex| election.has_usable_log(node) && election.fails_to_fetch_from(node, leader);
+    let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else {
+        return Vec::new();
+    };
+    let is_stuck = |&node: &NodeIndex| {
+        election.has_usable_log(node) && election.fails_to_fetch_from(node, leader)
+    };
     let report = |node| {
-        let summary =
-            format!("the log of {} ends inside a batch of {}", cluster.node_name(node), cluster.node_name(leader));
+        let summary = format!(
+            "the log of {} ends inside a batch of {}",
+            cluster.node_name(node),
+            cluster.node_name(leader)
+        );
         let problem = Problem::without_location(Code::LogEndsInsideBatch, summary);
         quorum_cause(cluster, &[node], problem.kafka_behavior("stops it at its first fetch"))
     };
     cluster.one_copy_per_node().into_iter().filter(is_stuck).map(report).collect()
 }
 
-/// A log without meta.properties beside nodes that have one, while a voter is missing. On its own such a log looks
-/// exactly like a copy of only the metadata directory.
+/// A log without meta.properties beside nodes that have one, while a voter is missing. On its own
+/// such a log looks exactly like a copy of only the metadata directory.
 fn check_voters_without_meta_properties(election: &QuorumElection<'_>) -> Vec<Cause> {
     let QuorumElection { cluster, voters, .. } = election;
     let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
     let report = |node: NodeIndex| {
         let own = &cluster.nodes[node];
-        let is_sibling = voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
+        let is_sibling =
+            voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
         // Two copies may just as well be a node and its backup.
-        let is_voter = own.id().is_none() && own.log.dir().is_some_and(|dir| dir != own.path()) && is_sibling;
+        let is_voter =
+            own.id().is_none() && own.log.dir().is_some_and(|dir| dir != own.path()) && is_sibling;
         let voter = absent.first().filter(|_| {
-            is_voter && cluster.nodes.len() >= voters.ids.len() && own.damage_error_and_warning_counts().0 == 0
+            is_voter
+                && cluster.nodes.len() >= voters.ids.len()
+                && own.damage_error_and_warning_counts().0 == 0
         })?;
-        let directory = voters.directory_ids.get(voter).map_or_else(String::new, |id| format!(", directory.id={id}"));
-        let summary =
-            format!("there is no meta.properties in {}, and a node cannot start without it", cluster.path_label(node));
+        let directory = voters
+            .directory_ids
+            .get(voter)
+            .map_or_else(String::new, |id| format!(", directory.id={id}"));
+        let summary = format!(
+            "there is no meta.properties in {}, and a node cannot start without it",
+            cluster.path_label(node)
+        );
         let fix = format!(
-            "if this is the disk of voter {voter}, recreate the file with version=1, node.id={voter}{directory} and cluster.id={}",
+            "if this is the disk of voter {voter}, recreate the file with version=1, \
+             node.id={voter}{directory} and cluster.id={}",
             cluster.id()?
         );
-        let problem = Problem::without_location(Code::NoMetaProperties, summary).severity(Severity::Warning);
+        let problem =
+            Problem::without_location(Code::NoMetaProperties, summary).severity(Severity::Warning);
         Some(quorum_cause(cluster, &[node], problem.fix(Fix::new(fix))))
     };
     cluster.node_indexes().filter_map(report).collect()
@@ -420,7 +570,8 @@ fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Ve
     let two_leaders = cluster.node_indexes().filter(|&node| node != cluster.best_node_index).find_map(|node| {
         let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).first_harmless_difference?;
         let summary = format!(
-            "{} differ at offset {offset}, but not in their state: an epoch had two leaders when the voters were changed",
+            "{} differ at offset {offset}, but not in their state: an epoch had two leaders when \
+             the voters were changed",
             cluster.node_names(&[cluster.best_node_index, node])
         );
         Some(quorum_cause(cluster, &[node], Problem::without_location(Code::HarmlessFork, summary)))

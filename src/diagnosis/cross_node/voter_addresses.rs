@@ -11,26 +11,39 @@ const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
 /// A controller's id, and a host and port at which it can be reached.
 type ControllerAddress = (i32, String, u16);
 
-/// Finds nodes whose `server.properties` has the host of a controller with another port. Other hosts prove nothing:
-/// they may be aliases or proxies. Files in which `known` has found a mistake are skipped.
-// Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it can start.
-pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Cause]) -> Vec<Cause> {
-    let is_reported = |node| known.iter().any(|c| c.problem.code == Code::SERVER_PROPERTIES && c.nodes.contains(&node));
+/// Finds nodes whose `server.properties` has the host of a controller with another port. Other
+/// hosts prove nothing: they may be aliases or proxies. Files in which `known` has found a mistake
+/// are skipped.
+// Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it
+// can start.
+pub(in crate::diagnosis) fn check_voter_addresses(
+    cluster: &Cluster,
+    known: &[Cause],
+) -> Vec<Cause> {
+    let is_reported = |node| {
+        known.iter().any(|c| c.problem.code == Code::SERVER_PROPERTIES && c.nodes.contains(&node))
+    };
     let check = |node: NodeIndex| {
         let file = cluster.nodes[node].config.as_ref().filter(|_| !is_reported(node))?;
         let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
-        let key =
-            if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() { BOOTSTRAP_SERVERS } else { STATIC_VOTERS_KEY };
+        let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() {
+            BOOTSTRAP_SERVERS
+        } else {
+            STATIC_VOTERS_KEY
+        };
         let endpoints = controller_endpoints(cluster, file);
         let entries: Vec<_> = file.addresses(key).collect();
         let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
-            let is_meant =
-                |(id, own, _): &&ControllerAddress| own == host && voter.is_none_or(|voter| voter == id.to_string());
+            let is_meant = |(id, own, _): &&ControllerAddress| {
+                own == host && voter.is_none_or(|voter| voter == id.to_string())
+            };
             let (id, _, actual) = endpoints.iter().find(is_meant)?;
-            let is_served =
-                |(id, ..): &ControllerAddress| endpoints.iter().any(|(other, _, own)| other == id && *own == port);
-            (!endpoints.iter().filter(is_meant).any(is_served))
-                .then(|| format!("{key} has {host}:{port}, but controller {id} listens on port {actual}"))
+            let is_served = |(id, ..): &ControllerAddress| {
+                endpoints.iter().any(|(other, _, own)| other == id && *own == port)
+            };
+            (!endpoints.iter().filter(is_meant).any(is_served)).then(|| {
+                format!("{key} has {host}:{port}, but controller {id} listens on port {actual}")
+            })
         });
         let summary = wrong.next()?;
         let (severity, kafka) = if wrong.count() + 1 == entries.len() {
@@ -39,37 +52,61 @@ pub(in crate::diagnosis) fn check_voter_addresses(cluster: &Cluster, known: &[Ca
             // Any one address leads to the others.
             return None;
         } else {
-            (Severity::Warning, "loses contact with the quorum whenever that controller is the leader")
+            (
+                Severity::Warning,
+                "loses contact with the quorum whenever that controller is the leader",
+            )
         };
         let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
-        let fix = Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
-        Some(Cause::new(problem.severity(severity).kafka_behavior(kafka).fix(fix), Scope::Node, [node]))
+        let fix =
+            Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
+        Some(Cause::new(
+            problem.severity(severity).kafka_behavior(kafka).fix(fix),
+            Scope::Node,
+            [node],
+        ))
     };
     cluster.one_copy_per_node().into_iter().filter_map(check).collect()
 }
 
-/// Where the controllers listen: by their own files, or else by their registrations. Those may be out of date if
-/// `checked_file` is the file of a controller, because the ports of all may be about to change.
-fn controller_endpoints(cluster: &Cluster, checked_file: &ServerProperties) -> Vec<ControllerAddress> {
-    let is_controller =
-        |file: &&ServerProperties| file.get("process.roles").is_some_and(|roles| roles.contains("controller"));
+/// Where the controllers listen: by their own files, or else by their registrations. Those may be
+/// out of date if `checked_file` is the file of a controller, because the ports of all may be about
+/// to change.
+fn controller_endpoints(
+    cluster: &Cluster,
+    checked_file: &ServerProperties,
+) -> Vec<ControllerAddress> {
+    let is_controller = |file: &&ServerProperties| {
+        file.get("process.roles").is_some_and(|roles| roles.contains("controller"))
+    };
     let files = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).filter(is_controller);
     let mut endpoints: Vec<ControllerAddress> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
         let names = file.get_list("controller.listener.names").unwrap_or_default();
-        let listeners = ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
-        let listeners: Vec<_> = listeners.filter(|(name, ..)| name.is_some_and(|name| names.contains(&name))).collect();
+        let listeners =
+            ["listeners", "advertised.listeners"].into_iter().flat_map(|key| file.addresses(key));
+        let listeners: Vec<_> =
+            listeners.filter(|(name, ..)| name.is_some_and(|name| names.contains(&name))).collect();
         // Under another host name, the port may be forwarded.
         let own_entry = file.addresses(STATIC_VOTERS_KEY).filter(|(voter, host, _)| {
             *voter == Some(&*id.to_string()) && listeners.iter().all(|(_, own, _)| own != host)
         });
-        endpoints.extend(listeners.iter().copied().chain(own_entry).map(|(_, host, port)| (id, host.to_owned(), port)));
+        endpoints.extend(
+            listeners
+                .iter()
+                .copied()
+                .chain(own_entry)
+                .map(|(_, host, port)| (id, host.to_owned(), port)),
+        );
     }
     let image = cluster.best_node().state().image();
-    for controller in image.cluster().controllers().values().filter(|_| !is_controller(&checked_file)) {
+    for controller in
+        image.cluster().controllers().values().filter(|_| !is_controller(&checked_file))
+    {
         if endpoints.iter().all(|(id, ..)| *id != controller.id) {
             let registered = image.records().listener_addresses(controller.registration);
-            endpoints.extend(registered.into_iter().map(|(host, port)| (controller.id, host, port)));
+            endpoints
+                .extend(registered.into_iter().map(|(host, port)| (controller.id, host, port)));
         }
     }
     endpoints

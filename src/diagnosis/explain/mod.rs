@@ -29,13 +29,29 @@ pub(crate) struct Explanation {
 impl Explanation {
     /// `None` for the code of a rule that does not exist.
     pub(crate) fn new(code: Code) -> Option<Self> {
-        let (title, meaning, behaviour, advice, kafka_references) = if let Some(rule) = find_rule(code) {
-            (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka_references))
-        } else {
-            let help = code.help()?;
-            let advice = [help.advice, help.multi_controller_advice].join(" ").trim_end().to_owned();
-            (code.description().trim_end_matches('.'), help.meaning, Some(help.kafka_behavior), advice.into(), None)
-        };
-        Some(Self { id: code.as_str(), severity: code.severity(), title, meaning, behaviour, advice, kafka_references })
+        let (title, meaning, behaviour, advice, kafka_references) =
+            if let Some(rule) = find_rule(code) {
+                (rule.title, rule.meaning, None, rule.advice.into(), Some(rule.kafka_references))
+            } else {
+                let help = code.help()?;
+                let advice =
+                    [help.advice, help.multi_controller_advice].join(" ").trim_end().to_owned();
+                (
+                    code.description().trim_end_matches('.'),
+                    help.meaning,
+                    Some(help.kafka_behavior),
+                    advice.into(),
+                    None,
+                )
+            };
+        Some(Self {
+            id: code.as_str(),
+            severity: code.severity(),
+            title,
+            meaning,
+            behaviour,
+            advice,
+            kafka_references,
+        })
     }
 }

@@ -41,25 +41,33 @@ struct Patterns {
 static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
     let file_codes = Code::ALL.iter().map(|code| (*code, code.kafka_log_patterns()));
     let mut codes: BTreeMap<&str, Vec<Code>> = BTreeMap::new();
-    for (code, messages) in file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.server_log_messages))) {
+    for (code, messages) in
+        file_codes.chain(RULES.iter().map(|rule| (rule.code(), rule.server_log_messages)))
+    {
         messages.iter().for_each(|message| codes.entry(message).or_default().push(code));
     }
     Patterns {
         any_message: compile(codes.keys().copied()),
         caught_up: compile([CAUGHT_UP_MESSAGE]),
-        per_message: codes.into_iter().map(|(message, codes)| (compile([message]), codes)).collect(),
+        per_message: codes
+            .into_iter()
+            .map(|(message, codes)| (compile([message]), codes))
+            .collect(),
     }
 });
 
 fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
-    let pattern = |message: &str| message.split('*').map(regex::escape).collect::<Vec<_>>().join(".*");
+    let pattern =
+        |message: &str| message.split('*').map(regex::escape).collect::<Vec<_>>().join(".*");
     let alternatives: Vec<String> = messages.into_iter().map(pattern).collect();
-    let regex = RegexBuilder::new(&alternatives.join("|")).case_insensitive(true).unicode(false).build();
+    let regex =
+        RegexBuilder::new(&alternatives.join("|")).case_insensitive(true).unicode(false).build();
     regex.expect("the messages are escaped constants")
 }
 
-/// Finds the known messages in a server log, a stack trace or a single line. Those with the fewest possible causes come
-/// first, and among them the latest. Complaints about a missing leader are left out if the node found one later.
+/// Finds the known messages in a server log, a stack trace or a single line. Those with the fewest
+/// possible causes come first, and among them the latest. Complaints about a missing leader are
+/// left out if the node found one later.
 ///
 /// # Errors
 /// If `input` cannot be read.
@@ -71,15 +79,26 @@ pub fn find_server_log_matches(mut input: impl BufRead) -> io::Result<Vec<Server
             found.retain(|_, message| !message.codes.iter().copied().any(means_no_quorum_leader));
         } else if PATTERNS.any_message.is_match(&bytes) {
             for (index, (regex, codes)) in PATTERNS.per_message.iter().enumerate() {
-                let Some(rest) = regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..)) else { continue };
-                let text =
-                    String::from_utf8_lossy(rest.get(..MAX_QUOTE_BYTES).unwrap_or(rest).trim_ascii_end()).into_owned();
+                let Some(rest) =
+                    regex.find(&bytes).and_then(|matched| bytes.get(matched.start()..))
+                else {
+                    continue;
+                };
+                let text = String::from_utf8_lossy(
+                    rest.get(..MAX_QUOTE_BYTES).unwrap_or(rest).trim_ascii_end(),
+                )
+                .into_owned();
                 let count = found.get(&index).map_or(1, |earlier| earlier.count + 1);
-                found.insert(index, ServerLogMatch { codes: codes.clone(), count, last_line: line, text });
+                found.insert(
+                    index,
+                    ServerLogMatch { codes: codes.clone(), count, last_line: line, text },
+                );
             }
         }
         line += u64::from(bytes.ends_with(b"\n"));
         bytes.clear();
     }
-    Ok(sorted_by_key(found.into_values(), |message| (message.codes.len(), Reverse(message.last_line))))
+    Ok(sorted_by_key(found.into_values(), |message| {
+        (message.codes.len(), Reverse(message.last_line))
+    }))
 }

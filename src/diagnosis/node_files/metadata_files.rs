@@ -1,7 +1,9 @@
 //! The problems of one node's metadata files, ranked by what they do to its next start.
 
 use crate::base::ids::Offset;
-use crate::base::problem::{Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect};
+use crate::base::problem::{
+    Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect,
+};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
 use crate::diagnosis::DiagnoseOptions;
@@ -14,26 +16,34 @@ use crate::source::EntryKind;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-/// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is undamaged.
+/// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is
+/// undamaged.
 pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
-    if log.dir().is_none() || log.starts_from_earliest_base() || has_damaged_records(log.defects()) {
+    if log.dir().is_none() || log.starts_from_earliest_base() || has_damaged_records(log.defects())
+    {
         return None;
     }
     let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
     let earliest = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?;
-    (base(&earliest) != base(log) && !has_damaged_records(earliest.defects())).then(|| Arc::new(earliest))
+    (base(&earliest) != base(log) && !has_damaged_records(earliest.defects()))
+        .then(|| Arc::new(earliest))
 }
 
 /// Whether the log or a snapshot is damaged. The small files beside them do not affect the history.
 pub(crate) fn has_damaged_records(problems: &Defects) -> bool {
     let errors = problems.counts().filter(|(_, severity, _)| *severity == Severity::Error);
-    errors
-        .map(|(code, ..)| code)
-        .any(|code| code.is_data_damage() && !matches!(code, Code::NoMetaProperties | Code::BadSideFile))
+    errors.map(|(code, ..)| code).any(|code| {
+        code.is_data_damage() && !matches!(code, Code::NoMetaProperties | Code::BadSideFile)
+    })
 }
 
-/// Runs all checks of a node's metadata directory. `full_replay` is its state as read from [`reopen_from_earliest`].
-pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &DiagnoseOptions) -> Problems {
+/// Runs all checks of a node's metadata directory. `full_replay` is its state as read from
+/// [`reopen_from_earliest`].
+pub(crate) fn check_files(
+    node: &Node,
+    full_replay: Option<&State>,
+    options: &DiagnoseOptions,
+) -> Problems {
     let mut problems = node.defects().clone();
     if let Some(full_replay) = full_replay.filter(|state| !has_damaged_records(state.defects())) {
         let mut earlier = full_replay.defects().clone().without(&problems);
@@ -46,12 +56,17 @@ pub(crate) fn check_files(node: &Node, full_replay: Option<&State>, options: &Di
         problems.extend(check_every_record(&node.log).without(&problems));
     }
     for problem in super::owners::check_owners(node) {
-        problems.retain_stored(|other| other.code != Code::NotPermitted || other.location != problem.location);
+        problems.retain_stored(|other| {
+            other.code != Code::NotPermitted || other.location != problem.location
+        });
         problems.push(problem);
     }
     // Repairing such files one by one would only let Kafka start an empty cluster.
-    if let Some(missing) = node.log.find_record_loss_defect().filter(|_| has_only_empty_files(&node.log)) {
-        let summary = "every file in the metadata directory is empty, so this copy is useless".to_owned();
+    if let Some(missing) =
+        node.log.find_record_loss_defect().filter(|_| has_only_empty_files(&node.log))
+    {
+        let summary =
+            "every file in the metadata directory is empty, so this copy is useless".to_owned();
         let fix = Fix::new("find another copy; do not repair these files");
         let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
@@ -66,7 +81,8 @@ fn has_only_empty_files(log: &Log) -> bool {
         && files.all(|entry| log.storage().size(&entry.path) == Some(0))
 }
 
-/// Orders a node's problems, and gives those that affect its start their effect and their final severity.
+/// Orders a node's problems, and gives those that affect its start their effect and their final
+/// severity.
 pub(crate) fn apply_startup_effects(
     problems: &Problems,
     election: &QuorumElection<'_>,
@@ -75,20 +91,34 @@ pub(crate) fn apply_startup_effects(
     let mut all = problems.stored().to_vec();
     sort_by_key(&mut all, |problem| Reverse(problem.severity));
     // A file that is damaged in the archive may be fine on the node.
-    let in_archive: Vec<Problem> = all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
+    let in_archive: Vec<Problem> =
+        all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
     let mut first: Vec<Problem> = Vec::new();
     for event in election.startups[node].harmful_events(problems.stored()) {
         let here = all.iter().enumerate().filter(|(_, problem)| problem.location == event.location);
-        let worst =
-            here.max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index))).map(|(index, _)| index);
-        let Some(index) = worst.or_else(|| all.iter().position(|problem| problem.code == event.code)) else { continue };
-        let mut problem = all.remove(index).severity(Severity::Error).startup_effect(event.effect, &event.description);
+        let worst = here
+            .max_by_key(|(index, problem)| (problem.code.severity(), Reverse(*index)))
+            .map(|(index, _)| index);
+        let Some(index) =
+            worst.or_else(|| all.iter().position(|problem| problem.code == event.code))
+        else {
+            continue;
+        };
+        let mut problem = all
+            .remove(index)
+            .severity(Severity::Error)
+            .startup_effect(event.effect, &event.description);
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
         let used = election.cluster.nodes[node].log.snapshot().map(|file| &file.path);
-        let is_unfinished =
-            |path| all.iter().any(|other| other.code == Code::NoFooter && other.location.file.as_ref() == Some(path));
-        if let Some(path) = used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path)) {
+        let is_unfinished = |path| {
+            all.iter().any(|other| {
+                other.code == Code::NoFooter && other.location.file.as_ref() == Some(path)
+            })
+        };
+        if let Some(path) =
+            used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path))
+        {
             let keep = format!("{}: it has more of the state than the newer one", file_name(path));
             problem.labeled_facts.push(("keep".to_owned(), keep));
         }
@@ -99,16 +129,21 @@ pub(crate) fn apply_startup_effects(
     }
     first.extend(all);
     for problem in &mut first {
-        let damage =
-            in_archive.iter().find(|damage| damage.location.file == problem.location.file && *damage != problem);
+        let damage = in_archive
+            .iter()
+            .find(|damage| damage.location.file == problem.location.file && *damage != problem);
         if let Some(damage) = damage.filter(|_| problem.code != Code::BadArchive) {
             problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
         }
         downgrade_if_refetchable(problem, election, node);
-        let is_truncated =
-            problem.startup_effect == Some(StartupEffect::Truncates) && problem.severity == Severity::Error;
+        let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)
+            && problem.severity == Severity::Error;
         if let Some((from, _)) = problem.lost_offsets().filter(|_| is_truncated) {
-            problem.labeled_facts.extend(at_risk_objects_fact(&election.cluster.nodes[node], from, None));
+            problem.labeled_facts.extend(at_risk_objects_fact(
+                &election.cluster.nodes[node],
+                from,
+                None,
+            ));
         }
     }
     sort_by_key(&mut first, |problem| problem.code != Code::BadArchive);
@@ -116,7 +151,11 @@ pub(crate) fn apply_startup_effects(
 }
 
 /// A detail row with what administrators set in a node's records from an offset on.
-pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset, other: Option<&State>) -> Option<(String, String)> {
+pub(crate) fn at_risk_objects_fact(
+    node: &Node,
+    from: Offset,
+    other: Option<&State>,
+) -> Option<(String, String)> {
     let objects = admin_changes_since(node, from, other);
     (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(objects.iter().rev())))
 }
@@ -125,7 +164,9 @@ pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset, other: Option<&Sta
 fn is_symptom_of(other: &Problem, problem: &Problem, event: &StartupEvent) -> bool {
     let last = |lost: &Option<DataLoss>| Some(lost.as_ref()?.first_and_last_offset?.1);
     match (problem.code, other.code) {
-        (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => other.location.file == problem.location.file,
+        (Code::CrcMismatch | Code::NotABatch, Code::NotABatch) => {
+            other.location.file == problem.location.file
+        }
         (Code::CrcMismatch | Code::NotABatch, Code::MissingLogEnd) => {
             last(&other.lost).is_some_and(|end| Some(end) <= last(&event.lost))
         }
@@ -148,17 +189,27 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
     let last = problem.lost_offsets().map(|(_, last)| last);
     let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].recovered_log_end.1;
-        other != node && election.has_usable_log(other) && last.map_or(!cluster.is_damaged(other), |last| end > last)
+        other != node
+            && election.has_usable_log(other)
+            && last.map_or(!cluster.is_damaged(other), |last| end > last)
     };
-    let is_observer = own.id().is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));
-    let is_covered = election.voting_nodes().into_iter().filter(has_them).count() >= election.voters.majority();
-    if is_truncated && is_observer && (is_covered || !cluster.absent_voters().is_empty()) || is_covered && !is_truncated
+    let is_observer = own
+        .id()
+        .is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));
+    let is_covered =
+        election.voting_nodes().into_iter().filter(has_them).count() >= election.voters.majority();
+    if is_truncated && is_observer && (is_covered || !cluster.absent_voters().is_empty())
+        || is_covered && !is_truncated
     {
         problem.severity = problem.severity.min(Severity::Warning);
-        problem.kafka_behavior = Some("fetches the missing records from the leader again".to_owned());
-    } else if !is_truncated && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != own.id())) {
-        let alone = problem.kafka_behavior.take();
         problem.kafka_behavior =
-            alone.map(|alone| format!("fetches the records again if the leader has them; otherwise it {alone}"));
+            Some("fetches the missing records from the leader again".to_owned());
+    } else if !is_truncated
+        && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != own.id()))
+    {
+        let alone = problem.kafka_behavior.take();
+        problem.kafka_behavior = alone.map(|alone| {
+            format!("fetches the records again if the leader has them; otherwise it {alone}")
+        });
     }
 }

@@ -5,7 +5,9 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Fix, Problem, Problems, Severity};
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{DirSuffix, LogDir};
-use crate::predict::partition_dirs::{ElectionRisk, MissingReplica, ReplicaInventory, ReplicaRecovery};
+use crate::predict::partition_dirs::{
+    ElectionRisk, MissingReplica, ReplicaInventory, ReplicaRecovery,
+};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -21,11 +23,14 @@ pub(super) fn check_missing_replicas(
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {
         if inventory.missing.iter().any(|replica| replica.is_in_offset_checkpoints) {
             let summary = format!("all partition directories of broker {id} are missing");
-            let fix = Fix::new("unless they were left out of this copy, restore them before the broker starts");
+            let fix = Fix::new(
+                "unless they were left out of this copy, restore them before the broker starts",
+            );
             let problem = Problem::new(Code::MissingReplica, Location::file(node.path()), summary);
             problems.push(problem.kafka_behavior("recreates them empty").fix(fix));
         } else if node.log.dir().is_none() && (node.config.is_some() || dirs.iter().any(is_used)) {
-            // Nobody collects evidence and leaves out the metadata log too: this disk was wiped, or is not mounted.
+            // Nobody collects evidence and leaves out the metadata log too: this disk was wiped, or
+            // is not mounted.
             if !problems.counts().any(|(code, ..)| code == Code::MissingLogDir) {
                 report_missing(id, &inventory.missing, problems);
             }
@@ -36,28 +41,43 @@ pub(super) fn check_missing_replicas(
         return;
     }
     let dir_with = |id: Uuid| dirs.iter().find(|dir| dir.directory_id() == Some(id));
-    let are_all_here = !registered.is_empty() && registered.iter().all(|id| dir_with(*id).is_some());
-    let belongs_here = |id: Uuid| dir_with(id).map_or(are_all_here, |dir: &LogDir| !dir.partitions.is_empty());
+    let are_all_here =
+        !registered.is_empty() && registered.iter().all(|id| dir_with(*id).is_some());
+    let belongs_here =
+        |id: Uuid| dir_with(id).map_or(are_all_here, |dir: &LogDir| !dir.partitions.is_empty());
     let (lost, elsewhere): (Vec<_>, Vec<_>) = inventory
         .missing
         .iter()
         .partition(|replica| belongs_here(replica.directory) || replica.is_in_offset_checkpoints);
     report_missing(id, lost, problems);
     if !elsewhere.is_empty() {
-        let summary = format!("some replicas of broker {id} are not here; it may have more log directories");
-        problems.push(Problem::without_location(Code::MissingLogDir, summary).severity(Severity::Info));
+        let summary =
+            format!("some replicas of broker {id} are not here; it may have more log directories");
+        problems
+            .push(Problem::without_location(Code::MissingLogDir, summary).severity(Severity::Info));
     }
 }
 
 /// Adds one problem per topic and outcome.
-fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a MissingReplica>, problems: &mut Problems) {
+fn report_missing<'a>(
+    broker: NodeId,
+    missing: impl IntoIterator<Item = &'a MissingReplica>,
+    problems: &mut Problems,
+) {
     let mut groups: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for replica in missing.into_iter().filter(|replica| !replica.has_future_replica) {
         let is_lost = replica.recovery == ReplicaRecovery::Lost && !replica.has_incomplete_dir;
         match replica.stray_or_delete_dir.as_ref().filter(|_| is_lost) {
-            Some((path, suffix)) => problems.push(renamed_dir_problem(broker, replica, path, *suffix)),
+            Some((path, suffix)) => {
+                problems.push(renamed_dir_problem(broker, replica, path, *suffix))
+            }
             None => {
-                let key = (&replica.topic, replica.topic_id, replica.has_incomplete_dir, &replica.recovery);
+                let key = (
+                    &replica.topic,
+                    replica.topic_id,
+                    replica.has_incomplete_dir,
+                    &replica.recovery,
+                );
                 groups.entry(key).or_default().push(replica.partition);
             }
         }
@@ -80,28 +100,36 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
             }
             ReplicaRecovery::Lost => (
                 ": no complete copy is left".to_owned(),
-                ". No other replica is known to be complete, so their data is lost unless you restore the files first",
+                ". No other replica is known to be complete, so their data is lost unless you \
+                 restore the files first",
             ),
         };
         let ranges = format_ranges(&partitions);
-        let summary =
-            format!("the replica{s} of partition{s} {ranges} of topic {topic} on broker {broker} {fault}{outcome}");
+        let summary = format!(
+            "the replica{s} of partition{s} {ranges} of topic {topic} on broker {broker} \
+             {fault}{outcome}"
+        );
         let start = if has_directory {
             "silently opens these replicas as they are"
         } else {
             "recreates missing replicas empty"
         };
-        let mut problem =
-            Problem::without_location(Code::MissingReplica, summary).kafka_behavior(format!("{start}{then}"));
+        let mut problem = Problem::without_location(Code::MissingReplica, summary)
+            .kafka_behavior(format!("{start}{then}"));
         if matches!(recovery, ReplicaRecovery::DependsOnStartOrder(..) | ReplicaRecovery::Lost) {
             problem.severity = Severity::Error;
         }
         if has_directory && *recovery == ReplicaRecovery::Lost {
-            problem.fixes.push(Fix::new("restore the segments from a backup before the broker starts"));
+            problem
+                .fixes
+                .push(Fix::new("restore the segments from a backup before the broker starts"));
         } else if let ReplicaRecovery::DependsOnStartOrder(_, risk) = recovery {
-            let forget = "delete .kafka_cleanshutdown in its log directories, so that it does not count as complete";
+            let forget = "delete .kafka_cleanshutdown in its log directories, so that it does not \
+                 count as complete";
             problem.fixes.extend((*risk == ElectionRisk::CleanShutdown).then(|| Fix::new(forget)));
-            problem.fixes.push(Fix::new("start the brokers that have the data first, and this one once they lead"));
+            problem.fixes.push(Fix::new(
+                "start the brokers that have the data first, and this one once they lead",
+            ));
         }
         problems.push(problem);
     }
@@ -110,28 +138,36 @@ fn report_missing<'a>(broker: NodeId, missing: impl IntoIterator<Item = &'a Miss
 fn describe_risk(risk: ElectionRisk) -> &'static str {
     match risk {
         ElectionRisk::CleanShutdown => {
-            ", and treats them as complete because the shutdown was clean. If this broker starts first it is elected, \
-             and the others truncate their data"
+            ", and treats them as complete because the shutdown was clean. If this broker starts \
+             first it is elected, and the others truncate their data"
         }
         ElectionRisk::UncleanElection => {
-            ". If this broker starts first, unclean.leader.election.enable lets it be elected, and the others \
-             truncate their data"
+            ". If this broker starts first, unclean.leader.election.enable lets it be elected, \
+             and the others truncate their data"
         }
     }
 }
 
 /// The problem for a last copy that survives in a `-stray` or `-delete` directory.
-fn renamed_dir_problem(broker: NodeId, replica: &MissingReplica, path: &Path, suffix: DirSuffix) -> Problem {
+fn renamed_dir_problem(
+    broker: NodeId,
+    replica: &MissingReplica,
+    path: &Path,
+    suffix: DirSuffix,
+) -> Problem {
     let name = format!("{}-{}", replica.topic, replica.partition);
     let (state, kafka) = match suffix {
         DirSuffix::Delete => ("about to be deleted", "deletes it at the next start"),
         DirSuffix::Stray | DirSuffix::Future => ("out of use", "leaves it alone"),
     };
-    let summary = format!("the data of {name} on broker {broker} is in a directory that is {state}");
+    let summary =
+        format!("the data of {name} on broker {broker} is in a directory that is {state}");
     Problem::new(Code::MissingReplica, Location::file(path), summary)
         .severity(Severity::Error)
         .kafka_behavior(format!("{kafka}, and recreates the replica empty"))
-        .fix(Fix::new(format!("before this broker starts, save a copy of the directory, and rename it to {name}")))
+        .fix(Fix::new(format!(
+            "before this broker starts, save a copy of the directory, and rename it to {name}"
+        )))
 }
 
 /// `broker 2`, `broker 2 or 3`. Any of them will do, so a few are enough.

@@ -8,7 +8,8 @@ use crate::source::{EntryKind, FilePermissions};
 use std::path::PathBuf;
 
 /// Reports the first such file of each disk. One `chown -R` repairs the rest too.
-// Checked with Kafka 4.4.0: a failure of the disk with the metadata stops the node, that of another disk does not.
+// Checked with Kafka 4.4.0: a failure of the disk with the metadata stops the node, that of another
+// disk does not.
 pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
     let Some(user) = node.kafka_user() else { return Vec::new() };
     let mut disks = node.log_dirs.iter().map(|dir| wrong_owner_in_log_dir(node, dir, user));
@@ -18,35 +19,58 @@ pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
         to_defect(found).startup_effect(StartupEffect::Refuses, kafka)
     });
     let kafka = format!("takes the log directory offline as user {}; no byte is damaged", user.uid);
-    refusal.into_iter().chain(disks.flatten().map(|found| to_defect(found).kafka_behavior(&kafka))).collect()
+    refusal
+        .into_iter()
+        .chain(disks.flatten().map(|found| to_defect(found).kafka_behavior(&kafka)))
+        .collect()
 }
 
 fn to_defect((path, WrongOwner { name, uid, mode, kafka_uid }): (PathBuf, WrongOwner)) -> Defect {
-    let summary = format!("user {uid} owns {name} with mode {mode:04o}, but user {kafka_uid} owns other files");
+    let summary = format!(
+        "user {uid} owns {name} with mode {mode:04o}, but user {kafka_uid} owns other files"
+    );
     Defect::new(Code::WrongOwner, Location::file(path), summary)
 }
 
-// Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it never loads.
-fn wrong_owner_in_metadata_dir(node: &Node, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
+// Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it
+// never loads.
+fn wrong_owner_in_metadata_dir(
+    node: &Node,
+    user: FilePermissions,
+) -> Option<(PathBuf, WrongOwner)> {
     let (files, dir) = (node.log.storage(), node.log.dir()?);
-    let entries = files.entries(dir).unwrap_or_default().into_iter().filter(|entry| entry.kind == EntryKind::File);
+    let entries = files
+        .entries(dir)
+        .unwrap_or_default()
+        .into_iter()
+        .filter(|entry| entry.kind == EntryKind::File);
     let paths = entries.map(|entry| entry.path).chain([dir.to_owned()]);
-    let found = paths.filter_map(|path| WrongOwner::check(files, &path, user).map(|owner| (path, owner)));
+    let found =
+        paths.filter_map(|path| WrongOwner::check(files, &path, user).map(|owner| (path, owner)));
     found.min_by(|a, b| a.0.cmp(&b.0))
 }
 
-fn wrong_owner_in_log_dir(node: &Node, dir: &LogDir, user: FilePermissions) -> Option<(PathBuf, WrongOwner)> {
+fn wrong_owner_in_log_dir(
+    node: &Node,
+    dir: &LogDir,
+    user: FilePermissions,
+) -> Option<(PathBuf, WrongOwner)> {
     dir.properties()?;
-    // Root often makes the directory for a copy of the files, but hardly puts the configuration beside it.
+    // Root often makes the directory for a copy of the files, but hardly puts the configuration
+    // beside it.
     let is_original = node.config.is_some() || dir.kafka_user.is_none();
     // Another owner may be Kafka's real user, and Kafka may be a member of any group but root's.
-    let is_root_only =
-        dir.storage.permissions(&dir.path).is_some_and(|own| own.uid == 0 && (own.gid == 0 || own.mode & 0o020 == 0));
+    let is_root_only = dir
+        .storage
+        .permissions(&dir.path)
+        .is_some_and(|own| own.uid == 0 && (own.gid == 0 || own.mode & 0o020 == 0));
     let itself = (is_original && is_root_only).then(|| dir.path.to_path_buf());
     let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
     let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS).chain(bootstrap);
-    let in_partitions = dir.partitions.iter().filter_map(|own| Some((own.wrong_owner.as_deref()?, &*own.name)));
+    let in_partitions =
+        dir.partitions.iter().filter_map(|own| Some((own.wrong_owner.as_deref()?, &*own.name)));
     let paths = itself.into_iter().chain(names.map(|name| dir.path.join(name)));
-    let found = paths.filter_map(|path| WrongOwner::check(&dir.storage, &path, user).map(|owner| (path, owner)));
+    let found = paths
+        .filter_map(|path| WrongOwner::check(&dir.storage, &path, user).map(|owner| (path, owner)));
     found.chain(in_partitions.map(|(owner, name)| (dir.path.join(name), owner.clone()))).next()
 }

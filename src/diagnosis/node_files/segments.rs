@@ -20,9 +20,11 @@ pub(super) fn check_segments(
 ) -> Vec<Problem> {
     // One that has lost its newest segment is reported as a missing replica.
     let in_use = inventory.classified_dirs(&node.log_dirs).filter(|(_, dir, classification)| {
-        matches!(classification.class, DirClass::Expected | DirClass::WrongLogDir) && !dir.has_lost_newest_segment
+        matches!(classification.class, DirClass::Expected | DirClass::WrongLogDir)
+            && !dir.has_lost_newest_segment
     });
-    let check = |(log_dir, dir, _)| check_replica(cluster, &Replica::new(node, log_dir, dir)?, image);
+    let check =
+        |(log_dir, dir, _)| check_replica(cluster, &Replica::new(node, log_dir, dir)?, image);
     in_use.filter_map(check).collect()
 }
 
@@ -41,17 +43,26 @@ impl<'a> Replica<'a> {
     /// All replicas of its partition that are here, itself included.
     fn find_partition_replicas(&self, cluster: &'a Cluster) -> Vec<Self> {
         let nodes = cluster.one_copy_per_node().into_iter().map(|index| &*cluster.nodes[index]);
-        let log_dirs = nodes.flat_map(|node| node.log_dirs.iter().map(move |log_dir| (node, log_dir)));
-        log_dirs.filter_map(|(node, log_dir)| Self::new(node, log_dir, log_dir.find_replica_of(self.dir)?)).collect()
+        let log_dirs =
+            nodes.flat_map(|node| node.log_dirs.iter().map(move |log_dir| (node, log_dir)));
+        log_dirs
+            .filter_map(|(node, log_dir)| {
+                Self::new(node, log_dir, log_dir.find_replica_of(self.dir)?)
+            })
+            .collect()
     }
 }
 
-// Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the gap.
+// Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the
+// gap.
 fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<Problem> {
     let (log, broker) = (own.log_summary, own.node.id()?);
     let config_has = |key: &str, text: &str| {
-        let settings =
-            EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(own.dir.topic(), broker.0, key);
+        let settings = EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(
+            own.dir.topic(),
+            broker.0,
+            key,
+        );
         let effective = settings.first().and_then(|setting| setting.value.as_deref());
         effective.is_some_and(|value| value.to_lowercase().contains(text))
     };
@@ -62,21 +73,33 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
         return None;
     }
     let all = own.find_partition_replicas(cluster);
-    let compacted_below =
-        all.iter().filter_map(|other| other.dir.checkpoint_entry_in(&other.log_dir.cleaner_offsets)).max();
+    let compacted_below = all
+        .iter()
+        .filter_map(|other| other.dir.checkpoint_entry_in(&other.log_dir.cleaner_offsets))
+        .max();
     let gaps = log.unexplained_gaps(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
     let corrupt = log.end_after_corrupt_batch.map(|end| log.end_offset.min(end.plus(-1))..end);
     let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();
     let (code, fault, ranges, kafka) = match corrupt.filter(|_| lost.is_empty()) {
-        Some(range) => (Code::CorruptReplica, "has a corrupt batch within", vec![range], CORRUPT_BATCH_BEHAVIOR),
+        Some(range) => (
+            Code::CorruptReplica,
+            "has a corrupt batch within",
+            vec![range],
+            CORRUPT_BATCH_BEHAVIOR,
+        ),
         None if lost.is_empty() => return None,
         None => (Code::MissingSegments, "lacks the segments with", lost, MISSING_SEGMENTS_BEHAVIOR),
     };
-    let listed = ranges.iter().take(3).map(|range| format!("{} to {}", range.start, range.end.plus(-1))).join(", ");
+    let listed = ranges
+        .iter()
+        .take(3)
+        .map(|range| format!("{} to {}", range.start, range.end.plus(-1)))
+        .join(", ");
     let more = if ranges.len() > 3 { " and more" } else { "" };
     let summary = format!("the replica of {} {fault} offsets {listed}{more}", own.dir.name);
     let problem =
-        Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary).kafka_behavior(kafka);
+        Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary)
+            .kafka_behavior(kafka);
 
     let end = log.end_offset.max(log.end_after_corrupt_batch.unwrap_or_default());
     let kept = log.start_offset.max(compacted_below.unwrap_or_default())..end;
@@ -89,15 +112,17 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
     let source = all.iter().find(is_complete).and_then(|other| other.node.id());
     Some(match source {
         Some(id) => problem.severity(Severity::Error).fix(Fix::new(format!(
-            "if kafka-dump-log finds no invalid batch in {0} of broker {id}: stop brokers {broker} and {id}, move {0} out \
-             of the log directory of broker {broker}, and copy that of broker {id} into its place. `kraftlens whatif` \
-             shows what is offline meanwhile",
+            "if kafka-dump-log finds no invalid batch in {0} of broker {id}: stop brokers \
+             {broker} and {id}, move {0} out of the log directory of broker {broker}, and copy \
+             that of broker {id} into its place. `kraftlens whatif` shows what is offline \
+             meanwhile",
             own.dir.name
         ))),
         None => problem,
     })
 }
 
-const MISSING_SEGMENTS_BEHAVIOR: &str = "does not notice: while this replica leads, consumers skip those messages";
+const MISSING_SEGMENTS_BEHAVIOR: &str =
+    "does not notice: while this replica leads, consumers skip those messages";
 const CORRUPT_BATCH_BEHAVIOR: &str =
     "cuts the log there after an unclean shutdown; otherwise consumers fail at that batch";

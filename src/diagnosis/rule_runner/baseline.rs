@@ -22,13 +22,16 @@ impl Baseline {
     /// How many objects of one problem are accepted by name.
     pub(crate) const MAX_OBJECTS_PER_PROBLEM: usize = 10_000;
 
-    /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to their count.
+    /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to
+    /// their count.
     pub(crate) fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
         let accepted = self.0.entry(code.to_string()).or_default();
         if affected.count > affected.first_objects.len() as u64 {
             accepted.max_count = accepted.max_count.max(Some(affected.count));
         }
-        accepted.objects.extend(affected.first_objects.iter().map(|object| object.tree_path.clone()));
+        accepted
+            .objects
+            .extend(affected.first_objects.iter().map(|object| object.tree_path.clone()));
     }
 
     /// Accepts a problem that is not about objects, by a key that identifies it.
@@ -46,8 +49,11 @@ impl Baseline {
     /// # Errors
     /// If the text is not a baseline, or has an unsupported version.
     pub(crate) fn parse(text: &str) -> io::Result<Self> {
-        let invalid = |reason| io::Error::new(io::ErrorKind::InvalidData, format!("not an audit baseline: {reason}"));
-        let document: BaselineFile = serde_json::from_str(text).map_err(|error| invalid(error.to_string()))?;
+        let invalid = |reason| {
+            io::Error::new(io::ErrorKind::InvalidData, format!("not an audit baseline: {reason}"))
+        };
+        let document: BaselineFile =
+            serde_json::from_str(text).map_err(|error| invalid(error.to_string()))?;
         if document.version != Self::VERSION {
             return Err(invalid(format!("its version is {}, not 1", document.version)));
         }
@@ -59,7 +65,10 @@ impl Baseline {
     /// # Errors
     /// Never in practice: all keys are strings.
     pub(crate) fn to_json(&self) -> serde_json::Result<String> {
-        serde_json::to_string_pretty(&BaselineFile { version: Self::VERSION, accepted: self.0.clone() })
+        serde_json::to_string_pretty(&BaselineFile {
+            version: Self::VERSION,
+            accepted: self.0.clone(),
+        })
     }
 
     pub(crate) fn accepted_for(&self, id: &str) -> Option<&AcceptedObjects> {

@@ -1,7 +1,7 @@
 //! Replays a log and runs the rules on its state.
 //!
-//! Each rule has its own file in `rules` and yields at most one problem, which counts all violating objects and lists
-//! the first few. All rules share a single pass over the partitions.
+//! Each rule has its own file in `rules` and yields at most one problem, which counts all violating
+//! objects and lists the first few. All rules share a single pass over the partitions.
 
 mod baseline;
 mod options;
@@ -14,7 +14,9 @@ pub(crate) use baseline::Baseline;
 pub use options::AuditOptions;
 
 use super::causes::links::{demote_rule_symptoms, demote_to_symptom};
-use super::rules::framework::{Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations};
+use super::rules::framework::{
+    Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
+};
 use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, static_configs};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
@@ -31,7 +33,8 @@ use std::sync::Arc;
 pub struct Audit {
     /// The state at the end of the log.
     pub state: State,
-    /// The cluster-wide shutdown at the end of the log, and the state without its records, on which the rules run.
+    /// The cluster-wide shutdown at the end of the log, and the state without its records, on which
+    /// the rules run.
     pub shutdown_and_prior_state: Option<(Shutdown, State)>,
     /// Problems found while reading: damage, and records that cannot be decoded or applied.
     pub read_problems: Problems,
@@ -42,8 +45,8 @@ pub struct Audit {
 }
 
 impl Audit {
-    /// The state that determines cluster health. After a shutdown, this is the latest state with brokers and partitions
-    /// as they were before the shutdown.
+    /// The state that determines cluster health. After a shutdown, this is the latest state with
+    /// brokers and partitions as they were before the shutdown.
     pub fn audited_state(&self) -> &State {
         self.shutdown_and_prior_state.as_ref().map_or(&self.state, |(_, before)| before)
     }
@@ -73,8 +76,8 @@ fn audit_in_one_pass(log: &Arc<Log>, options: &AuditOptions) -> Audit {
     replay_and_run_rules(log, options, &()).expect("nothing cancels without a progress reporter")
 }
 
-/// Runs the rules about a single log directory, which need not contain the log: who owns the disk, and whether a topic
-/// collides with the metadata directory.
+/// Runs the rules about a single log directory, which need not contain the log: who owns the disk,
+/// and whether a topic collides with the metadata directory.
 pub(crate) fn run_log_dir_rules(
     state: &State,
     identity: (NodeId, Option<Uuid>),
@@ -83,8 +86,11 @@ pub(crate) fn run_log_dir_rules(
     let options = AuditOptions::default();
     let mut context = options.new_context(state, state.image().provenance().time);
     context.node_and_directory_id = Some(identity);
-    let selected = LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| is_metadata_log_dir || !needs_metadata);
-    selected.filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem()).collect()
+    let selected =
+        LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| is_metadata_log_dir || !needs_metadata);
+    selected
+        .filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem())
+        .collect()
 }
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
@@ -94,7 +100,11 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
 }
 
 /// Runs a rule, if it needs only the final state.
-fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a AuditOptions) -> Option<Violations<'a>> {
+fn run_state_rule<'a>(
+    rule: &'static Rule,
+    context: &Context<'a>,
+    options: &'a AuditOptions,
+) -> Option<Violations<'a>> {
     let Check::State(check) = rule.check else { return None };
     let mut violations = options.new_violations(rule, context.image());
     check(context, &mut violations);
@@ -102,22 +112,33 @@ fn run_state_rule<'a>(rule: &'static Rule, context: &Context<'a>, options: &'a A
 }
 
 /// Like [`audit`], but reports progress. Returns `None` if `progress` cancels.
-pub(crate) fn audit_with_progress(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+pub(crate) fn audit_with_progress(
+    log: &Arc<Log>,
+    options: &AuditOptions,
+    progress: &dyn Progress,
+) -> Option<Audit> {
     Some(reaudit_if_shutdown_in_snapshot(replay_and_run_rules(log, options, progress)?, options))
 }
 
-/// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or the log alone.
+/// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or
+/// the log alone.
 fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> Audit {
     /// Problems that every cluster has after a shutdown.
-    const SHUTDOWN_SYMPTOMS: [Code; 4] =
-        [Code::BROKER_DOWN, Code::OFFLINE_PARTITION, Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION];
+    const SHUTDOWN_SYMPTOMS: [Code; 4] = [
+        Code::BROKER_DOWN,
+        Code::OFFLINE_PARTITION,
+        Code::UNDER_MIN_ISR,
+        Code::UNDER_REPLICATED_PARTITION,
+    ];
     let log = audit.state.image().log();
     let Some(found) = Shutdown::detect(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
     };
-    let earlier = log.reopen(log.cutoff_offset(), BaseSnapshot::NewestUpTo(found.start_offset)).ok();
     let earlier =
-        earlier.filter(|earlier| earlier.find_record_loss_defect().is_none() && !found.began_before_snapshot(earlier));
+        log.reopen(log.cutoff_offset(), BaseSnapshot::NewestUpTo(found.start_offset)).ok();
+    let earlier = earlier.filter(|earlier| {
+        earlier.find_record_loss_defect().is_none() && !found.began_before_snapshot(earlier)
+    });
     if let Some(earlier) = earlier {
         let earlier = audit_in_one_pass(&Arc::new(earlier), options);
         if earlier.shutdown_and_prior_state.is_some() {
@@ -130,7 +151,11 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     if found.is_likely_deliberate(audit.state.image())
         && audit.state.image().cluster().brokers().values().all(|broker| broker.fenced)
     {
-        for problem in audit.rule_problems.iter_mut().filter(|problem| SHUTDOWN_SYMPTOMS.contains(&problem.code)) {
+        for problem in audit
+            .rule_problems
+            .iter_mut()
+            .filter(|problem| SHUTDOWN_SYMPTOMS.contains(&problem.code))
+        {
             problem.severity = Severity::Info;
         }
         let mut state = audit.state.clone();
@@ -144,29 +169,48 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     audit
 }
 
-/// Brokers that are down in the earliest known state and took no part in the shutdown, which had begun by then.
-fn find_outage_before_shutdown(log: &Log, shutdown: &Shutdown, options: &AuditOptions) -> Option<(Problem, State)> {
-    let first = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?.first_applied_offset().plus(-1);
+/// Brokers that are down in the earliest known state and took no part in the shutdown, which had
+/// begun by then.
+fn find_outage_before_shutdown(
+    log: &Log,
+    shutdown: &Shutdown,
+    options: &AuditOptions,
+) -> Option<(Problem, State)> {
+    let first = log
+        .reopen(log.cutoff_offset(), BaseSnapshot::Earliest)
+        .ok()?
+        .first_applied_offset()
+        .plus(-1);
     let Audit { state, rule_problems, .. } =
         audit_in_one_pass(&Arc::new(log.reopen(Some(first), BaseSnapshot::Newest).ok()?), options);
-    let mut down = rule_problems.into_iter().find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
+    let mut down = rule_problems
+        .into_iter()
+        .find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
     // The shutdown has already shrunk ISRs.
     down.consequences.retain(|consequence| consequence.kind == ConsequenceKind::Offline);
     let brokers = state.image().cluster().brokers();
-    let is_separate =
-        brokers.values().all(|broker| !broker.fenced || !shutdown.stopped_brokers.contains_key(&broker.id));
+    let is_separate = brokers
+        .values()
+        .all(|broker| !broker.fenced || !shutdown.stopped_brokers.contains_key(&broker.id));
     is_separate.then_some((down, state))
 }
 
-/// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if `progress` cancels.
-fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn Progress) -> Option<Audit> {
+/// Replays a log, setting aside the state before a final shutdown, and runs the rules. `None` if
+/// `progress` cancels.
+fn replay_and_run_rules(
+    log: &Arc<Log>,
+    options: &AuditOptions,
+    progress: &dyn Progress,
+) -> Option<Audit> {
     let mut pass = ReplayPass::new(log, LogRuleObserver::new(options));
     let (mut batch_index, mut shutdown) = (0, None);
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch_index;
         pass.read_unless_canceled(0..batch_index, progress).then_some(())?;
         if found.stopped_entire_cluster(pass.replay().image()) {
-            let state = pass.preview_filtered_state(batch_index, |parsed| !Shutdown::may_have_caused(&parsed.record));
+            let state = pass.preview_filtered_state(batch_index, |parsed| {
+                !Shutdown::may_have_caused(&parsed.record)
+            });
             shutdown = Some((found, state));
         }
     }
@@ -177,14 +221,28 @@ fn replay_and_run_rules(log: &Arc<Log>, options: &AuditOptions, progress: &dyn P
         Some((shutdown, before)) => (before, shutdown.last_event.time),
         None => (&state, state.image().provenance().time),
     };
-    let (rule_problems, baselined_count) =
-        if options.runs_rules { run_rules(audited_state, last_time, watchers, options) } else { (Vec::new(), 0) };
+    let (rule_problems, baselined_count) = if options.runs_rules {
+        run_rules(audited_state, last_time, watchers, options)
+    } else {
+        (Vec::new(), 0)
+    };
     let read_problems = state.defects().clone().into_problems();
-    Some(Audit { state, shutdown_and_prior_state: shutdown, read_problems, rule_problems, baselined_count })
+    Some(Audit {
+        state,
+        shutdown_and_prior_state: shutdown,
+        read_problems,
+        rule_problems,
+        baselined_count,
+    })
 }
 
 /// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
-fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: &AuditOptions) -> (Vec<Problem>, u64) {
+fn run_rules(
+    state: &State,
+    now: Timestamp,
+    observer: LogRuleObserver,
+    options: &AuditOptions,
+) -> (Vec<Problem>, u64) {
     let mut context = options.new_context(state, now);
     let scan = partition_scan::scan(&context, options);
     context.partition_counts_by_broker = scan.partition_counts_by_broker;
@@ -207,7 +265,8 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
         all.push(violations);
     }
     let accepted = all.iter().map(Violations::baselined_count).sum();
-    let mut rule_problems: Vec<Problem> = all.into_iter().filter_map(Violations::into_problem).collect();
+    let mut rule_problems: Vec<Problem> =
+        all.into_iter().filter_map(Violations::into_problem).collect();
     if let Some(missing) = context.missing_records_defect {
         for problem in &mut rule_problems {
             if RULES_RELYING_ON_ABSENCE.iter().any(|r| r.code() == problem.code) {
@@ -220,10 +279,13 @@ fn run_rules(state: &State, now: Timestamp, observer: LogRuleObserver, options: 
     (demote_rule_symptoms(rule_problems, state.defects()), accepted)
 }
 
-/// Downgrades a problem about an absent object to info, because the object may be in the missing records.
+/// Downgrades a problem about an absent object to info, because the object may be in the missing
+/// records.
 fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
-        Code::LoneSegment | Code::NoBaseSnapshot => "the missing object may predate the log, whose beginning is lost",
+        Code::LoneSegment | Code::NoBaseSnapshot => {
+            "the missing object may predate the log, whose beginning is lost"
+        }
         _ => "the missing object may be in unreadable records",
     };
     demote_to_symptom(problem, &missing.location, why);
@@ -237,7 +299,9 @@ struct LogRuleObserver {
 
 impl LogRuleObserver {
     fn new(options: &AuditOptions) -> Self {
-        let rules = RULES.iter().filter(|rule| options.runs_rules && matches!(rule.check, Check::Log { .. }));
+        let rules = RULES
+            .iter()
+            .filter(|rule| options.runs_rules && matches!(rule.check, Check::Log { .. }));
         let by_rule = rules.map(|&rule| (rule, CollectedChanges::default())).collect();
         Self { by_rule, decommissions: DecommissionHistory::default() }
     }

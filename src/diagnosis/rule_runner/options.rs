@@ -17,7 +17,8 @@ pub struct AuditOptions {
     pub server_properties: Option<ServerProperties>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
-    /// Whether to run the rules. Without them, an audit only reads the log and detects a final shutdown.
+    /// Whether to run the rules. Without them, an audit only reads the log and detects a final
+    /// shutdown.
     pub runs_rules: bool,
     /// Previously accepted problems.
     pub baseline: Baseline,
@@ -39,21 +40,42 @@ impl Default for AuditOptions {
 }
 
 impl AuditOptions {
-    /// Sets the node's own configuration, and takes the static voters from it unless they were given.
+    /// Sets the node's own configuration, and takes the static voters from it unless they were
+    /// given.
     pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
         if let Some(config) = config.as_ref().filter(|_| self.overrides.static_voters.is_none()) {
-            self.overrides.static_voters =
-                config.static_voters().ok().map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
+            self.overrides.static_voters = config
+                .static_voters()
+                .ok()
+                .map(|ids| (ids, VoterSource::Config(Arc::clone(&config.path))));
         }
         self.server_properties = config;
     }
 
     /// The input of the rules. `default_now` counts as the current time unless one was given.
-    pub(super) fn new_context<'a>(&'a self, state: &'a State, default_now: Timestamp) -> Context<'a> {
-        Context::new(state, &self.overrides, self.server_properties.as_ref(), self.now.unwrap_or(default_now))
+    pub(super) fn new_context<'a>(
+        &'a self,
+        state: &'a State,
+        default_now: Timestamp,
+    ) -> Context<'a> {
+        Context::new(
+            state,
+            &self.overrides,
+            self.server_properties.as_ref(),
+            self.now.unwrap_or(default_now),
+        )
     }
 
-    pub(super) fn new_violations<'a>(&'a self, rule: &'static Rule, image: &'a Image) -> Violations<'a> {
-        Violations::new(rule, image, self.max_listed_objects, self.baseline.accepted_for(rule.code.id))
+    pub(super) fn new_violations<'a>(
+        &'a self,
+        rule: &'static Rule,
+        image: &'a Image,
+    ) -> Violations<'a> {
+        Violations::new(
+            rule,
+            image,
+            self.max_listed_objects,
+            self.baseline.accepted_for(rule.code.id),
+        )
     }
 }

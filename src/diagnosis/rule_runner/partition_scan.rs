@@ -1,4 +1,5 @@
-//! The single pass over all partitions, which runs the partition rules and counts replicas per broker.
+//! The single pass over all partitions, which runs the partition rules and counts replicas per
+//! broker.
 
 use crate::diagnosis::rule_runner::AuditOptions;
 use crate::diagnosis::rules::RULES;
@@ -22,16 +23,25 @@ pub(super) fn scan<'a>(context: &Context<'a>, options: &'a AuditOptions) -> Part
     const MIN_CHUNK_PARTITIONS: usize = 64;
     let topics: Vec<&'a Arc<Topic>> = context.image().topics().sorted_by_name().collect();
     let max_chunks = context.image().topics().partition_count() / MIN_CHUNK_PARTITIONS + 1;
-    let chunk_size = topics.len().div_ceil(max_chunks.min(rayon::current_num_threads() * CHUNKS_PER_THREAD)).max(1);
-    let chunks: Vec<_> = topics.par_chunks(chunk_size).map(|topics| scan_topics(context, options, topics)).collect();
+    let chunk_size = topics
+        .len()
+        .div_ceil(max_chunks.min(rayon::current_num_threads() * CHUNKS_PER_THREAD))
+        .max(1);
+    let chunks: Vec<_> =
+        topics.par_chunks(chunk_size).map(|topics| scan_topics(context, options, topics)).collect();
     chunks.into_iter().reduce(PartitionScan::merge).unwrap_or_default()
 }
 
-fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&'a Arc<Topic>]) -> PartitionScan<'a> {
+fn scan_topics<'a>(
+    context: &Context<'a>,
+    options: &'a AuditOptions,
+    topics: &[&'a Arc<Topic>],
+) -> PartitionScan<'a> {
     let image = context.image();
     let mut violations = PARTITION_RULES.map(|(rule, _)| options.new_violations(rule, image));
     let (mut scan, mut counter) = (PartitionScan::default(), BrokerPartitionCounter::default());
-    let prefetch = |some: &&[&Arc<Topic>]| image.records().prefetch_partitions(some.iter().map(|t| &***t));
+    let prefetch =
+        |some: &&[&Arc<Topic>]| image.records().prefetch_partitions(some.iter().map(|t| &***t));
     for &topic in topics.chunks(16).inspect(prefetch).flatten() {
         let topic_min_isr = context.min_isr.topic_override(topic);
         for state in topic.partitions() {
@@ -47,19 +57,27 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
                 && !partition.leader_candidates().electable_once_active.is_empty()
                 && partition.lossless_unclean_candidate().is_none();
             match partition.degradation_cause() {
-                DegradationCause::BrokerDown => count_impact(&mut scan.down_broker_impact, partition),
-                DegradationCause::SharedAddress => count_impact(&mut scan.shared_address_impact, partition),
+                DegradationCause::BrokerDown => {
+                    count_impact(&mut scan.down_broker_impact, partition)
+                }
+                DegradationCause::SharedAddress => {
+                    count_impact(&mut scan.shared_address_impact, partition)
+                }
                 DegradationCause::Unexplained if state.is_offline() => {
                     scan.unexplained_offline.push((topic, state));
                     scan.down_broker_impact.offline += u64::from(waits_for_broker);
                 }
-                DegradationCause::NotDegraded | DegradationCause::CatchingUp | DegradationCause::Unexplained => {}
+                DegradationCause::NotDegraded
+                | DegradationCause::CatchingUp
+                | DegradationCause::Unexplained => {}
             }
             if partition.degradation_cause() == DegradationCause::BrokerDown || waits_for_broker {
                 counter.count_blocking_brokers(name, partition);
             }
             if state.is_recovering() {
-                for broker in partition.out_of_sync_replicas().filter(|id| context.brokers.is_down(*id)) {
+                for broker in
+                    partition.out_of_sync_replicas().filter(|id| context.brokers.is_down(*id))
+                {
                     let placement = counter.0.entry(broker);
                     placement.pending_truncations += 1;
                     placement.first_pending_truncation.get_or_insert(name);
@@ -67,7 +85,11 @@ fn scan_topics<'a>(context: &Context<'a>, options: &'a AuditOptions, topics: &[&
             }
         }
     }
-    PartitionScan { partition_counts_by_broker: counter.0.into_iter().collect(), violations: violations.into(), ..scan }
+    PartitionScan {
+        partition_counts_by_broker: counter.0.into_iter().collect(),
+        violations: violations.into(),
+        ..scan
+    }
 }
 
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
@@ -94,8 +116,10 @@ impl PartitionScan<'_> {
 
 type Predicate = fn(&PartitionContext<'_>) -> bool;
 
-/// The partition rules. Since this is a constant, their tests are compiled into the pass instead of being called.
-const PARTITION_RULES: [(&Rule, Predicate); partition_rules_and_total::<0>().1] = partition_rules_and_total().0;
+/// The partition rules. Since this is a constant, their tests are compiled into the pass instead of
+/// being called.
+const PARTITION_RULES: [(&Rule, Predicate); partition_rules_and_total::<0>().1] =
+    partition_rules_and_total().0;
 
 /// The first `N` partition rules, and how many there are.
 const fn partition_rules_and_total<const N: usize>() -> ([(&'static Rule, Predicate); N], usize) {
@@ -129,12 +153,20 @@ struct BrokerPartitionCounter<'a>(BrokerMap<BrokerPartitionCounts<'a>>);
 
 impl<'a> BrokerPartitionCounter<'a> {
     /// Counts a partition against each broker that it is waiting for.
-    fn count_blocking_brokers(&mut self, name: PartitionName<'a>, partition: &PartitionContext<'_>) {
+    fn count_blocking_brokers(
+        &mut self,
+        name: PartitionName<'a>,
+        partition: &PartitionContext<'_>,
+    ) {
         if !partition.state.is_offline() {
-            return partition.out_of_sync_replicas().for_each(|broker| self.0.entry(broker).online_out_of_sync += 1);
+            return partition
+                .out_of_sync_replicas()
+                .for_each(|broker| self.0.entry(broker).online_out_of_sync += 1);
         }
         let awaited = partition.leader_candidates().electable_once_active;
-        for broker in if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited } {
+        for broker in
+            if awaited.is_empty() { partition.view.replicas.iter().collect() } else { awaited }
+        {
             let placement = self.0.entry(broker);
             placement.offline_until_start += 1;
             placement.first_offline_until_start.get_or_insert(name);
@@ -156,7 +188,9 @@ impl<'a> BrokerPartitionCounter<'a> {
             self.entry(broker, name).reassigning += 1;
         }
         let eligible = ReplicaSet::new(view.elr);
-        for broker in view.elr.iter().chain(view.last_known_elr.iter().filter(|id| !eligible.contains(*id))) {
+        for broker in
+            view.elr.iter().chain(view.last_known_elr.iter().filter(|id| !eligible.contains(*id)))
+        {
             self.entry(broker, name).in_elr_or_last_known += 1;
         }
         if !state.is_offline() {

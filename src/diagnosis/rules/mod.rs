@@ -1,5 +1,6 @@
-//! The rules, one per file and grouped by subject. To add one, create its file, declare it in its subject's `mod.rs` and
-//! list it in [`RULES`]. [`framework`] has the types that a rule is written with.
+//! The rules, one per file and grouped by subject. To add one, create its file, declare it in its
+//! subject's `mod.rs` and list it in [`RULES`]. [`framework`] has the types that a rule is written
+//! with.
 
 pub(crate) mod brokers;
 pub(crate) mod configs;
@@ -28,7 +29,8 @@ impl Code {
     pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
-    /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove them.
+    /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove
+    /// them.
     pub(crate) const FATAL_CONFIG_CODES: [Self; 3] = [
         configs::connection_limit::RULE.code(),
         Self::REFUSED_THREAD_COUNT,
@@ -50,7 +52,8 @@ impl Code {
     /// Partitions refuse writes with acks=all.
     pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
     /// Partitions have replicas out of sync.
-    pub const UNDER_REPLICATED_PARTITION: Self = partitions::under_replicated_partition::RULE.code();
+    pub const UNDER_REPLICATED_PARTITION: Self =
+        partitions::under_replicated_partition::RULE.code();
     pub(crate) const LEADER_WITHOUT_FOLLOWERS: Self = quorum::leader_without_followers::RULE.code();
     pub(crate) const UNREGISTERED_BROKER: Self = brokers::unregistered_broker::RULE.code();
 }
@@ -155,7 +158,8 @@ pub const RULES: &[&Rule] = &[
     &metadata_log::aborted_transaction::RULE,
 ];
 
-/// Rules about a single log directory. The flag limits a rule to the directory with the metadata log.
+/// Rules about a single log directory. The flag limits a rule to the directory with the metadata
+/// log.
 pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
     (&directory_assignment::foreign_log_directory::RULE, false),
     (&voters::replaced_voter_directory::RULE, true),
@@ -183,7 +187,8 @@ pub(crate) fn find_rule(code: Code) -> Option<&'static Rule> {
     RULES.iter().copied().find(|rule| rule.code() == code)
 }
 
-/// Whether a problem with this code means that there is no active controller, so that admin commands time out.
+/// Whether a problem with this code means that there is no active controller, so that admin
+/// commands time out.
 pub(crate) fn means_no_quorum_leader(code: Code) -> bool {
     [Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS, Code::FAILED_ELECTIONS].contains(&code)
 }
@@ -199,11 +204,15 @@ mod tests {
     #[test]
     fn every_rule_file_is_listed() {
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/diagnosis/rules");
-        let subjects = std::fs::read_dir(dir).unwrap().filter_map(|entry| entry.unwrap().path().read_dir().ok());
+        let subjects = std::fs::read_dir(dir)
+            .unwrap()
+            .filter_map(|entry| entry.unwrap().path().read_dir().ok());
         let files = subjects.flatten().map(|file| file.unwrap().path());
-        let rules = files.filter(|path| std::fs::read_to_string(path).unwrap().contains("const RULE: Rule"));
-        let found: BTreeSet<String> =
-            rules.map(|path| path.file_stem().unwrap().to_string_lossy().replace('_', "-")).collect();
+        let rules = files
+            .filter(|path| std::fs::read_to_string(path).unwrap().contains("const RULE: Rule"));
+        let found: BTreeSet<String> = rules
+            .map(|path| path.file_stem().unwrap().to_string_lossy().replace('_', "-"))
+            .collect();
         let listed: BTreeSet<String> = RULES.iter().map(|rule| rule.code.id.to_owned()).collect();
         assert_eq!(found, listed, "a rule's file has the name of its id");
         assert_eq!(listed.len(), RULES.len(), "a rule is listed twice");
@@ -219,7 +228,8 @@ mod tests {
 
     #[test]
     fn summary_has_singular_and_plural() {
-        let summary = SummaryTemplate::WithCount("ACL(s) {has a host|have hosts} that never {matches|match}");
+        let summary =
+            SummaryTemplate::WithCount("ACL(s) {has a host|have hosts} that never {matches|match}");
         assert_eq!(summary.phrase(true), "ACL has a host that never matches");
         assert_eq!(summary.phrase(false), "ACLs have hosts that never match");
     }

@@ -10,14 +10,19 @@ impl RiskAssessor<'_> {
     pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
         if difference.action == Action::Removed {
             if let count @ 1.. = self.derived_after.broker_load(id).replica_count {
-                found.add_with_details(R::BrokerRemoved, counted(Thousands(count), "replica", "replicas"));
+                found.add_with_details(
+                    R::BrokerRemoved,
+                    counted(Thousands(count), "replica", "replicas"),
+                );
             }
         } else if difference.action == Action::Changed {
             found.add_if(
                 difference.became_true("fenced") || difference.became_true("inControlledShutdown"),
                 R::BrokerFenced,
             );
-            if let [Some(Value::List(before)), Some(Value::List(after))] = difference.old_and_new("logDirs") {
+            if let [Some(Value::List(before)), Some(Value::List(after))] =
+                difference.old_and_new("logDirs")
+            {
                 found.add_if(before.iter().any(|id| !after.contains(id)), R::LogDirectoryLost);
             }
             found.add_if(difference.field("rack").is_some(), R::RackChanged);
@@ -43,7 +48,8 @@ impl RiskAssessor<'_> {
 }
 
 pub(super) fn assess_controller(difference: &Difference, found: &mut RiskList) {
-    let was_decommissioned = difference.field("decommissioned").is_some_and(|field| field.before == Some(true.into()));
+    let was_decommissioned =
+        difference.field("decommissioned").is_some_and(|field| field.before == Some(true.into()));
     found.add_if(difference.action == Action::Removed, R::ControllerRemoved);
     found.add_if(difference.became_true("decommissioned"), R::Decommissioned);
     found.add_if(difference.action == Action::Changed && was_decommissioned, R::Recommissioned);
@@ -52,13 +58,19 @@ pub(super) fn assess_controller(difference: &Difference, found: &mut RiskList) {
 
 /// The listeners and the release of a broker or controller.
 fn assess_registration(difference: &Difference, found: &mut RiskList) {
-    let encrypts = |code| matches!(SecurityProtocol(code), SecurityProtocol::SSL | SecurityProtocol::SASL_SSL);
-    let authenticates =
-        |code| matches!(SecurityProtocol(code), SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL);
+    let encrypts =
+        |code| matches!(SecurityProtocol(code), SecurityProtocol::SSL | SecurityProtocol::SASL_SSL);
+    let authenticates = |code| {
+        matches!(
+            SecurityProtocol(code),
+            SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL
+        )
+    };
     for field in &difference.fields {
         match (&field.before, &field.after) {
             (&Some(Value::Endpoint(_, _, Some(old))), &Some(Value::Endpoint(_, _, Some(new)))) => {
-                let is_weaker = (encrypts(old) && !encrypts(new)) || (authenticates(old) && !authenticates(new));
+                let is_weaker = (encrypts(old) && !encrypts(new))
+                    || (authenticates(old) && !authenticates(new));
                 found.add_if(is_weaker, R::ListenerWeakened);
             }
             (Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new)))
@@ -74,9 +86,14 @@ fn assess_registration(difference: &Difference, found: &mut RiskList) {
 pub(super) fn assess_feature(difference: &Difference, name: &str, found: &mut RiskList) {
     // A missing feature has level 0, except metadata.version, which every log has.
     let is_metadata_version = name == METADATA_VERSION;
-    let level = |level: Option<i64>| i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok();
-    let [Some(before), Some(after)] = difference.old_and_new_numbers("level").map(level) else { return };
-    let is_irreversible = name == KRAFT_VERSION || (is_metadata_version && downgrade_blocker(after, before).is_some());
+    let level = |level: Option<i64>| {
+        i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok()
+    };
+    let [Some(before), Some(after)] = difference.old_and_new_numbers("level").map(level) else {
+        return;
+    };
+    let is_irreversible = name == KRAFT_VERSION
+        || (is_metadata_version && downgrade_blocker(after, before).is_some());
     found.add_if(after < before, R::FeatureLowered);
     found.add_if(after > before && is_irreversible, R::FeatureRaised);
 }

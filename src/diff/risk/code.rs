@@ -18,7 +18,8 @@ named! {
 macro_rules! codes {
     ($($variant:ident = $name:literal $level:ident, $reason:literal;)*) => {
         named! {
-            /// A kind of risk. Ordered by severity, and worst first within a severity. Its name is stable.
+            /// A kind of risk. Ordered by severity, and worst first within a severity. Its name is
+            /// stable.
             #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
             #[non_exhaustive]
             pub enum RiskCode {

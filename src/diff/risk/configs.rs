@@ -3,7 +3,9 @@
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{Scope, definition, exact_definition as defined, inheriting_topic_configs};
+use crate::kafka::configs::{
+    Scope, definition, exact_definition as defined, inheriting_topic_configs,
+};
 use std::collections::BTreeSet;
 
 impl RiskAssessor<'_> {
@@ -26,23 +28,28 @@ impl RiskAssessor<'_> {
             None => EffectiveValue::inherited(inherited_value(image, resource, key)),
         };
         let mut before = effective(self.before, old);
-        // Kafka: a local retention of -2 means the topic's total retention. A broker's default has no single total.
+        // Kafka: a local retention of -2 means the topic's total retention. A broker's default has
+        // no single total.
         if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
             let record = self.before.configs().get(resource).and_then(|configs| configs.get(total));
             let own = record.and_then(|record| self.before.config_value(*record)).map(String::from);
-            before = EffectiveValue::inherited(own.or_else(|| inherited_value(self.before, resource, total)));
+            before = EffectiveValue::inherited(
+                own.or_else(|| inherited_value(self.before, resource, total)),
+            );
         }
         assess_config_change(kind, key, &before, &effective(self.after, new), found);
     }
 }
 
 pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &mut RiskList) {
-    // A key that appears or disappears indicates different software, not necessarily a different value.
+    // A key that appears or disappears indicates different software, not necessarily a different
+    // value.
     if difference.action != Action::Changed {
         return;
     }
     let Some(values) = values_or_report_secret(difference, found) else { return };
-    let default = definition(ConfigResourceType::BROKER, key).and_then(|definition| definition.default_value());
+    let default = definition(ConfigResourceType::BROKER, key)
+        .and_then(|definition| definition.default_value());
     let [before, after] = values.map(|value| match value.and_then(Value::as_text) {
         None => EffectiveValue::inherited(default.map(str::to_owned)),
         text => EffectiveValue::explicit(text),
@@ -50,8 +57,12 @@ pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &m
     assess_config_change(ConfigResourceType::BROKER, key, &before, &after, found);
 }
 
-/// The old and the new value. `None` if they are not selected, or if they are secret, which is reported.
-fn values_or_report_secret<'a>(difference: &'a Difference, found: &mut RiskList) -> Option<[Option<&'a Value>; 2]> {
+/// The old and the new value. `None` if they are not selected, or if they are secret, which is
+/// reported.
+fn values_or_report_secret<'a>(
+    difference: &'a Difference,
+    found: &mut RiskList,
+) -> Option<[Option<&'a Value>; 2]> {
     let values = difference.old_and_new("value");
     let is_secret = values.iter().any(|value| matches!(value, Some(Value::Secret(_))));
     found.add_if(is_secret, R::SecretChanged);
@@ -107,7 +118,8 @@ impl EffectiveValue {
     }
 }
 
-/// The value of a key that a resource does not set: the dynamic cluster-wide default, or else Kafka's default.
+/// The value of a key that a resource does not set: the dynamic cluster-wide default, or else
+/// Kafka's default.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig; static broker configs rank between the two.
 fn inherited_value(image: &Image, resource: &ConfigResource, key: &str) -> Option<String> {
     let kind = ConfigResourceType(resource.kind);
@@ -122,24 +134,36 @@ fn inherited_value(image: &Image, resource: &ConfigResource, key: &str) -> Optio
     let default = ConfigResource { kind: ConfigResourceType::BROKER.0, name: "".into() };
     let dynamic = image.configs().get(&default).and_then(|configs| {
         // Skip broker synonyms that use a different unit.
-        let names = names.iter().filter(|name| !name.ends_with(".hours") && !name.ends_with(".minutes"));
+        let names =
+            names.iter().filter(|name| !name.ends_with(".hours") && !name.ends_with(".minutes"));
         let record = names.into_iter().find_map(|name| configs.get(*name))?;
         image.config_value(*record)
     });
     dynamic.map(String::from).or_else(|| definition.default_value().map(str::to_owned))
 }
 
-/// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker config name.
-fn assess_storage_config(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
+/// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker
+/// config name.
+fn assess_storage_config(
+    name: &str,
+    before: &EffectiveValue,
+    after: &EffectiveValue,
+    found: &mut RiskList,
+) {
     let numbers = before.number().zip(after.number());
     let is_lower = numbers.is_some_and(|(before, after)| after < before);
-    let gains = |policy: &str| after.list_items().contains(policy) && !before.list_items().contains(policy);
+    let gains =
+        |policy: &str| after.list_items().contains(policy) && !before.list_items().contains(policy);
     let code = match name {
         "min.insync.replicas" if is_lower => R::MinIsrLowered,
-        "unclean.leader.election.enable" if after.is_true() && !before.is_true() => R::UncleanElectionEnabled,
-        // Kafka: -1 means unlimited; for local retention, -2 means the total retention, which is its upper limit.
+        "unclean.leader.election.enable" if after.is_true() && !before.is_true() => {
+            R::UncleanElectionEnabled
+        }
+        // Kafka: -1 means unlimited; for local retention, -2 means the total retention, which is
+        // its upper limit.
         "retention.ms" | "retention.bytes" | "local.retention.ms" | "local.retention.bytes"
-            if numbers.is_some_and(|(before, after)| after >= 0 && (before < 0 || after < before)) =>
+            if numbers
+                .is_some_and(|(before, after)| after >= 0 && (before < 0 || after < before)) =>
         {
             R::RetentionShortened
         }
@@ -149,20 +173,32 @@ fn assess_storage_config(name: &str, before: &EffectiveValue, after: &EffectiveV
         "default.replication.factor" if is_lower => R::DefaultReplicationLowered,
         _ => return,
     };
-    // The difference does not show an inherited value, and a file that the log does not know may override it.
+    // The difference does not show an inherited value, and a file that the log does not know may
+    // override it.
     match [("was", before), ("is", after)]
         .into_iter()
         .find_map(|(verb, side)| Some((verb, side.value.as_ref().filter(|_| !side.is_explicit)?)))
     {
-        Some((verb, value)) => found.add_with_details(code, format!("the inherited value {verb} {value}")),
+        Some((verb, value)) => {
+            found.add_with_details(code, format!("the inherited value {verb} {value}"))
+        }
         None => found.add(code),
     }
 }
 
 /// Assesses a change to a broker security config.
-fn assess_security(name: &str, before: &EffectiveValue, after: &EffectiveValue, found: &mut RiskList) {
-    const AUTHORIZATION_KEYS: [&str; 4] =
-        ["allow.everyone.if.no.acl.found", "authorizer.class.name", "principal.builder.class", "super.users"];
+fn assess_security(
+    name: &str,
+    before: &EffectiveValue,
+    after: &EffectiveValue,
+    found: &mut RiskList,
+) {
+    const AUTHORIZATION_KEYS: [&str; 4] = [
+        "allow.everyone.if.no.acl.found",
+        "authorizer.class.name",
+        "principal.builder.class",
+        "super.users",
+    ];
     if AUTHORIZATION_KEYS.contains(&name) {
         return found.add(R::AuthorizationChanged);
     }
@@ -178,13 +214,18 @@ fn assess_security(name: &str, before: &EffectiveValue, after: &EffectiveValue, 
         }
     }
     let prefixes = ["ssl.", "sasl.", "security.", "listener.name."];
-    let is_security =
-        prefixes.iter().any(|prefix| name.starts_with(prefix)) || name == "listener.security.protocol.map";
+    let is_security = prefixes.iter().any(|prefix| name.starts_with(prefix))
+        || name == "listener.security.protocol.map";
     found.add_if(is_security, R::SecurityConfigChanged);
 }
 
 pub(super) fn assess_quota(difference: &Difference, found: &mut RiskList) {
-    let limit = |value: Option<&Value>| if let Some(Value::Real(limit)) = value { *limit } else { f64::INFINITY };
+    let limit = |value: Option<&Value>| {
+        if let Some(Value::Real(limit)) = value { *limit } else { f64::INFINITY }
+    };
     let [old, new] = difference.old_and_new("value").map(limit);
-    found.add_if(difference.field("value").is_some(), if new < old { R::QuotaTightened } else { R::QuotaLoosened });
+    found.add_if(
+        difference.field("value").is_some(),
+        if new < old { R::QuotaTightened } else { R::QuotaLoosened },
+    );
 }

@@ -55,7 +55,8 @@ pub(super) struct RiskAssessor<'a> {
 }
 
 impl<'a> RiskAssessor<'a> {
-    /// With `is_cross_cluster` the states are of different clusters, where topics with the same name correspond.
+    /// With `is_cross_cluster` the states are of different clusters, where topics with the same
+    /// name correspond.
     pub(super) fn new(before: &'a State, after: &'a State, is_cross_cluster: bool) -> Self {
         Self {
             before: before.image(),
@@ -75,19 +76,28 @@ impl<'a> RiskAssessor<'a> {
                 // The former topic may still exist, if two share the name.
                 found.add_if(difference.former_id.is_some(), RiskCode::TopicRecreated);
             }
-            Id::Partition(topic, number) => self.assess_partition(&difference, *topic, *number, &mut found),
+            Id::Partition(topic, number) => {
+                self.assess_partition(&difference, *topic, *number, &mut found)
+            }
             Id::Broker(id) => self.assess_broker(&difference, *id, &mut found),
             Id::Controller(_) => cluster::assess_controller(&difference, &mut found),
             Id::Voter(_) => self.assess_voter(&difference, &mut found),
             Id::Feature(name) => cluster::assess_feature(&difference, name, &mut found),
-            Id::ZkMigration => found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged),
-            Id::ProducerIds => found.add_if(difference.has_decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
+            Id::ZkMigration => {
+                found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged)
+            }
+            Id::ProducerIds => found
+                .add_if(difference.has_decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
             Id::Config(resource, key) => self.assess_config(&difference, resource, key, &mut found),
             Id::StaticConfig(_, key) => configs::assess_static_config(&difference, key, &mut found),
             Id::Quota(..) => configs::assess_quota(&difference, &mut found),
             Id::Acl(_) => self.assess_acl(&difference, &mut found),
-            Id::Scram(mechanism, user) => self.assess_credential(&difference, *mechanism, user, &mut found),
-            Id::Token(_) if difference.action == Action::Removed => found.add(RiskCode::TokenRemoved),
+            Id::Scram(mechanism, user) => {
+                self.assess_credential(&difference, *mechanism, user, &mut found)
+            }
+            Id::Token(_) if difference.action == Action::Removed => {
+                found.add(RiskCode::TokenRemoved)
+            }
             Id::Token(_) => found.add_if(difference.field("owner").is_some(), RiskCode::TokenAdded),
             _ => {}
         }

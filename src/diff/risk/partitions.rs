@@ -32,15 +32,27 @@ impl<'a> PartitionState<'a> {
 }
 
 impl RiskAssessor<'_> {
-    pub(super) fn assess_partition(&self, difference: &Difference, topic: Uuid, number: i32, found: &mut RiskList) {
-        // A partition shares the risk of its topic, or a selection without the topic would pass as harmless.
+    pub(super) fn assess_partition(
+        &self,
+        difference: &Difference,
+        topic: Uuid,
+        number: i32,
+        found: &mut RiskList,
+    ) {
+        // A partition shares the risk of its topic, or a selection without the topic would pass as
+        // harmless.
         let Some(new) = PartitionState::find(self.after, topic, number) else {
             let topics = self.after.topics();
-            let has_same_name_topic = difference.topic_name.as_ref().is_some_and(|name| topics.by_name(name).is_some());
+            let has_same_name_topic =
+                difference.topic_name.as_ref().is_some_and(|name| topics.by_name(name).is_some());
             if topics.by_id(topic).is_some() || (has_same_name_topic && self.is_cross_cluster) {
                 return found.add(R::PartitionRemoved);
             }
-            return found.add(if has_same_name_topic { R::TopicRecreated } else { R::TopicRemoved });
+            return found.add(if has_same_name_topic {
+                R::TopicRecreated
+            } else {
+                R::TopicRemoved
+            });
         };
         found.add_if(difference.action == Action::Recreated, R::TopicRecreated);
         let former_topic = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(topic);
@@ -49,25 +61,39 @@ impl RiskAssessor<'_> {
         let same_topic = old.as_ref().filter(|_| difference.former_id.is_none());
         let differs = |name: &str| difference.field(name).is_some();
         found.add_if(differs("leader") && new.partition.is_offline(), R::PartitionOffline);
-        found.add_if(differs("leaderRecoveryState") && new.partition.is_recovering(), R::UncleanElection);
+        found.add_if(
+            differs("leaderRecoveryState") && new.partition.is_recovering(),
+            R::UncleanElection,
+        );
         if differs("isr") {
             let in_sync = new.partition.isr_count();
             if let Some(min) = new.unmet_min_isr(self.derived_after.min_isr())
-                && same_topic.is_none_or(|old| old.unmet_min_isr(self.derived_before.min_isr()).is_none())
+                && same_topic
+                    .is_none_or(|old| old.unmet_min_isr(self.derived_before.min_isr()).is_none())
             {
                 found.add_with_details(R::UnderMinIsr, format!("{in_sync} of the {min} required"));
             }
-            found.add_if(same_topic.is_some_and(|old| in_sync < old.partition.isr_count()), R::IsrShrunk);
+            found.add_if(
+                same_topic.is_some_and(|old| in_sync < old.partition.isr_count()),
+                R::IsrShrunk,
+            );
         }
-        if let Some(old) = old.as_ref().filter(|_| differs("replicas") || differs("removingReplicas")) {
-            let (target, replicas) =
-                (new.target_replicas(), BTreeSet::from_iter(old.image.partition_view(old.partition).replicas.iter()));
+        if let Some(old) =
+            old.as_ref().filter(|_| differs("replicas") || differs("removingReplicas"))
+        {
+            let (target, replicas) = (
+                new.target_replicas(),
+                BTreeSet::from_iter(old.image.partition_view(old.partition).replicas.iter()),
+            );
             found.add_if(target.len() < old.target_replicas().len(), R::ReplicasReduced);
-            let keeps_a_replica = replicas.is_empty() || target.iter().any(|id| replicas.contains(id));
+            let keeps_a_replica =
+                replicas.is_empty() || target.iter().any(|id| replicas.contains(id));
             found.add_if(same_topic.is_some() && !keeps_a_replica, R::AllReplicasReplaced);
         }
         let [was_lost, is_lost] = difference.old_and_new("directories").map(|value| match value {
-            Some(Value::List(all)) => all.iter().filter(|id| **id == Value::Directory(Uuid::LOST)).count(),
+            Some(Value::List(all)) => {
+                all.iter().filter(|id| **id == Value::Directory(Uuid::LOST)).count()
+            }
             _ => 0,
         });
         found.add_if(same_topic.is_some() && is_lost > was_lost, R::ReplicaDirectoryLost);

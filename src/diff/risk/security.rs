@@ -11,30 +11,43 @@ impl RiskAssessor<'_> {
         if difference.action == Action::IdChanged {
             return;
         }
-        let permission = |image: &Image, record: Option<RecordRef>| match image.records().read(record?)? {
-            MetadataRecord::AccessControlEntry(rule) => Some(AclPermissionType(rule.permission_type)),
-            _ => None,
-        };
-        let (old, new) =
-            (permission(self.before, difference.before_record), permission(self.after, difference.after_record));
+        let permission =
+            |image: &Image, record: Option<RecordRef>| match image.records().read(record?)? {
+                MetadataRecord::AccessControlEntry(rule) => {
+                    Some(AclPermissionType(rule.permission_type))
+                }
+                _ => None,
+            };
+        let (old, new) = (
+            permission(self.before, difference.before_record),
+            permission(self.after, difference.after_record),
+        );
         let (allow, deny) = (Some(AclPermissionType::ALLOW), Some(AclPermissionType::DENY));
         found.add_if(old == deny, R::DenyRemoved);
         found.add_if(new == allow, R::AclWidened);
         found.add_if(old == allow || new == deny, R::AclNarrowed);
     }
 
-    pub(super) fn assess_credential(&self, difference: &Difference, mechanism: i8, user: &str, found: &mut RiskList) {
+    pub(super) fn assess_credential(
+        &self,
+        difference: &Difference,
+        mechanism: i8,
+        user: &str,
+        found: &mut RiskList,
+    ) {
         match difference.action {
             Action::Added => found.add(R::ScramAdded),
             Action::Removed => {
-                let has_weaker = (1..mechanism).any(|code| self.after.scram().contains_key(&(code, user.into())));
+                let has_weaker = (1..mechanism)
+                    .any(|code| self.after.scram().contains_key(&(code, user.into())));
                 found.add(if has_weaker { R::ScramWeakened } else { R::ScramRemoved });
             }
             _ => {
                 found.add_if(difference.has_decreased("iterations"), R::ScramWeakened);
                 // Setting a password always generates a new salt.
-                let has_new_password =
-                    ["storedKey", "serverKey", "salt"].iter().any(|name| difference.field(name).is_some());
+                let has_new_password = ["storedKey", "serverKey", "salt"]
+                    .iter()
+                    .any(|name| difference.field(name).is_some());
                 found.add_if(has_new_password, R::ScramPasswordChanged);
             }
         }

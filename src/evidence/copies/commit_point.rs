@@ -1,8 +1,8 @@
 //! Which records are known to be committed.
 //!
-//! The high watermark is not stored on disk. Two things are certain: a snapshot contains only committed records, and
-//! records of the newest epoch that a majority of the voters has are committed (Raft, as `KafkaRaftClient` implements
-//! it). Anything else is only a possibility.
+//! The high watermark is not stored on disk. Two things are certain: a snapshot contains only
+//! committed records, and records of the newest epoch that a majority of the voters has are
+//! committed (Raft, as `KafkaRaftClient` implements it). Anything else is only a possibility.
 
 use crate::base::ids::{NodeId, Offset};
 use crate::base::sort::sorted_by_key;
@@ -17,11 +17,15 @@ impl Cluster {
         let snapshots = history.nodes.iter().filter_map(|&node| self.nodes[node].snapshot_end());
         let mut proofs: Vec<_> = snapshots.map(|end| (end, CommitProof::Snapshot)).collect();
         // Damage may hide a change of the voters.
-        let is_current =
-            |node: &&NodeIndex| !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0;
-        let voters = Voters::from_node(history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]));
+        let is_current = |node: &&NodeIndex| {
+            !self.is_damaged(**node) && self.nodes[**node].log_end().0 == newest.log_end().0
+        };
+        let voters = Voters::from_node(
+            history.nodes.iter().find(is_current).map_or(newest, |&node| &self.nodes[node]),
+        );
         let mut ends: BTreeMap<Option<NodeId>, Offset> = BTreeMap::new();
-        for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node)) {
+        for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node))
+        {
             let mut end = node.contiguous_end();
             if !history.nodes.contains(&index) {
                 end = end.min(self.fork_offsets(history).min().unwrap_or(Offset(0)));
@@ -33,10 +37,16 @@ impl Cluster {
             proofs.extend(ends.last().map(|end| (*end, CommitProof::AllVoters)));
         }
         let is_of_last_epoch = |end: &&Offset| {
-            newest.log.trusted_batch_at(end.plus(-1)).is_some_and(|batch| batch.header.epoch == newest.log_end().0)
+            newest
+                .log
+                .trusted_batch_at(end.plus(-1))
+                .is_some_and(|batch| batch.header.epoch == newest.log_end().0)
         };
-        proofs
-            .extend(ends.get(voters.majority() - 1).filter(is_of_last_epoch).map(|end| (*end, CommitProof::Majority)));
+        proofs.extend(
+            ends.get(voters.majority() - 1)
+                .filter(is_of_last_epoch)
+                .map(|end| (*end, CommitProof::Majority)),
+        );
         proofs.into_iter().filter(|(end, _)| *end > Offset(0)).max_by_key(|(end, _)| *end)
     }
 }

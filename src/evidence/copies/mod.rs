@@ -22,7 +22,8 @@ use std::sync::Arc;
 pub struct Cluster {
     /// Never empty. Sorted by node id and path.
     pub nodes: Vec<Arc<Node>>,
-    /// The nodes, grouped by the records that they have. The history with the newest log comes first.
+    /// The nodes, grouped by the records that they have. The history with the newest log comes
+    /// first.
     pub lineages: Vec<LogLineage>,
     /// One for each pair of histories.
     pub forks: Vec<Fork>,
@@ -60,7 +61,8 @@ pub enum CommitProof {
     Majority,
 }
 
-/// The voters of a quorum. In a dynamic one (KIP-853), a voter is a node id together with a directory id.
+/// The voters of a quorum. In a dynamic one (KIP-853), a voter is a node id together with a
+/// directory id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Voters {
     /// Sorted; empty if they are unknown.
@@ -73,8 +75,9 @@ impl Voters {
     /// The voters according to one node.
     pub(crate) fn from_node(node: &Node) -> Self {
         let voters = node.state().image().quorum().voters().into_iter().flat_map(|set| &set.voters);
-        let directories =
-            voters.filter(|voter| voter.directory_id != Uuid::ZERO).map(|voter| (voter.id, voter.directory_id));
+        let directories = voters
+            .filter(|voter| voter.directory_id != Uuid::ZERO)
+            .map(|voter| (voter.id, voter.directory_id));
         Self { ids: node.voter_ids(), directory_ids: directories.collect() }
     }
 
@@ -86,7 +89,8 @@ impl Voters {
     /// Whether a node has a voter's id and, where that matters, its directory id.
     pub(crate) fn contains(&self, node: &Node) -> bool {
         node.id().is_some_and(|id| {
-            self.ids.contains(&id) && self.directory_ids.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
+            self.ids.contains(&id)
+                && self.directory_ids.get(&id).is_none_or(|dir| node.directory_id() == Some(*dir))
         })
     }
 }
@@ -109,11 +113,13 @@ impl Cluster {
         if cluster.nodes.len() == 1 {
             return cluster;
         }
-        let headers =
-            cluster.node_indexes().filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
+        let headers = cluster
+            .node_indexes()
+            .filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
         cluster.damaged_headers = headers.collect();
         let pairs = cluster.lineages.iter().map(|lineage| &lineage.nodes).tuple_combinations();
-        cluster.forks = pairs.filter_map(|(left, right)| find_fork(&cluster.nodes, left, right)).collect();
+        cluster.forks =
+            pairs.filter_map(|(left, right)| find_fork(&cluster.nodes, left, right)).collect();
         for index in 0..cluster.lineages.len() {
             if let Some((end, proof)) = cluster.find_commit_point(&cluster.lineages[index]) {
                 let lineage = &mut cluster.lineages[index];
@@ -137,30 +143,40 @@ impl Cluster {
     pub fn id(&self) -> Option<&str> {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
         let ids = nodes.filter_map(|node| Some((node.has_records(), node.cluster_id()?)));
-        ids.min_by_key(|(has_records, id)| (!has_records, normalize_cluster_id(id) != Some(id))).map(|(_, id)| id)
+        ids.min_by_key(|(has_records, id)| (!has_records, normalize_cluster_id(id) != Some(id)))
+            .map(|(_, id)| id)
     }
 
     /// The `server.properties` of its nodes, followed by the `given` ones of other nodes.
     pub(crate) fn server_properties(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
-        let mut files: Vec<_> =
-            self.one_copy_per_node().into_iter().filter_map(|node| self.nodes[node].config.clone()).collect();
+        let mut files: Vec<_> = self
+            .one_copy_per_node()
+            .into_iter()
+            .filter_map(|node| self.nodes[node].config.clone())
+            .collect();
         let ids: Vec<_> = files.iter().map(ServerProperties::node_id).collect();
         files.extend(given.iter().filter(|file| !ids.contains(&file.node_id())).cloned());
         files
     }
 
-    /// The voters, according to the copy to keep. If it does not know them, according to any node that does.
+    /// The voters, according to the copy to keep. If it does not know them, according to any node
+    /// that does.
     pub(crate) fn voters(&self) -> Voters {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
         nodes.map(Voters::from_node).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
     }
 
-    /// The nodes that a start would run: of several copies of a node only the best, and no single files.
+    /// The nodes that a start would run: of several copies of a node only the best, and no single
+    /// files.
     pub fn one_copy_per_node(&self) -> Vec<NodeIndex> {
         let mut by_id: BTreeMap<Option<NodeId>, NodeIndex> = BTreeMap::new();
         for node in self.node_indexes().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
             let rank = |node: NodeIndex| {
-                (node == self.best_node_index, self.agrees_with_best(node), self.nodes[node].log_end())
+                (
+                    node == self.best_node_index,
+                    self.agrees_with_best(node),
+                    self.nodes[node].log_end(),
+                )
             };
             let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
             if rank(node) > rank(*chosen) {
@@ -186,9 +202,14 @@ impl Cluster {
         ids
     }
 
-    /// A recovery plan that is applied on a node that has not started since, and the nodes on which it is not.
+    /// A recovery plan that is applied on a node that has not started since, and the nodes on which
+    /// it is not.
     pub(crate) fn partly_applied_recovery(&self) -> Option<(&str, Vec<NodeIndex>)> {
-        let waiting = self.nodes.iter().filter(|node| node.log.segments().is_empty()).flat_map(|node| &node.log_dirs);
+        let waiting = self
+            .nodes
+            .iter()
+            .filter(|node| node.log.segments().is_empty())
+            .flat_map(|node| &node.log_dirs);
         waiting.flat_map(|dir| &dir.recovery_backup_dirs).find_map(|(plan, _)| {
             let lacks = |dir: &LogDir| dir.recovery_backup_dirs.iter().all(|(own, _)| own != plan);
             let mut nodes = self.one_copy_per_node();
@@ -199,7 +220,10 @@ impl Cluster {
 
     /// The history of a node.
     pub(crate) fn lineage_of(&self, node: NodeIndex) -> &LogLineage {
-        self.lineages.iter().find(|history| history.nodes.contains(&node)).unwrap_or(&self.lineages[0])
+        self.lineages
+            .iter()
+            .find(|history| history.nodes.contains(&node))
+            .unwrap_or(&self.lineages[0])
     }
 
     /// Whether a node's log differs from the copy to keep only in length.
@@ -209,20 +233,28 @@ impl Cluster {
 
     /// Whether a node's files have errors, or another copy shows that they do.
     pub(crate) fn is_damaged(&self, node: NodeIndex) -> bool {
-        self.nodes[node].damage_error_and_warning_counts().0 > 0 || self.damaged_headers.contains_key(&node)
+        self.nodes[node].damage_error_and_warning_counts().0 > 0
+            || self.damaged_headers.contains_key(&node)
     }
 
     /// The offsets at which other histories leave this one.
     fn fork_offsets(&self, history: &LogLineage) -> impl Iterator<Item = Offset> {
         let newest = history.nodes[0];
-        self.forks.iter().filter(move |fork| fork.newest_per_side.contains(&newest)).map(|fork| fork.offset)
+        self.forks
+            .iter()
+            .filter(move |fork| fork.newest_per_side.contains(&newest))
+            .map(|fork| fork.offset)
     }
 }
 
-/// Groups nodes whose logs differ only in length, newest first. Also returns the pairs that share no offset.
-pub(super) fn split_lineages(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
+/// Groups nodes whose logs differ only in length, newest first. Also returns the pairs that share
+/// no offset.
+pub(super) fn split_lineages(
+    nodes: &[Arc<Node>],
+) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
     let mut sorted: Vec<NodeIndex> = (0..nodes.len()).collect();
-    // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away from the intact one.
+    // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away
+    // from the intact one.
     let is_suspect = |node| nodes.len() > 1 && find_damaged_header(node, nodes).is_some();
     sorted.sort_by_cached_key(|&node| {
         (is_suspect(node), Reverse(nodes[node].log_end()), nodes[node].id(), nodes[node].path())
@@ -231,12 +263,16 @@ pub(super) fn split_lineages(nodes: &[Arc<Node>]) -> (Vec<Vec<NodeIndex>>, Vec<(
     for node in sorted {
         let agrees = |history: &mut Vec<NodeIndex>| {
             let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
-            let is_connected =
-                |other: &NodeIndex| overlap(&nodes[*other].log, &nodes[node].log).common_record_count > 0;
+            let is_connected = |other: &NodeIndex| {
+                overlap(&nodes[*other].log, &nodes[node].log).common_record_count > 0
+            };
             if shared.first_difference.is_some() {
                 return false;
             }
-            if shared.common_record_count == 0 && nodes[node].has_records() && !history[1..].iter().any(is_connected) {
+            if shared.common_record_count == 0
+                && nodes[node].has_records()
+                && !history[1..].iter().any(is_connected)
+            {
                 unconnected.push((history[0], node));
             }
             history.push(node);

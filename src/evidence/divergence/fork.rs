@@ -34,33 +34,47 @@ pub struct Fork {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum ForkKind {
-    /// The second has a tail that is not known to be committed. It truncates that when it follows the first.
+    /// The second has a tail that is not known to be committed. It truncates that when it follows
+    /// the first.
     UncommittedTail,
     /// Both sides were treated as committed, or one epoch has two leaders.
     SplitBrain,
     /// The rejected side is a new log, which its nodes began after they were formatted again.
     Reformatted,
-    /// A disk was restored to an earlier state and continued from there. The rejected side is its former future.
+    /// A disk was restored to an earlier state and continued from there. The rejected side is its
+    /// former future.
     #[serde(rename = "reset")]
     DiskRolledBack,
 }
 
-/// Whether the same node continues in both histories at the same time. A node that truncates an old leader's tail never
-/// extends it, so one history must have started from a copy of the other.
+/// Whether the same node continues in both histories at the same time. A node that truncates an old
+/// leader's tail never extends it, so one history must have started from a copy of the other.
 pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     /// An isolated leader resigns well within this many milliseconds.
     const MAX_RESIGNATION_MS: i64 = 60_000;
     let (left_node, right_node) = (&left[0], &right[0]);
-    let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else { return false };
+    let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else {
+        return false;
+    };
     let ids = |side: &[Arc<Node>]| -> HashSet<Option<NodeId>> {
-        side.iter().filter(|node| node.log_end().1 > difference.offset).map(|node| node.id()).collect()
+        side.iter()
+            .filter(|node| node.log_end().1 > difference.offset)
+            .map(|node| node.id())
+            .collect()
     };
     let shared: Vec<_> = ids(left).intersection(&ids(right)).copied().collect();
-    let leaders = first_leader_from(left_node, difference.offset).zip(first_leader_from(right_node, difference.offset));
-    let is_split = shared == [None] && leaders.is_some_and(|(one, other)| have_disjoint_votes(one, other));
-    // A copy without meta.properties may be of any node, and one leader does not write an offset twice.
-    let may_be_same = difference.left.1 == difference.right.1 && ids(left).union(&ids(right)).any(Option::is_none);
-    if shared.is_empty() && !may_be_same || is_split || is_sole_voter_rollback(left_node, right_node, &difference) {
+    let leaders = first_leader_from(left_node, difference.offset)
+        .zip(first_leader_from(right_node, difference.offset));
+    let is_split =
+        shared == [None] && leaders.is_some_and(|(one, other)| have_disjoint_votes(one, other));
+    // A copy without meta.properties may be of any node, and one leader does not write an offset
+    // twice.
+    let may_be_same = difference.left.1 == difference.right.1
+        && ids(left).union(&ids(right)).any(Option::is_none);
+    if shared.is_empty() && !may_be_same
+        || is_split
+        || is_sole_voter_rollback(left_node, right_node, &difference)
+    {
         return false;
     }
     let is_alone = [left_node, right_node].iter().all(|node| node.voter_ids().len() == 1);
@@ -71,13 +85,22 @@ pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     };
     let begun = new.log.origin(begun).map_or(i64::MAX, |origin| origin.time.0);
     let ended = old.state().image().provenance().time.0;
-    difference.left.1 == difference.right.1 || is_alone || ended > begun.saturating_add(MAX_RESIGNATION_MS)
+    difference.left.1 == difference.right.1
+        || is_alone
+        || ended > begun.saturating_add(MAX_RESIGNATION_MS)
 }
 
-/// Which of two nodes had written its last record before the other wrote the first that differs: 0 or 1.
-fn side_that_ended_first(left: &Node, right: &Node, difference: &RecordDifference) -> Option<usize> {
+/// Which of two nodes had written its last record before the other wrote the first that differs: 0
+/// or 1.
+fn side_that_ended_first(
+    left: &Node,
+    right: &Node,
+    difference: &RecordDifference,
+) -> Option<usize> {
     let ends_before = |old: &Node, new: &Node, record| {
-        new.log.origin(record).is_some_and(|origin| old.state().image().provenance().time < origin.time)
+        new.log
+            .origin(record)
+            .is_some_and(|origin| old.state().image().provenance().time < origin.time)
     };
     [ends_before(left, right, difference.right.0), ends_before(right, left, difference.left.0)]
         .iter()
@@ -87,11 +110,17 @@ fn side_that_ended_first(left: &Node, right: &Node, difference: &RecordDifferenc
 /// Whether these are two lives of the only voter's disk, one after the other.
 fn is_sole_voter_rollback(left: &Node, right: &Node, difference: &RecordDifference) -> bool {
     let is_same_disk = left.directory_id().is_some() && left.directory_id() == right.directory_id();
-    is_same_disk && left.voter_ids().len() == 1 && side_that_ended_first(left, right, difference).is_some()
+    is_same_disk
+        && left.voter_ids().len() == 1
+        && side_that_ended_first(left, right, difference).is_some()
 }
 
 /// Compares two histories, each given by its nodes, newest first. `left` is the one further ahead.
-pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[NodeIndex]) -> Option<Fork> {
+pub(crate) fn find_fork(
+    all_nodes: &[Arc<Node>],
+    left: &[NodeIndex],
+    right: &[NodeIndex],
+) -> Option<Fork> {
     let nodes = [left[0], right[0]];
     let (left_node, right_node) = (&all_nodes[left[0]], &all_nodes[right[0]]);
     let shared = overlap(&left_node.log, &right_node.log);
@@ -112,15 +141,16 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
         }
         _ => {}
     }
-    // Raft: any two majorities of a voter set overlap, an epoch has one leader, and a leader has every committed record.
-    // Each proof of a split brain is a violation of one of these.
+    // Raft: any two majorities of a voter set overlap, an epoch has one leader, and a leader has
+    // every committed record. Each proof of a split brain is a violation of one of these.
     let mut proofs = Vec::new();
     let epoch = difference.left.1;
     if epoch == difference.right.1 {
-        // Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that earlier records match.
+        // Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that
+        // earlier records match.
         proofs.push(format!(
-            "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; Kafka compares only \
-             epochs, so a restart does not fix it"
+            "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; \
+             Kafka compares only epochs, so a restart does not fix it"
         ));
     }
     // Later elections prove nothing: the voters may have been replaced one by one.
@@ -153,18 +183,24 @@ pub(crate) fn find_fork(all_nodes: &[Arc<Node>], left: &[NodeIndex], right: &[No
             join_and(voters)
         ));
     }
-    if let Some(end) = right.iter().filter_map(|&node| all_nodes[node].snapshot_end()).max().filter(|end| *end > offset)
+    if let Some(end) = right
+        .iter()
+        .filter_map(|&node| all_nodes[node].snapshot_end())
+        .max()
+        .filter(|end| *end > offset)
     {
         let last = end.plus(-1);
         proofs.push(format!(
-            "the older side has a snapshot up to offset {last}, and snapshots have only committed records"
+            "the older side has a snapshot up to offset {last}, and snapshots have only \
+             committed records"
         ));
     }
     if !proofs.is_empty() {
         return fork(ForkKind::SplitBrain, minority.map(|(node, ..)| node), proofs);
     }
     let (last, older) = (right_node.log_end().1.plus(-1), difference.right.1);
-    let reason = format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
+    let reason =
+        format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
     fork(ForkKind::UncommittedTail, None, vec![reason])
 }
 
@@ -177,8 +213,8 @@ fn first_leader_from(node: &Node, from: Offset) -> Option<&Arc<EpochLeader>> {
     })
 }
 
-/// The voters of a static quorum before offset `offset`. `None` for a dynamic quorum, whose voters may have changed since
-/// the last election.
+/// The voters of a static quorum before offset `offset`. `None` for a dynamic quorum, whose voters
+/// may have changed since the last election.
 fn static_voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
     let quorum = node.state().image().quorum();
     let earlier = |leader: &&Arc<EpochLeader>| {
@@ -192,6 +228,7 @@ fn static_voters_before(node: &Node, offset: Offset) -> Option<&[NodeId]> {
 
 /// Whether no node voted in both elections, so that they cannot belong to one quorum.
 fn have_disjoint_votes(one: &EpochLeader, other: &EpochLeader) -> bool {
-    let [one, other] = [one, other].map(|leader| leader.granting_voters.iter().collect::<HashSet<_>>());
+    let [one, other] =
+        [one, other].map(|leader| leader.granting_voters.iter().collect::<HashSet<_>>());
     !one.is_empty() && !other.is_empty() && one.is_disjoint(&other)
 }

@@ -1,4 +1,5 @@
-//! Where the logs of two nodes differ, and why: a split brain, an uncommitted tail, a reset or a damaged header.
+//! Where the logs of two nodes differ, and why: a split brain, an uncommitted tail, a reset or a
+//! damaged header.
 
 pub(super) mod damaged_header;
 pub(super) mod fork;

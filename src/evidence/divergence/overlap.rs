@@ -15,10 +15,12 @@ pub struct LogOverlap {
     pub last_common: Option<(Offset, Epoch)>,
     /// The first record that differs.
     pub first_difference: Option<RecordDifference>,
-    /// The first of some differing records that change no state, and after which the logs agree again. That is no
-    /// `first_difference`: it happens when the voter list of a static quorum is changed early in its life.
+    /// The first of some differing records that change no state, and after which the logs agree
+    /// again. That is no `first_difference`: it happens when the voter list of a static quorum is
+    /// changed early in its life.
     pub first_harmless_difference: Option<Offset>,
-    /// Whether the logs end in the same batches despite a `first_difference`. They then follow one leader.
+    /// Whether the logs end in the same batches despite a `first_difference`. They then follow one
+    /// leader.
     pub has_same_tail: bool,
 }
 
@@ -34,8 +36,9 @@ pub struct RecordDifference {
 
 /// Compares the offset range that both logs cover. Only batches with a valid CRC count.
 ///
-/// Replicas store the leader's batches byte for byte, so whole batches are compared first. If the bytes differ (a log
-/// copied record by record, another codec), records are compared by epoch, control flag, timestamp, key and value.
+/// Replicas store the leader's batches byte for byte, so whole batches are compared first. If the
+/// bytes differ (a log copied record by record, another codec), records are compared by epoch,
+/// control flag, timestamp, key and value.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
 pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
     let (mut a, mut b) = (LogCursor::new(left), LogCursor::new(right));
@@ -65,12 +68,18 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
         if records_equal(&x, &batch_x, &y, &batch_y) {
             overlap.add_common(1, x.offset, epochs.0);
         } else {
-            let difference =
-                RecordDifference { offset: x.offset, left: (x.reference, epochs.0), right: (y.reference, epochs.1) };
+            let difference = RecordDifference {
+                offset: x.offset,
+                left: (x.reference, epochs.0),
+                right: (y.reference, epochs.1),
+            };
             overlap.first_difference.get_or_insert(difference);
-            let is_idle = |record: &Record<'_>, batch: &Batch<'_>| batch.header.is_control() || record.is_no_op();
+            let is_idle = |record: &Record<'_>, batch: &Batch<'_>| {
+                batch.header.is_control() || record.is_no_op()
+            };
             if epochs.0 != epochs.1 || !is_idle(&x, &batch_x) || !is_idle(&y, &batch_y) {
-                let last = left.segments_end().min(right.segments_end()).unwrap_or_default().plus(-1);
+                let last =
+                    left.segments_end().min(right.segments_end()).unwrap_or_default().plus(-1);
                 let batches = left.trusted_batch_at(last).zip(right.trusted_batch_at(last));
                 overlap.has_same_tail = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
                 return overlap;
@@ -83,8 +92,9 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
 
 impl LogOverlap {
     fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
-        self.first_harmless_difference =
-            self.first_harmless_difference.or(self.first_difference.take().map(|difference| difference.offset));
+        self.first_harmless_difference = self
+            .first_harmless_difference
+            .or(self.first_difference.take().map(|difference| difference.offset));
         self.common_record_count += count;
         self.last_common = Some((last, epoch));
     }
@@ -108,8 +118,10 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
 /// Masking replaces bytes in place, and a mask matches any byte.
 fn eq_ignoring_masks(x: &[u8], y: &[u8]) -> bool {
     let is_mask = |byte: &u8| [MASK_BYTE, 0xff].contains(byte);
-    let frame_version = usize::from([x, y].iter().any(|value| value.first() == Some(&Frame::MASKED_FRAME_VERSION)));
-    x.len() == y.len() && x.iter().zip(y).skip(frame_version).all(|(a, b)| a == b || is_mask(a) || is_mask(b))
+    let frame_version =
+        usize::from([x, y].iter().any(|value| value.first() == Some(&Frame::MASKED_FRAME_VERSION)));
+    x.len() == y.len()
+        && x.iter().zip(y).skip(frame_version).all(|(a, b)| a == b || is_mask(a) || is_mask(b))
 }
 
 /// A cursor over one log that advances by batch, or by record within a batch.
@@ -122,7 +134,12 @@ struct LogCursor<'a> {
 
 impl<'a> LogCursor<'a> {
     fn new(log: &'a Log) -> Self {
-        let mut side = Self { batches: Box::new(log.applicable_batches()), batch: None, records: None, record: None };
+        let mut side = Self {
+            batches: Box::new(log.applicable_batches()),
+            batch: None,
+            records: None,
+            record: None,
+        };
         side.next_batch();
         side
     }
@@ -152,7 +169,11 @@ impl<'a> LogCursor<'a> {
 
     /// Consumes the peeked record.
     fn advance(&mut self) {
-        let is_last = self.record.take().zip(self.batch).is_some_and(|(r, b)| r.offset == b.header.last_offset());
+        let is_last = self
+            .record
+            .take()
+            .zip(self.batch)
+            .is_some_and(|(r, b)| r.offset == b.header.last_offset());
         // Back at a batch boundary, whole batches can be compared again.
         if is_last {
             self.next_batch();

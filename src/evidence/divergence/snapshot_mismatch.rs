@@ -1,7 +1,8 @@
 //! Checks that snapshots with the same id contain the same state on every node.
 //!
-//! Each node writes its own snapshot from the same records, so the bytes differ but the content should not. If it does,
-//! nodes that start from them diverge permanently, even if their logs agree.
+//! Each node writes its own snapshot from the same records, so the bytes differ but the content
+//! should not. If it does, nodes that start from them diverge permanently, even if their logs
+//! agree.
 
 use crate::base::ids::Offset;
 use crate::diff::{Difference, Selection, diff};
@@ -26,18 +27,23 @@ pub struct SnapshotMismatch {
     pub first_object_paths: Vec<String>,
 }
 
-/// Compares each snapshot with the first one that has the same id in its history. Skips damaged snapshots, so that
-/// damage is not reported as a difference. This reads every snapshot that two nodes share.
+/// Compares each snapshot with the first one that has the same id in its history. Skips damaged
+/// snapshots, so that damage is not reported as a difference. This reads every snapshot that two
+/// nodes share.
 pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     let mut by_id = BTreeMap::<_, Vec<(NodeIndex, Arc<Path>)>>::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
         for path in node.log.snapshot_paths() {
             // format writes the 0-0 snapshot independently on each node.
-            if let Some(FileKind::Snapshot { snapshot_end, epoch }) = FileKind::from_finished_snapshot_path(path)
+            if let Some(FileKind::Snapshot { snapshot_end, epoch }) =
+                FileKind::from_finished_snapshot_path(path)
                 && snapshot_end > Offset(0)
             {
                 let history = cluster.lineage_of(index).nodes[0];
-                by_id.entry((history, snapshot_end, epoch)).or_default().push((index, Arc::clone(path)));
+                by_id
+                    .entry((history, snapshot_end, epoch))
+                    .or_default()
+                    .push((index, Arc::clone(path)));
             }
         }
     }
@@ -46,12 +52,14 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
         Some(((node, path), log))
     };
     let read = |(file, log)| {
-        Some((file, State::read(Arc::new(log)))).filter(|(_, state)| !state.defects().has_damage_errors())
+        Some((file, State::read(Arc::new(log))))
+            .filter(|(_, state)| !state.defects().has_damage_errors())
     };
     let mut mismatches = Vec::new();
     for files in by_id.into_values().filter(|files| files.len() > 1) {
         let logs: Vec<_> = files.into_iter().filter_map(open).collect();
-        // Nodes of one release mostly write the same records in the same order, and then no replay is needed.
+        // Nodes of one release mostly write the same records in the same order, and then no replay
+        // is needed.
         if logs.windows(2).all(|pair| record_values(&pair[0].1).eq(record_values(&pair[1].1))) {
             continue;
         }
@@ -63,13 +71,18 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
                 differing_object_count: 0,
                 first_object_paths: Vec::new(),
             };
-            let Ok(()) = diff(&expected, &state, &Selection::for_snapshot_contents(), &mut |difference: Difference| {
-                mismatch.differing_object_count += 1;
-                if mismatch.first_object_paths.len() < MAX_LISTED {
-                    mismatch.first_object_paths.push(difference.path());
-                }
-                Ok::<_, Infallible>(())
-            });
+            let Ok(()) = diff(
+                &expected,
+                &state,
+                &Selection::for_snapshot_contents(),
+                &mut |difference: Difference| {
+                    mismatch.differing_object_count += 1;
+                    if mismatch.first_object_paths.len() < MAX_LISTED {
+                        mismatch.first_object_paths.push(difference.path());
+                    }
+                    Ok::<_, Infallible>(())
+                },
+            );
             mismatches.extend((mismatch.differing_object_count > 0).then_some(mismatch));
         }
     }

@@ -21,22 +21,28 @@ pub(crate) struct DeletedTopic {
 pub(crate) struct StateWithDeletedTopics {
     pub state: State,
     pub deleted_topics: HashMap<Uuid, DeletedTopic>,
-    /// Whether the log is readable from the cluster's creation to its end, and so has every topic up to that point.
+    /// Whether the log is readable from the cluster's creation to its end, and so has every topic
+    /// up to that point.
     pub has_full_history: bool,
 }
 
 impl StateWithDeletedTopics {
-    /// Replays the log again for its deletions, but only if one of these directories has a topic that `state` lacks.
+    /// Replays the log again for its deletions, but only if one of these directories has a topic
+    /// that `state` lacks.
     pub(crate) fn new<'a>(state: &State, dirs: impl Iterator<Item = &'a LogDir>) -> Self {
         let (image, mut deleted_topics) = (state.image(), HashMap::new());
-        let mut topic_ids = dirs.flat_map(|dir| &dir.partitions).filter_map(PartitionDir::valid_topic_id);
+        let mut topic_ids =
+            dirs.flat_map(|dir| &dir.partitions).filter_map(PartitionDir::valid_topic_id);
         let has_unknown = topic_ids.any(|id| image.topics().by_id(id).is_none());
-        let earliest =
-            has_unknown.then(|| image.log().reopen(image.log().cutoff_offset(), BaseSnapshot::Earliest).ok());
+        let earliest = has_unknown
+            .then(|| image.log().reopen(image.log().cutoff_offset(), BaseSnapshot::Earliest).ok());
         let replayed = earliest.flatten().map(Arc::new).map(|log| {
             State::read_with_changes(Arc::clone(&log), &mut |record, change| {
                 if let Change::TopicRemoved { before, .. } = change {
-                    let topic = DeletedTopic { name: before.name().clone(), deletion_origin: log.origin(record) };
+                    let topic = DeletedTopic {
+                        name: before.name().clone(),
+                        deletion_origin: log.origin(record),
+                    };
                     deleted_topics.insert(before.id(), topic);
                 }
             })
@@ -47,7 +53,11 @@ impl StateWithDeletedTopics {
 
     /// The error that reports missing records, which may contain topics.
     pub(crate) fn missing_records_error(&self) -> Option<&Defect> {
-        self.state.image().log().find_record_loss_defect().filter(|problem| problem.severity == Severity::Error)
+        self.state
+            .image()
+            .log()
+            .find_record_loss_defect()
+            .filter(|problem| problem.severity == Severity::Error)
     }
 }
 

@@ -49,12 +49,19 @@ impl<'a> DirName<'a> {
         if name == REMOTE_INDEX_CACHE || name.starts_with(BACKUP_DIR_PREFIX) {
             return Self::Ignored;
         }
-        let suffixes = [("-delete", DirSuffix::Delete), ("-future", DirSuffix::Future), ("-stray", DirSuffix::Stray)];
-        let stripped = suffixes.into_iter().find_map(|(end, suffix)| Some((name.strip_suffix(end)?, suffix)));
+        let suffixes = [
+            ("-delete", DirSuffix::Delete),
+            ("-future", DirSuffix::Future),
+            ("-stray", DirSuffix::Stray),
+        ];
+        let stripped =
+            suffixes.into_iter().find_map(|(end, suffix)| Some((name.strip_suffix(end)?, suffix)));
         let (plain, suffix) = match stripped {
             None => (name, None),
             Some((rest, suffix)) => match rest.rsplit_once('.') {
-                Some((plain, unique)) if !unique.is_empty() && !name.contains(' ') => (plain, Some(suffix)),
+                Some((plain, unique)) if !unique.is_empty() && !name.contains(' ') => {
+                    (plain, Some(suffix))
+                }
                 _ => return Self::Unexpected,
             },
         };
@@ -81,7 +88,10 @@ mod tests {
             ("orders-0", partition("orders", 0, None)),
             ("a-b.c-12", partition("a-b.c", 12, None)),
             ("x-delete-3", partition("x-delete", 3, None)),
-            ("orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray", partition("orders", 0, Some(DirSuffix::Stray))),
+            (
+                "orders-0.26c13a46b2188ad7f01d83e2bfe25a77-stray",
+                partition("orders", 0, Some(DirSuffix::Stray)),
+            ),
             ("a.b-1.099af53f-delete", partition("a.b", 1, Some(DirSuffix::Delete))),
             ("t-2.da9-future", partition("t", 2, Some(DirSuffix::Future))),
             ("__cluster_metadata-0", DirName::Metadata),

@@ -1,4 +1,5 @@
-//! Reads a log directory's identity and partition directories from disk, without consulting the metadata.
+//! Reads a log directory's identity and partition directories from disk, without consulting the
+//! metadata.
 
 use super::dir_name::{DirName, DirSuffix};
 use super::ownership::{WrongOwner, find_kafka_user};
@@ -6,8 +7,8 @@ use super::partition_summary::PartitionSummary;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{
-    BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions, MetaProperties,
-    PartitionMetadata, SideFileError, file_name, parse_log_file_offset,
+    BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, LeaderEpochs, LogOptions,
+    MetaProperties, PartitionMetadata, SideFileError, file_name, parse_log_file_offset,
 };
 use crate::source::{DirEntry, EntryKind, FilePermissions, Storage};
 use rayon::prelude::*;
@@ -18,8 +19,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The offset files that a broker reads when it loads a log directory.
-pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] =
-    ["replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"];
+pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] = [
+    "replication-offset-checkpoint",
+    "recovery-point-offset-checkpoint",
+    "log-start-offset-checkpoint",
+];
 
 /// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,11 +105,15 @@ impl PartitionDir {
 
     /// Whether it may have messages. Only its newest segment is looked at.
     pub(crate) fn may_have_messages(&self) -> bool {
-        self.newest_base_and_has_bytes.is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
+        self.newest_base_and_has_bytes
+            .is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
     /// Its partition's entry in one of the offset checkpoints of its log directory.
-    pub(crate) fn checkpoint_entry_in(&self, offsets: &BTreeMap<(String, i32), Offset>) -> Option<Offset> {
+    pub(crate) fn checkpoint_entry_in(
+        &self,
+        offsets: &BTreeMap<(String, i32), Offset>,
+    ) -> Option<Offset> {
         offsets.get(&(self.topic().to_owned(), self.partition)).copied()
     }
 
@@ -115,11 +123,13 @@ impl PartitionDir {
     }
 
     /// Where its log begins and ends, or why that cannot be read.
-    pub(crate) fn summarize(&self, log_dir: &LogDir) -> std::result::Result<PartitionSummary, String> {
-        self.summary
-            .as_deref()
-            .cloned()
-            .unwrap_or_else(|| PartitionSummary::load(&log_dir.storage, &log_dir.path.join(&*self.name)))
+    pub(crate) fn summarize(
+        &self,
+        log_dir: &LogDir,
+    ) -> std::result::Result<PartitionSummary, String> {
+        self.summary.as_deref().cloned().unwrap_or_else(|| {
+            PartitionSummary::load(&log_dir.storage, &log_dir.path.join(&*self.name))
+        })
     }
 
     /// Reads the partitions of a bundled log directory from `dir`.
@@ -127,7 +137,8 @@ impl PartitionDir {
         /// Over a million partitions.
         const MAX_BYTES: u64 = 512 << 20;
         let path = dir.join(BUNDLED_PARTITIONS_FILE);
-        let (bytes, _) = storage.head_and_size(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
+        let (bytes, _) =
+            storage.head_and_size(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
         let complete = |line: serde_json::Result<Self>| {
             let dir = line?;
             let is_plain = |name: &str| !name.contains('/');
@@ -137,17 +148,27 @@ impl PartitionDir {
                 {
                     Ok(Self { topic_len: topic.len(), partition, suffix, ..dir })
                 }
-                _ => Err(io::Error::other(format!("{} is not the name of a partition directory", dir.name))),
+                _ => Err(io::Error::other(format!(
+                    "{} is not the name of a partition directory",
+                    dir.name
+                ))),
             }
         };
         let lines = serde_json::Deserializer::from_slice(&bytes).into_iter();
         lines.map(complete).collect::<io::Result<_>>().map_err(|error| Error::io(error, &path))
     }
 
-    /// `None` if it is something else, or is gone since the listing: a running node renames and deletes directories.
-    fn read(storage: &Storage, entry: &DirEntry, kafka_user: Option<FilePermissions>) -> Option<Self> {
+    /// `None` if it is something else, or is gone since the listing: a running node renames and
+    /// deletes directories.
+    fn read(
+        storage: &Storage,
+        entry: &DirEntry,
+        kafka_user: Option<FilePermissions>,
+    ) -> Option<Self> {
         let name = entry.path.file_name()?.to_string_lossy();
-        let DirName::Partition { topic, partition, suffix } = DirName::parse(&name) else { return None };
+        let DirName::Partition { topic, partition, suffix } = DirName::parse(&name) else {
+            return None;
+        };
         let mut dir = Self {
             name: name.as_ref().into(),
             topic_len: topic.len(),
@@ -159,8 +180,14 @@ impl PartitionDir {
         if entry.kind == EntryKind::Link {
             // An archive cannot show whether a link leads anywhere outside it.
             let is_broken = storage.archive().is_none()
-                && storage.list(&entry.path).is_err_and(|error| error.kind() != io::ErrorKind::PermissionDenied);
-            return Some(if is_broken { Self { topic_id: TopicIdFile::BrokenLink, ..dir } } else { dir });
+                && storage
+                    .list(&entry.path)
+                    .is_err_and(|error| error.kind() != io::ErrorKind::PermissionDenied);
+            return Some(if is_broken {
+                Self { topic_id: TopicIdFile::BrokenLink, ..dir }
+            } else {
+                dir
+            });
         }
         dir.topic_id = read_topic_id(storage, &entry.path)?;
         let epochs = LeaderEpochs::load(storage, &entry.path);
@@ -171,8 +198,11 @@ impl PartitionDir {
         for file in storage.entries(&entry.path).unwrap_or_default() {
             let name = file_name(&file.path);
             match parse_log_file_offset(&name) {
-                // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which terminates the broker.
-                Some(Err(())) if file.kind == EntryKind::File => dir.misnamed_file = Some(name.into()),
+                // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which
+                // terminates the broker.
+                Some(Err(())) if file.kind == EntryKind::File => {
+                    dir.misnamed_file = Some(name.into())
+                }
                 Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
                     dir.segment_count += usize::from(name.ends_with(".log"));
                     newest = newest.max(Some((base, file.path)));
@@ -181,12 +211,15 @@ impl PartitionDir {
             }
         }
         let has_bytes = |path: &Path| storage.size(&path.with_extension("log")) > Some(0);
-        dir.newest_base_and_has_bytes = newest.as_ref().map(|(base, path)| (*base, has_bytes(path)));
+        dir.newest_base_and_has_bytes =
+            newest.as_ref().map(|(base, path)| (*base, has_bytes(path)));
         if let Some(user) = kafka_user {
-            let files =
-                newest.iter().flat_map(|(_, path)| ["log", "index", "timeindex"].map(|end| path.with_extension(end)));
+            let files = newest.iter().flat_map(|(_, path)| {
+                ["log", "index", "timeindex"].map(|end| path.with_extension(end))
+            });
             let mut paths = [entry.path.clone()].into_iter().chain(files);
-            dir.wrong_owner = paths.find_map(|path| WrongOwner::check(storage, &path, user)).map(Box::new);
+            dir.wrong_owner =
+                paths.find_map(|path| WrongOwner::check(storage, &path, user)).map(Box::new);
         }
         Some(dir)
     }
@@ -213,13 +246,16 @@ pub struct LogDir {
     pub recovery_backup_dirs: Vec<(String, PathBuf)>,
     /// The metadata log, when it is here.
     pub metadata_dir: Option<PathBuf>,
-    /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release records the epoch.
+    /// The broker epoch from `.kafka_cleanshutdown`, if the last shutdown was clean and the release
+    /// records the epoch.
     pub clean_shutdown_broker_epoch: Option<i64>,
-    /// The partitions that the broker last had here, each with the highest offset in its offset checkpoints.
+    /// The partitions that the broker last had here, each with the highest offset in its offset
+    /// checkpoints.
     pub checkpointed_offsets: BTreeMap<(String, i32), Offset>,
     /// The partitions that the log cleaner has worked on, each with the offset up to which it got.
     pub cleaner_offsets: BTreeMap<(String, i32), Offset>,
-    /// Whether this is a copy of only the small files: partitions had messages, but none has a segment or an index.
+    /// Whether this is a copy of only the small files: partitions had messages, but none has a
+    /// segment or an index.
     pub is_copy_without_segments: bool,
     /// Offset files that Kafka cannot parse.
     pub malformed_checkpoints: Vec<&'static str>,
@@ -234,19 +270,28 @@ impl LogDir {
         Self::read_or_empty(options.open_storage(path)?, path, options)
     }
 
-    /// Like [`Self::read`], but takes a directory that `storage` does not have as an empty one, as Kafka does.
-    pub(crate) fn read_or_empty(storage: Storage, path: &Path, options: &LogOptions) -> Result<Self> {
+    /// Like [`Self::read`], but takes a directory that `storage` does not have as an empty one, as
+    /// Kafka does.
+    pub(crate) fn read_or_empty(
+        storage: Storage,
+        path: &Path,
+        options: &LogOptions,
+    ) -> Result<Self> {
         let (exists, kafka_user) = (storage.is_dir(path), find_kafka_user(&storage, path));
         let mut entries = match storage.entries(path) {
             Err(error) if !exists && error.kind() != io::ErrorKind::PermissionDenied => Vec::new(),
             entries => entries.map_err(|error| Error::io(error, path))?,
         };
         entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
-        let partitions =
-            entries.par_iter().with_min_len(500).filter_map(|entry| PartitionDir::read(&storage, entry, kafka_user));
+        let partitions = entries
+            .par_iter()
+            .with_min_len(500)
+            .filter_map(|entry| PartitionDir::read(&storage, entry, kafka_user));
         let mut partitions: Vec<PartitionDir> = partitions.collect();
         // Beside real partitions, those of a bundle are a foreign directory like any other.
-        let is_bundled = |entry: &DirEntry| partitions.is_empty() && entry.path.ends_with(BUNDLED_PARTITIONS_DIR);
+        let is_bundled = |entry: &DirEntry| {
+            partitions.is_empty() && entry.path.ends_with(BUNDLED_PARTITIONS_DIR)
+        };
         if let Some(index) = entries.iter().position(is_bundled) {
             partitions = PartitionDir::read_bundled(&storage, &entries.swap_remove(index).path)?;
         }
@@ -272,18 +317,27 @@ impl LogDir {
         };
         for entry in &entries {
             let name = file_name(&entry.path);
-            if let Some((plan, _)) = name.strip_prefix(BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-')) {
+            if let Some((plan, _)) =
+                name.strip_prefix(BACKUP_DIR_PREFIX).and_then(|rest| rest.split_once('-'))
+            {
                 dir.recovery_backup_dirs.push((plan.to_owned(), entry.path.clone()));
             }
             match DirName::parse(&name) {
                 DirName::Metadata => dir.metadata_dir = Some(entry.path.clone()),
                 // A symlink may point to a file, so report only real directories.
-                DirName::Unexpected if entry.kind == EntryKind::Dir => dir.unexpected_dirs.push(name.into()),
+                DirName::Unexpected if entry.kind == EntryKind::Dir => {
+                    dir.unexpected_dirs.push(name.into())
+                }
                 _ => {}
             }
         }
         dir.partitions.sort_by(|a, b| {
-            (a.topic(), a.partition, a.suffix, &a.name).cmp(&(b.topic(), b.partition, b.suffix, &b.name))
+            (a.topic(), a.partition, a.suffix, &a.name).cmp(&(
+                b.topic(),
+                b.partition,
+                b.suffix,
+                &b.name,
+            ))
         });
         dir.unexpected_dirs.sort();
         dir.recovery_backup_dirs.sort();
@@ -297,17 +351,27 @@ impl LogDir {
         const MAX_BYTES: u64 = 4 << 20;
         const CLEANER: &str = "cleaner-offset-checkpoint";
         for name in OFFSET_CHECKPOINTS.into_iter().chain([CLEANER]) {
-            let file =
-                Some(self.path.join(name)).filter(|file| !self.storage.is_link(file) && self.storage.is_file(file));
+            let file = Some(self.path.join(name))
+                .filter(|file| !self.storage.is_link(file) && self.storage.is_file(file));
             let head = file.and_then(|file| self.storage.head_and_size(&file, MAX_BYTES).ok());
-            let Some((bytes, _)) = head.filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES) else { continue };
+            let Some((bytes, _)) = head.filter(|(bytes, _)| (bytes.len() as u64) < MAX_BYTES)
+            else {
+                continue;
+            };
             let Some(entries) = parse_offset_checkpoint(&String::from_utf8_lossy(&bytes)) else {
                 self.malformed_checkpoints.extend((name != CLEANER).then_some(name));
                 continue;
             };
-            let offsets = if name == CLEANER { &mut self.cleaner_offsets } else { &mut self.checkpointed_offsets };
+            let offsets = if name == CLEANER {
+                &mut self.cleaner_offsets
+            } else {
+                &mut self.checkpointed_offsets
+            };
             for (partition, offset) in entries {
-                offsets.entry(partition).and_modify(|known| *known = offset.max(*known)).or_insert(offset);
+                offsets
+                    .entry(partition)
+                    .and_modify(|known| *known = offset.max(*known))
+                    .or_insert(offset);
             }
         }
     }
@@ -326,32 +390,46 @@ impl LogDir {
         }
     }
 
-    // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with what is left.
+    // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with
+    // what is left.
     fn mark_lost_messages(&mut self) {
-        let has_segments = self.partitions.iter().any(|dir| dir.newest_base_and_has_bytes.is_some());
-        for dir in self.partitions.iter_mut().filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some()) {
+        let has_segments =
+            self.partitions.iter().any(|dir| dir.newest_base_and_has_bytes.is_some());
+        for dir in self
+            .partitions
+            .iter_mut()
+            .filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some())
+        {
             let (base, has_bytes) = dir.newest_base_and_has_bytes.unwrap_or_default();
             let checkpointed = dir.checkpoint_entry_in(&self.checkpointed_offsets);
             if !has_bytes && checkpointed > Some(base) {
-                (dir.has_lost_newest_segment, self.is_copy_without_segments) = (has_segments, !has_segments);
+                (dir.has_lost_newest_segment, self.is_copy_without_segments) =
+                    (has_segments, !has_segments);
             }
-            let end =
-                dir.loaded_summary().map(|log| log.end_after_corrupt_batch.unwrap_or_default().max(log.end_offset));
+            let end = dir
+                .loaded_summary()
+                .map(|log| log.end_after_corrupt_batch.unwrap_or_default().max(log.end_offset));
             dir.ends_before_checkpoint =
                 dir.has_lost_newest_segment || has_segments && end.is_some() && end < checkpointed;
         }
     }
 
-    /// The directory in use here for the same partition as `other`, which is on another broker or disk.
+    /// The directory in use here for the same partition as `other`, which is on another broker or
+    /// disk.
     pub(crate) fn find_replica_of(&self, other: &PartitionDir) -> Option<&PartitionDir> {
         let key = (other.topic(), other.partition, None);
-        let index = self.partitions.binary_search_by(|dir| (dir.topic(), dir.partition, dir.suffix).cmp(&key)).ok()?;
+        let index = self
+            .partitions
+            .binary_search_by(|dir| (dir.topic(), dir.partition, dir.suffix).cmp(&key))
+            .ok()?;
         Some(&self.partitions[index]).filter(|dir| dir.topic_id == other.topic_id)
     }
 
     /// The files in partition directories whose names stop a broker.
     pub(crate) fn misnamed_files(&self) -> impl Iterator<Item = PathBuf> {
-        self.partitions.iter().filter_map(|dir| Some(self.path.join(&*dir.name).join(dir.misnamed_file.as_deref()?)))
+        self.partitions
+            .iter()
+            .filter_map(|dir| Some(self.path.join(&*dir.name).join(dir.misnamed_file.as_deref()?)))
     }
 
     /// The lists of leader epochs in partition directories that make the whole log directory fail.
@@ -360,9 +438,13 @@ impl LogDir {
         dirs.map(|dir| self.path.join(&*dir.name).join("leader-epoch-checkpoint"))
     }
 
-    /// Either is then Kafka's user: the files may have been restored as root, or Kafka may run as root.
+    /// Either is then Kafka's user: the files may have been restored as root, or Kafka may run as
+    /// root.
     pub(crate) fn has_other_owner_than_its_files(&self) -> bool {
-        let owner = self.storage.permissions(&self.path).filter(|owner| owner.uid != 0 && self.properties().is_some());
+        let owner = self
+            .storage
+            .permissions(&self.path)
+            .filter(|owner| owner.uid != 0 && self.properties().is_some());
         owner.is_some_and(|owner| self.kafka_user.is_none_or(|user| user.uid != owner.uid))
     }
 
@@ -424,7 +506,9 @@ fn read_clean_shutdown_epoch(storage: &Storage, log_dir: &Path) -> Option<i64> {
 fn read_topic_id(storage: &Storage, dir: &Path) -> Option<TopicIdFile> {
     let path = dir.join("partition.metadata");
     if storage.is_link(&path) {
-        return Some(TopicIdFile::Unreadable(format!("partition.metadata: {SYMLINK_REASON}").into()));
+        return Some(TopicIdFile::Unreadable(
+            format!("partition.metadata: {SYMLINK_REASON}").into(),
+        ));
     }
     Some(match PartitionMetadata::load(storage, &path) {
         Ok(Some(read)) => TopicIdFile::Valid(read.topic_id),
@@ -448,7 +532,9 @@ pub(crate) fn parse_offset_checkpoint(text: &str) -> Option<Vec<((String, i32), 
     }
     let count: usize = lines.next().unwrap_or("0").parse().ok()?;
     let entries = lines.map(|line| match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [topic, partition, offset] => Some(((topic.to_owned(), partition.parse().ok()?), Offset(offset.parse().ok()?))),
+        [topic, partition, offset] => {
+            Some(((topic.to_owned(), partition.parse().ok()?), Offset(offset.parse().ok()?)))
+        }
         _ => None,
     });
     entries.collect::<Option<Vec<_>>>().filter(|entries| entries.len() == count)

@@ -1,6 +1,7 @@
 //! A node's log directories as they are on disk, and what the metadata says about their owner.
 //!
-//! Of the messages, only the last few batches of each segment are read, into a [`PartitionSummary`].
+//! Of the messages, only the last few batches of each segment are read, into a
+//! [`PartitionSummary`].
 
 mod deleted_topics;
 mod dir_name;
@@ -11,7 +12,8 @@ mod partition_summary;
 pub(crate) use deleted_topics::StateWithDeletedTopics;
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{
-    LogDir, MetaPropertiesError, OFFSET_CHECKPOINTS, PartitionDir, TopicIdFile, parse_offset_checkpoint,
+    LogDir, MetaPropertiesError, OFFSET_CHECKPOINTS, PartitionDir, TopicIdFile,
+    parse_offset_checkpoint,
 };
 pub(crate) use ownership::WrongOwner;
 pub use partition_summary::PartitionSummary;

@@ -5,8 +5,8 @@ use crate::source::{FilePermissions, Storage};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// The owner of the first of Kafka's files in a log directory that is not root's. The directory itself says nothing: it
-/// may be a mount point, or have been made for a copy.
+/// The owner of the first of Kafka's files in a log directory that is not root's. The directory
+/// itself says nothing: it may be a mount point, or have been made for a copy.
 pub(crate) fn find_kafka_user(files: &Storage, log_dir: &Path) -> Option<FilePermissions> {
     let names = [METADATA_DIR].into_iter().chain(LOG_DIR_ONLY_FILES);
     names.filter_map(|name| files.permissions(&log_dir.join(name))).find(|owner| owner.uid != 0)
@@ -28,9 +28,11 @@ pub struct WrongOwner {
 
 impl WrongOwner {
     /// Judges one path. What `user` owns always passes, since evidence is often made read-only.
-    // Checked with Kafka 4.4.0: it writes into segments, indexes and .lock, and replaces the other files.
+    // Checked with Kafka 4.4.0: it writes into segments, indexes and .lock, and replaces the other
+    // files.
     pub(crate) fn check(files: &Storage, path: &Path, user: FilePermissions) -> Option<Self> {
-        let FilePermissions { uid, gid, mode } = files.permissions(path).filter(|owner| owner.uid != user.uid)?;
+        let FilePermissions { uid, gid, mode } =
+            files.permissions(path).filter(|owner| owner.uid != user.uid)?;
         let name = file_name(path).into_owned();
         let needed = match path {
             _ if files.is_dir(path) => 0o7,

@@ -1,5 +1,5 @@
-//! Checks that each epoch begins with a leader change, and that `quorum-state` and `leader-epoch-checkpoint` agree with
-//! the log.
+//! Checks that each epoch begins with a leader change, and that `quorum-state` and
+//! `leader-epoch-checkpoint` agree with the log.
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, NodeId, Offset};
@@ -62,17 +62,25 @@ impl EpochTracker {
                 .kafka_behavior("does not look for it at start")
         };
         match (leader, self.leader) {
-            // Kafka: up to 3.5 the first leader could write its bootstrap records first (KAFKA-15345).
+            // Kafka: up to 3.5 the first leader could write its bootstrap records first
+            // (KAFKA-15345).
             (None, _) if is_epoch_start && base > Offset(0) => {
-                let defect = mismatch(format!("epoch {epoch} begins without a leader change record"));
+                let defect =
+                    mismatch(format!("epoch {epoch} begins without a leader change record"));
                 defects.push(defect.expected_found("a leader change", "another record"));
             }
             (Some(leader), Some(before)) if is_same_epoch && leader != before => {
-                let defect = mismatch(format!("epoch {epoch} has a second leader, {leader}, after {before}"));
+                let defect = mismatch(format!(
+                    "epoch {epoch} has a second leader, {leader}, after {before}"
+                ));
                 defects.push(defect.expected_found(before, leader).severity(Severity::Error));
             }
-            (Some(_), before) if is_same_epoch && (before.is_some() || self.epoch_starts.len() > 1) => {
-                defects.push(mismatch(format!("a leader change inside epoch {epoch}, which has begun already")));
+            (Some(_), before)
+                if is_same_epoch && (before.is_some() || self.epoch_starts.len() > 1) =>
+            {
+                defects.push(mismatch(format!(
+                    "a leader change inside epoch {epoch}, which has begun already"
+                )));
             }
             _ => {}
         }
@@ -85,46 +93,67 @@ impl EpochTracker {
         self.expected_next_offset = Some(header.next_offset());
     }
 
-    // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end belongs
-    // to a leader that has not written yet.
+    // Kafka: LeaderEpochFileCache. Entries below the log's start may linger, and one at its end
+    // belongs to a leader that has not written yet.
     fn check_leader_epochs(&self, file: &LeaderEpochs, log: &Log, defects: &mut Defects) {
-        let first_batch = log.segments().first().and_then(|segment| log.batch(segment.batch_indexes.start));
-        let Some((start, end)) = first_batch.map(|b| b.header.base_offset).zip(log.segments_end()) else {
+        let first_batch =
+            log.segments().first().and_then(|segment| log.batch(segment.batch_indexes.start));
+        let Some((start, end)) = first_batch.map(|b| b.header.base_offset).zip(log.segments_end())
+        else {
             return;
         };
         let first = file.entries.first().map_or(start, |entry| entry.1);
         let mut wrong = Vec::new();
         // Entries past the end of the log are reported separately.
-        for &(epoch, offset) in file.entries.iter().filter(|(_, offset)| (start..end).contains(offset)) {
+        for &(epoch, offset) in
+            file.entries.iter().filter(|(_, offset)| (start..end).contains(offset))
+        {
             let Some(batch) = log.trusted_batch_at(offset) else { continue };
             let (actual, base) = (batch.header.epoch, batch.header.base_offset);
             // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
             if actual != epoch || (base != offset && offset != first) {
                 wrong.push(format!(
-                    "epoch {epoch} from offset {offset}, but the log has epoch {actual} there, in a batch from {base}"
+                    "epoch {epoch} from offset {offset}, but the log has epoch {actual} there, \
+                     in a batch from {base}"
                 ));
             }
         }
         let last = file.entries.last().map(|entry| entry.0);
-        let unlisted = self.epoch_starts.iter().filter(|start| start.1 >= first && !file.entries.contains(start));
-        let (later, skipped): (Vec<&(Epoch, Offset)>, Vec<_>) = unlisted.partition(|(epoch, _)| Some(*epoch) > last);
-        wrong.extend(
-            skipped
-                .iter()
-                .map(|&&(epoch, offset)| format!("no epoch {epoch} from offset {offset}, but the log has it")),
-        );
-        let defect = |message: String| Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message);
+        let unlisted = self
+            .epoch_starts
+            .iter()
+            .filter(|start| start.1 >= first && !file.entries.contains(start));
+        let (later, skipped): (Vec<&(Epoch, Offset)>, Vec<_>) =
+            unlisted.partition(|(epoch, _)| Some(*epoch) > last);
+        wrong.extend(skipped.iter().map(|&&(epoch, offset)| {
+            format!("no epoch {epoch} from offset {offset}, but the log has it")
+        }));
+        let defect = |message: String| {
+            Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message)
+        };
         if let Some(first) = wrong.first() {
-            let more = if wrong.len() == 1 { String::new() } else { format!(" ({} more like it)", wrong.len() - 1) };
+            let more = if wrong.len() == 1 {
+                String::new()
+            } else {
+                format!(" ({} more like it)", wrong.len() - 1)
+            };
             defects.push(
-                defect(format!("leader-epoch-checkpoint says: {first}{more}")).kafka_behavior("keeps the entries"),
+                defect(format!("leader-epoch-checkpoint says: {first}{more}"))
+                    .kafka_behavior("keeps the entries"),
             );
         }
         if !later.is_empty() {
-            let last =
-                if later.len() == 1 { "the last epoch".to_owned() } else { format!("the last {} epochs", later.len()) };
+            let last = if later.len() == 1 {
+                "the last epoch".to_owned()
+            } else {
+                format!("the last {} epochs", later.len())
+            };
             let message = format!("leader-epoch-checkpoint does not have {last} of the log yet");
-            defects.push(defect(message).severity(Severity::Info).kafka_behavior("adds what is missing at start"));
+            defects.push(
+                defect(message)
+                    .severity(Severity::Info)
+                    .kafka_behavior("adds what is missing at start"),
+            );
         }
     }
 
@@ -132,10 +161,14 @@ impl EpochTracker {
     fn check_quorum_state(&self, file: &QuorumState, state: &State, defects: &mut Defects) {
         let image = state.image();
         let log = image.log();
-        let defect = |message: String| Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message);
+        let defect = |message: String| {
+            Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message)
+        };
         if let Some(epoch) = self.epoch.filter(|epoch| *epoch > file.leader_epoch) {
-            let message =
-                format!("quorum-state has epoch {}, but the log has reached epoch {epoch}", file.leader_epoch);
+            let message = format!(
+                "quorum-state has epoch {}, but the log has reached epoch {epoch}",
+                file.leader_epoch
+            );
             defects.push(
                 defect(message)
                     .expected_found(format!("at least {epoch}"), file.leader_epoch)
@@ -152,7 +185,10 @@ impl EpochTracker {
                 defects.push(
                     defect(message)
                         .expected_found(leader.leader, file.leader_id)
-                        .conflicts_with(location.clone(), format!("leader change to {}", leader.leader))
+                        .conflicts_with(
+                            location.clone(),
+                            format!("leader change to {}", leader.leader),
+                        )
                         .kafka_behavior("does not compare them: one epoch then has two leaders"),
                 );
             }
@@ -161,8 +197,10 @@ impl EpochTracker {
                 && !voters.is_empty()
                 && sorted(voters) != sorted(&leader.voters)
             {
-                let message =
-                    format!("quorum-state lists different voters than the leader of epoch {} had", leader.epoch);
+                let message = format!(
+                    "quorum-state lists different voters than the leader of epoch {} had",
+                    leader.epoch
+                );
                 defects.push(
                     defect(message)
                         .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
@@ -176,8 +214,8 @@ impl EpochTracker {
         let kraft = image.quorum().kraft_version().map_or(0, |(level, _)| level);
         if let Some(id) = file.voted_directory_id.filter(|_| kraft == 0) {
             let message = format!(
-                "quorum-state has a vote for {} with directory id {id}, which only dynamic quorums use, but the log \
-                 says that kraft.version is 0",
+                "quorum-state has a vote for {} with directory id {id}, which only dynamic \
+                 quorums use, but the log says that kraft.version is 0",
                 file.voted_id
             );
             defects.push(defect(message).severity(Severity::Info));

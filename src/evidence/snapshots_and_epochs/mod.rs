@@ -1,5 +1,5 @@
-//! Checks of a metadata directory that a replay does not make: record frames, snapshots against the log, epochs against
-//! the small files, and whatever Kafka never loads.
+//! Checks of a metadata directory that a replay does not make: record frames, snapshots against the
+//! log, epochs against the small files, and whatever Kafka never loads.
 //!
 //! Nothing here affects the state, which `image` builds.
 
@@ -29,7 +29,11 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
     if let Some(file) = log.files().first().filter(|_| is_empty) {
-        defects.push(Defect::new(Code::EmptyLog, file.location(), "no record in any file: no controller has led yet"));
+        defects.push(Defect::new(
+            Code::EmptyLog,
+            file.location(),
+            "no record in any file: no controller has led yet",
+        ));
     }
     defects
 }
@@ -39,11 +43,14 @@ fn check_footerless_snapshot(log: &Log) -> Defects {
     use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
     let unfinished = log.defects().stored().iter().filter(|defect| defect.code == NoFooter);
     let newest = unfinished.filter_map(|defect| defect.location.file.as_ref()).max();
-    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path < **path)) else {
+    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path < **path))
+    else {
         return Defects::default();
     };
     let mut defects = check_snapshot_file(path, log);
-    defects.retain_codes(|code| matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail));
+    defects.retain_codes(|code| {
+        matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail)
+    });
     defects.without(log.defects())
 }
 
@@ -57,16 +64,15 @@ fn unused_snapshots(log: &Log) -> impl Iterator<Item = &Arc<Path>> {
     log.snapshot_paths().filter(|path| log.snapshot().is_none_or(|used| used.path != **path))
 }
 
-/// Decodes every record, including those of older snapshots and of the log before the newest one. Kafka loads none of
-/// these, so nothing here is worse than a warning.
+/// Decodes every record, including those of older snapshots and of the log before the newest one.
+/// Kafka loads none of these, so nothing here is worse than a warning.
 pub fn check_every_record(log: &Log) -> Defects {
     let mut defects = records::check_records(log);
     // Damage that made a snapshot unusable was reported when the log was opened.
     let is_reported = |path: &Path| {
-        log.defects()
-            .stored()
-            .iter()
-            .any(|defect| defect.location.file.as_deref() == Some(path) && defect.severity > Severity::Info)
+        log.defects().stored().iter().any(|defect| {
+            defect.location.file.as_deref() == Some(path) && defect.severity > Severity::Info
+        })
     };
     for path in unused_snapshots(log).filter(|path| !is_reported(path)) {
         defects.extend(check_unused_snapshot(path, log));
@@ -90,7 +96,9 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
     };
     let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
     // The snapshot shares its small files with the log.
-    defects.retain_stored(|defect| defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage());
+    defects.retain_stored(|defect| {
+        defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage()
+    });
     defects.extend(records::check_records(&snapshot));
     for file in snapshot.files() {
         snapshot_structure::check_header_and_footer(file, &snapshot, &mut defects);
@@ -103,7 +111,8 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     let mut defects = check_snapshot_file(path, log);
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
-        (defect.startup_effect, defect.kafka_behavior) = (None, Some("does not load this file".to_owned()));
+        (defect.startup_effect, defect.kafka_behavior) =
+            (None, Some("does not load this file".to_owned()));
         defect.special_case = Some(crate::base::problem::DefectSpecialCase::InUnusedSnapshot);
     });
     defects

@@ -4,12 +4,17 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 use crate::log::{Batch, Log, Record};
-use crate::record::{self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink};
+use crate::record::{
+    self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink,
+};
 use rayon::prelude::*;
 
 /// Calls `check` for every trusted batch, on all cores. The defects are in the order of the log.
 fn check_trusted_batches(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) -> Defects {
-    let batches = (0..log.batch_count()).into_par_iter().with_min_len(64).filter_map(|index| log.batch(index));
+    let batches = (0..log.batch_count())
+        .into_par_iter()
+        .with_min_len(64)
+        .filter_map(|index| log.batch(index));
     let parts = batches.filter(Batch::is_trusted).fold(Defects::default, |mut defects, batch| {
         check(&batch, &mut defects);
         defects
@@ -74,7 +79,12 @@ fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defec
                 defects.push(unknown_tags_defect(location, name, parsed.unknown_tag_count));
             }
             if batch.in_snapshot() && !belongs_in_snapshot(parsed.frame.api_key) {
-                report_misplaced(batch, record, &format!("{name} in a snapshot; Kafka writes none there"), defects);
+                report_misplaced(
+                    batch,
+                    record,
+                    &format!("{name} in a snapshot; Kafka writes none there"),
+                    defects,
+                );
             }
         }
         Err(unread) if !is_reported => {
@@ -88,12 +98,14 @@ fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defec
     }
 }
 
-// Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType treats every key
-// version as 0.
+// Kafka: RecordsIterator throws on control records that Raft does not write; ControlRecordType
+// treats every key version as 0.
 fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {
     let key = record.key.unwrap_or_default();
     let mut strings = InvalidUtf8Finder(None);
-    let Ok(parsed) = record::read_control_with_spans(key, record.value.unwrap_or_default(), &mut strings) else {
+    let Ok(parsed) =
+        record::read_control_with_spans(key, record.value.unwrap_or_default(), &mut strings)
+    else {
         return;
     };
     let location = || batch.record_location(record);
@@ -142,11 +154,11 @@ impl SpanSink for InvalidUtf8Finder {
 impl InvalidUtf8Finder {
     fn report(&self, name: &str, location: impl Fn() -> Location, defects: &mut Defects) {
         if let Some(position) = self.0 {
-            let message = format!("{name} with a string that is not UTF-8, at byte {position} of its value");
-            defects.push(
-                Defect::new(Code::BadUtf8, location(), message)
-                    .kafka_behavior("reads it with replacement characters, and keeps them in later snapshots"),
-            );
+            let message =
+                format!("{name} with a string that is not UTF-8, at byte {position} of its value");
+            defects.push(Defect::new(Code::BadUtf8, location(), message).kafka_behavior(
+                "reads it with replacement characters, and keeps them in later snapshots",
+            ));
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Compares the state that a node loads from its newest snapshot with the one that a replay of its log gives.
+//! Compares the state that a node loads from its newest snapshot with the one that a replay of its
+//! log gives.
 //!
-//! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka never compares the
-//! two.
+//! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka
+//! never compares the two.
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity};
@@ -14,33 +15,44 @@ use crate::model::{FieldChange, Id, Value};
 use std::convert::Infallible;
 use std::sync::Arc;
 
-/// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`, read from the newest
-/// snapshot. Nothing if they end at different offsets: the log then does not reach the snapshot.
+/// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`,
+/// read from the newest snapshot. Nothing if they end at different offsets: the log then does not
+/// reach the snapshot.
 pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
     if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
         let location = Location::file(Arc::clone(&snapshot.path));
-        let Ok(()) = diff(replayed, loaded, &Selection::for_snapshot_contents(), &mut |difference: Difference| {
-            defects.push(difference_defect(&difference, replayed, location.clone()));
-            Ok::<_, Infallible>(())
-        });
+        let Ok(()) = diff(
+            replayed,
+            loaded,
+            &Selection::for_snapshot_contents(),
+            &mut |difference: Difference| {
+                defects.push(difference_defect(&difference, replayed, location.clone()));
+                Ok::<_, Infallible>(())
+            },
+        );
     }
     defects
 }
 
-/// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at these feature levels.
+/// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at
+/// these feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
 fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String> {
     let level = image.features().metadata_version().map_or(1, |(level, _)| level);
     let has_elr = image.features().level(ELR_VERSION) > 0;
     let is_removed = difference.action == Action::Removed;
     let only = |names: &[&str]| {
-        difference.action == Action::Changed && difference.fields.iter().all(|field| names.contains(&&*field.name))
+        difference.action == Action::Changed
+            && difference.fields.iter().all(|field| names.contains(&&*field.name))
     };
     let below = |needed: i16, what: &str| {
-        (level < needed)
-            .then(|| format!("a snapshot at metadata.version {level} cannot hold {what}; that needs {needed}"))
+        (level < needed).then(|| {
+            format!(
+                "a snapshot at metadata.version {level} cannot hold {what}; that needs {needed}"
+            )
+        })
     };
     match &difference.id {
         Id::Partition(..) if !has_elr && only(&["elr", "lastKnownElr"]) => {
@@ -49,9 +61,12 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
         Id::Partition(..) if only(&["directories"]) => below(17, "directories of replicas"),
         Id::Broker(_) if only(&["logDirs"]) => below(17, "log directories of brokers"),
         Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
-        Id::Broker(_) if only(&["isMigratingZkBroker"]) => below(8, "that a broker migrates from ZooKeeper"),
+        Id::Broker(_) if only(&["isMigratingZkBroker"]) => {
+            below(8, "that a broker migrates from ZooKeeper")
+        }
         Id::Config(resource, key)
-            if is_removed && !configs::survives_kafka_replay(ConfigResourceType(resource.kind), key) =>
+            if is_removed
+                && !configs::survives_kafka_replay(ConfigResourceType(resource.kind), key) =>
         {
             Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
         }
@@ -71,7 +86,9 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
     let summary = match difference.action {
         Action::Added => format!("{name} has {object}, which the log does not have"),
         Action::Removed => format!("{name} lacks {object}, which the log has"),
-        Action::Recreated | Action::IdChanged => format!("{name} has another id for {object} than the log"),
+        Action::Recreated | Action::IdChanged => {
+            format!("{name} has another id for {object} than the log")
+        }
         Action::Changed => format!("{name} has another value for {object} than the log"),
     };
     let cause = explain_if_expected(replayed.image(), difference);
@@ -87,24 +104,35 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         };
         defect = defect.expected_found(side(|field| &field.before), side(|field| &field.after));
     }
-    if let Some(origin) = difference.before_record.and_then(|record| replayed.image().log().origin(record)) {
+    if let Some(origin) =
+        difference.before_record.and_then(|record| replayed.image().log().origin(record))
+    {
         let other = Location::new(&origin.file, origin.position, origin.offset);
         defect = defect.conflicts_with(other, "the record of the log that last set it");
     }
-    let is_volatile = difference.action == Action::Changed && difference.fields.iter().all(|field| field.is_volatile);
+    let is_volatile = difference.action == Action::Changed
+        && difference.fields.iter().all(|field| field.is_volatile);
     match difference.id {
         _ if cause.is_some() || is_volatile => defect.severity(Severity::Info),
         Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
-            .kafka_behavior("starts without the registration; each controller registers again when it starts")
+            .kafka_behavior(
+                "starts without the registration; each controller registers again when it starts",
+            )
             .special_case(DefectSpecialCase::SnapshotLacksController),
-        Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => {
-            defect.kafka_behavior("starts from the snapshot without a warning, and treats unknown partitions as strays")
-        }
+        Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => defect
+            .kafka_behavior(
+                "starts from the snapshot without a warning, and treats unknown partitions as \
+                 strays",
+            ),
         _ => {
             let values = defect.found.as_ref().zip(defect.expected.as_ref());
-            let values = values.map(|(found, expected)| format!(", with {found} instead of {expected}"));
-            defect.kafka_behavior(format!("starts from the snapshot without a warning{}", values.unwrap_or_default()))
+            let values =
+                values.map(|(found, expected)| format!(", with {found} instead of {expected}"));
+            defect.kafka_behavior(format!(
+                "starts from the snapshot without a warning{}",
+                values.unwrap_or_default()
+            ))
         }
     }
 }

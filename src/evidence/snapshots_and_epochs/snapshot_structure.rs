@@ -5,31 +5,42 @@ use crate::base::text::Rfc3339;
 use crate::log::{FileKind, Log, LogFile};
 use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
 
-/// Reports a header that is not first or a footer that is not last. Missing ones are reported when the log is opened.
+/// Reports a header that is not first or a footer that is not last. Missing ones are reported when
+/// the log is opened.
 pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut Defects) {
-    for batch in log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header.is_control()) {
-        for (index, record) in (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?))) {
+    for batch in
+        log.file_batches(file).filter(|batch| batch.is_trusted() && batch.header.is_control())
+    {
+        for (index, record) in
+            (0..).zip(batch.records()).filter_map(|(index, record)| Some((index, record.ok()?)))
+        {
             let is_first = batch.index == file.batch_indexes.start && index == 0;
-            let is_last =
-                batch.index + 1 == file.batch_indexes.end && index + 1 == i64::from(batch.header.record_count);
+            let is_last = batch.index + 1 == file.batch_indexes.end
+                && index + 1 == i64::from(batch.header.record_count);
             let message = match record.control_type() {
                 Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
-                Some(SnapshotFooterRecord::TYPE) if !is_last => "a footer before the end of the snapshot",
+                Some(SnapshotFooterRecord::TYPE) if !is_last => {
+                    "a footer before the end of the snapshot"
+                }
                 _ => continue,
             };
-            let defect = Defect::new(Code::MisplacedRecord, batch.record_location(&record), message);
+            let defect =
+                Defect::new(Code::MisplacedRecord, batch.record_location(&record), message);
             defects.push(defect.kafka_behavior("continues, and applies what follows"));
         }
     }
 }
 
 /// Compares the end of a snapshot with the log batch that contains its last offset.
-// Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that offset, or that is not
-// on a batch boundary.
+// Kafka: KafkaRaftLog.createNewSnapshot rejects an id whose epoch differs from the log's at that
+// offset, or that is not on a batch boundary.
 pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
     let FileKind::Snapshot { snapshot_end, epoch } = file.kind else { return };
     let last_offset = snapshot_end.plus(-1);
-    let Some(batch) = log.trusted_batch_at(last_offset).filter(|_| !file.kind.is_bootstrap()) else { return };
+    let Some(batch) = log.trusted_batch_at(last_offset).filter(|_| !file.kind.is_bootstrap())
+    else {
+        return;
+    };
     // A snapshot from a different history is reported when the log is opened.
     let last = log.segments().last();
     let last = last.and_then(|file| log.file_batches(file).next_back());
@@ -39,7 +50,8 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     let found = batch.header.epoch;
     if found != epoch {
         let message = format!(
-            "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last offset {last_offset}"
+            "the snapshot's name has epoch {epoch}, but the log has epoch {found} at its last \
+             offset {last_offset}"
         );
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.location(), message)
@@ -51,7 +63,9 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     let is_on_boundary = batch.header.next_offset() == snapshot_end;
     let time = batch.header.max_timestamp;
     // A leader of Kafka 3.5 writes a slightly later time than its batch has.
-    if let Some(header) = file.last_contained_time.filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
+    if let Some(header) = file
+        .last_contained_time
+        .filter(|header| header.0.abs_diff(time.0) > 60_000 && is_on_boundary)
     {
         let message = format!(
             "the snapshot says that its last record was appended at {}, but the log says {}",
@@ -70,7 +84,9 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     let is_used = log.snapshot().is_some_and(|used| used.path == file.path);
     if !is_on_boundary && !is_used {
         let (from, to) = (batch.header.base_offset, batch.header.last_offset());
-        let message = format!("the snapshot ends at {snapshot_end}, inside the batch of offsets {from} to {to}");
+        let message = format!(
+            "the snapshot ends at {snapshot_end}, inside the batch of offsets {from} to {to}"
+        );
         defects.push(
             Defect::new(Code::SnapshotInsideBatch, file.location(), message)
                 .conflicts_with(batch.location(), "the batch"),

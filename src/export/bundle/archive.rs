@@ -19,8 +19,8 @@ pub(super) struct ArchiveWriter<'a> {
     pub(super) manifest: Manifest,
 }
 
-/// The tar and gzip writers finish their output when they are dropped. After an error that would make a stream look
-/// complete, so the output is detached first.
+/// The tar and gzip writers finish their output when they are dropped. After an error that would
+/// make a stream look complete, so the output is detached first.
 struct DetachableWriter<'a>(Option<&'a mut dyn Write>);
 
 impl Write for DetachableWriter<'_> {
@@ -40,7 +40,12 @@ impl Drop for ArchiveWriter<'_> {
 }
 
 impl<'a> ArchiveWriter<'a> {
-    pub(super) fn new(out: &'a mut dyn Write, top_dir: &str, time: Timestamp, masked: bool) -> Self {
+    pub(super) fn new(
+        out: &'a mut dyn Write,
+        top_dir: &str,
+        time: Timestamp,
+        masked: bool,
+    ) -> Self {
         let manifest = Manifest {
             version: Manifest::VERSION,
             kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -48,7 +53,9 @@ impl<'a> ArchiveWriter<'a> {
             masked,
             ..Manifest::default()
         };
-        let gzip = GzBuilder::new().comment(BUNDLE_COMMENT).write(DetachableWriter(Some(out)), Compression::fast());
+        let gzip = GzBuilder::new()
+            .comment(BUNDLE_COMMENT)
+            .write(DetachableWriter(Some(out)), Compression::fast());
         Self { tar: tar::Builder::new(gzip), top_dir: top_dir.into(), time, manifest }
     }
 
@@ -59,7 +66,11 @@ impl<'a> ArchiveWriter<'a> {
         self.add_file(Path::new(BUNDLE_START_MARKER), None, &[])
     }
 
-    pub(super) fn add_dir(&mut self, name: &Path, permissions: Option<FilePermissions>) -> io::Result<()> {
+    pub(super) fn add_dir(
+        &mut self,
+        name: &Path,
+        permissions: Option<FilePermissions>,
+    ) -> io::Result<()> {
         if name != Path::new("") {
             self.manifest.files.insert(Manifest::file_key(name) + "/", None);
         }
@@ -68,7 +79,12 @@ impl<'a> ArchiveWriter<'a> {
     }
 
     /// Adds a file, unless there is one of this name already.
-    pub(super) fn add_file(&mut self, name: &Path, access: Option<FilePermissions>, bytes: &[u8]) -> io::Result<()> {
+    pub(super) fn add_file(
+        &mut self,
+        name: &Path,
+        access: Option<FilePermissions>,
+        bytes: &[u8],
+    ) -> io::Result<()> {
         if !self.add_to_manifest_if_new(name, || Some(sha256_hex(bytes))) {
             return Ok(());
         }
@@ -85,14 +101,20 @@ impl<'a> ArchiveWriter<'a> {
         self.tar.append_link(&mut header, self.top_dir.join(name), "unreadable-when-packed")
     }
 
-    fn add_to_manifest_if_new(&mut self, name: &Path, hash: impl FnOnce() -> Option<String>) -> bool {
+    fn add_to_manifest_if_new(
+        &mut self,
+        name: &Path,
+        hash: impl FnOnce() -> Option<String>,
+    ) -> bool {
         let name = Manifest::file_key(name);
-        !self.manifest.files.contains_key(&name) && self.manifest.files.insert(name, hash()).is_none()
+        !self.manifest.files.contains_key(&name)
+            && self.manifest.files.insert(name, hash()).is_none()
     }
 
     fn header(&self, kind: EntryType, permissions: Option<FilePermissions>, size: usize) -> Header {
         let mode = if kind.is_dir() { 0o755 } else { 0o644 };
-        let FilePermissions { uid, gid, mode } = permissions.unwrap_or(FilePermissions { uid: 0, gid: 0, mode });
+        let FilePermissions { uid, gid, mode } =
+            permissions.unwrap_or(FilePermissions { uid: 0, gid: 0, mode });
         let mut header = Header::new_gnu();
         header.set_entry_type(kind);
         header.set_size(size as u64);

@@ -7,7 +7,8 @@ use crate::evidence::{Node, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
     BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogFile, LogOptions, METADATA_DIR_SIDE_FILES,
-    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name, may_be_log_file,
+    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name,
+    may_be_log_file,
 };
 use crate::source::default_to_current_dir;
 use std::collections::BTreeMap;
@@ -31,10 +32,11 @@ pub(super) enum PartKind {
 /// The evidence in some paths, ready to be packed.
 #[derive(Debug, Default)]
 pub struct BundleContents {
-    /// The path to read for each part, by its absolute place. The places keep their relation in the bundle, so that a
-    /// reader assigns disks and configs to the same nodes.
+    /// The path to read for each part, by its absolute place. The places keep their relation in the
+    /// bundle, so that a reader assigns disks and configs to the same nodes.
     pub(super) source_path_by_part: BTreeMap<(PartKind, PathBuf), PathBuf>,
-    /// The places of each log directory that is missing or has no identity, and of the first log directory of its node.
+    /// The places of each log directory that is missing or has no identity, and of the first log
+    /// directory of its node.
     pub(super) unformatted_and_first_dirs: Vec<[PathBuf; 2]>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
@@ -50,17 +52,26 @@ impl BundleContents {
     /// Finds the nodes as a diagnosis does, and also those whose metadata is too damaged to open.
     ///
     /// # Errors
-    /// If there is nothing to pack, or a path cannot be read. A bundle would hide that from whoever reads it.
-    pub fn find(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Result<Self> {
+    /// If there is nothing to pack, or a path cannot be read. A bundle would hide that from whoever
+    /// reads it.
+    pub fn find(
+        paths: &[PathBuf],
+        configs: &[ServerProperties],
+        options: &LogOptions,
+    ) -> Result<Self> {
         let mut evidence = collect(paths, configs, options);
-        let mut contents = Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
+        let mut contents =
+            Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             contents.add_node(node, configs);
         }
         for path in paths {
             let files = options.open_storage(path)?;
-            if let Some(damage) =
-                files.archive_defects(path).stored().iter().find(|defect| defect.severity == Severity::Error)
+            if let Some(damage) = files
+                .archive_defects(path)
+                .stored()
+                .iter()
+                .find(|defect| defect.severity == Severity::Error)
             {
                 return Err(Error::io(io::Error::other(damage.summary.clone()), path));
             }
@@ -69,7 +80,8 @@ impl BundleContents {
             found.log_dirs.iter().for_each(|dir| contents.add(PartKind::LogDir, dir));
         }
         let parts = contents.source_path_by_part.clone();
-        let is_packed = |path: &Path| parts.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
+        let is_packed =
+            |path: &Path| parts.contains_key(&(PartKind::MetadataDir, normalize_path(path)));
         // A second copy beside the metadata directory would be taken for a fault of the node.
         contents.source_path_by_part.retain(|(_, place), _| {
             let dir = place.parent().unwrap_or(place);
@@ -107,30 +119,45 @@ impl BundleContents {
         if log.is_masked() || settings.any(|(_, value)| value.contains(REDACTED)) {
             self.first_masked_input.get_or_insert_with(|| node.path().to_owned());
         }
-        node.log_dirs.iter().filter(|dir| dir.exists).for_each(|dir| self.add(PartKind::LogDir, &dir.path));
+        node.log_dirs
+            .iter()
+            .filter(|dir| dir.exists)
+            .for_each(|dir| self.add(PartKind::LogDir, &dir.path));
         for dir in node.log_dirs.iter().skip(1).filter(|dir| dir.properties().is_none()) {
-            self.unformatted_and_first_dirs.push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
+            self.unformatted_and_first_dirs
+                .push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
         let mut config_dir = node.bundled_config_dir().map(Path::to_owned);
-        let lacks_identity = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
+        let lacks_identity =
+            log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
         // A fault of the log directory around a single file only shows with that directory.
         let mut damaged = log.defects().stored().iter().flat_map(|defect| &defect.location.file);
-        let needs_dir = lacks_identity || damaged.any(|file| file.ends_with("bootstrap.checkpoint"));
-        let dir = log.dir().or_else(|| enclosing_metadata_dir(log.storage(), log.path()).filter(|_| needs_dir));
+        let needs_dir =
+            lacks_identity || damaged.any(|file| file.ends_with("bootstrap.checkpoint"));
+        let dir = log
+            .dir()
+            .or_else(|| enclosing_metadata_dir(log.storage(), log.path()).filter(|_| needs_dir));
         match (dir, log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
-            (None, Some(file)) if node.log_dirs.is_empty() => config_dir = Some(self.add_single_file(log, file)),
+            (None, Some(file)) if node.log_dirs.is_empty() => {
+                config_dir = Some(self.add_single_file(log, file))
+            }
             _ => {}
         }
-        if let Some(parent) = dir.and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty()) {
+        if let Some(parent) =
+            dir.and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty())
+        {
             // Only its partitions may show that it is a log directory, and lacks its identity.
             let part = if lacks_identity { PartKind::LogDir } else { PartKind::TopLevelFiles };
             self.add(part, default_to_current_dir(&parent));
         }
         let Some(config) = &node.config else {
-            let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())].into_iter().flatten();
-            let errors =
-                dirs.filter_map(|dir| ServerProperties::load(log.storage(), &dir.join("server.properties")).err());
+            let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())]
+                .into_iter()
+                .flatten();
+            let errors = dirs.filter_map(|dir| {
+                ServerProperties::load(log.storage(), &dir.join("server.properties")).err()
+            });
             return self
                 .ignored_input_errors
                 .extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
@@ -140,25 +167,35 @@ impl BundleContents {
             Some(dir) => dir.join(BUNDLED_SERVER_PROPERTIES),
             None => config.path.to_path_buf(),
         };
-        self.source_path_by_part.insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
+        self.source_path_by_part
+            .insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
     }
 
-    /// Adds a segment or snapshot that is read by itself, with its side files. Returns the place of their directory.
+    /// Adds a segment or snapshot that is read by itself, with its side files. Returns the place of
+    /// their directory.
     fn add_single_file(&mut self, log: &Log, file: &LogFile) -> PathBuf {
         let path = normalize_path(&file.path);
         let dir = path.parent().unwrap_or(&path);
         let place = dir.with_file_name(format!("{}{SINGLE_FILES_SUFFIX}", file_name(dir)));
         // Standard input has no name, and a search finds a single file by its extension.
         let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
-        let name = format!("{}{}", file_name(&path), if may_be_log_file(&path) { "" } else { extension });
-        self.source_path_by_part.insert((PartKind::LogFile, place.join(name)), file.path.to_path_buf());
+        let name =
+            format!("{}{}", file_name(&path), if may_be_log_file(&path) { "" } else { extension });
+        self.source_path_by_part
+            .insert((PartKind::LogFile, place.join(name)), file.path.to_path_buf());
         let read = log.side_files().meta_properties.iter().map(|file| &file.path);
-        let mut read_or_damaged = read.chain(log.defects().stored().iter().flat_map(|defect| &defect.location.file));
-        let identity = read_or_damaged.find(|file| file.ends_with("meta.properties")).map(|file| file.to_path_buf());
+        let mut read_or_damaged =
+            read.chain(log.defects().stored().iter().flat_map(|defect| &defect.location.file));
+        let identity = read_or_damaged
+            .find(|file| file.ends_with("meta.properties"))
+            .map(|file| file.to_path_buf());
         let others = enclosing_metadata_dir(log.storage(), &file.path)
             .map(|dir| METADATA_DIR_SIDE_FILES.map(|name| dir.join(name)));
-        for side in others.into_iter().flatten().chain(identity).filter(|side| log.storage().is_file(side)) {
-            self.source_path_by_part.insert((PartKind::SideFile, place.join(&*file_name(&side))), side);
+        for side in
+            others.into_iter().flatten().chain(identity).filter(|side| log.storage().is_file(side))
+        {
+            self.source_path_by_part
+                .insert((PartKind::SideFile, place.join(&*file_name(&side))), side);
         }
         place
     }
@@ -169,21 +206,28 @@ impl BundleContents {
             let levels = if *part == PartKind::LogFile { 2 } else { 1 };
             bundled_path.ancestors().take(levels + 1).last().unwrap_or(bundled_path)
         });
-        let mut parents = parents.chain(self.unformatted_and_first_dirs.iter().filter_map(|[disk, _]| disk.parent()));
+        let mut parents = parents
+            .chain(self.unformatted_and_first_dirs.iter().filter_map(|[disk, _]| disk.parent()));
         let first = parents.next().unwrap_or(Path::new(""));
-        let common =
-            parents.fold(first, |base, other| base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base));
+        let common = parents.fold(first, |base, other| {
+            base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base)
+        });
         let reserved = BUNDLE_TOP_FILES.map(|name| common.join(name));
-        let is_taken =
-            self.source_path_by_part.keys().any(|(_, path)| reserved.iter().any(|own| path.starts_with(own)));
+        let is_taken = self
+            .source_path_by_part
+            .keys()
+            .any(|(_, path)| reserved.iter().any(|own| path.starts_with(own)));
         common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()
     }
 }
 
-/// An absolute path without `..`. Links are not resolved, since Kafka knows a directory by the name of its link.
+/// An absolute path without `..`. Links are not resolved, since Kafka knows a directory by the name
+/// of its link.
 fn normalize_path(path: &Path) -> PathBuf {
     let mut result = PathBuf::new();
-    for component in std::path::absolute(Path::new(".").join(path)).as_deref().unwrap_or(path).components() {
+    for component in
+        std::path::absolute(Path::new(".").join(path)).as_deref().unwrap_or(path).components()
+    {
         match component {
             Component::ParentDir => drop(result.pop()),
             other => result.push(other),

@@ -1,25 +1,30 @@
 //! Rewrites a segment or snapshot without its secrets, and without any byte that cannot be parsed.
 //!
-//! Bytes are replaced in place, so offsets, positions and sizes stay, and damage is found where it was. The exception
-//! is a compressed batch with a secret, which Kafka never writes: it is stored uncompressed.
+//! Bytes are replaced in place, so offsets, positions and sizes stay, and damage is found where it
+//! was. The exception is a compressed batch with a secret, which Kafka never writes: it is stored
+//! uncompressed.
 
 use crate::base::bytes::Cursor;
 use crate::kafka::secrets::{self, MASK_BYTE};
 use crate::log::writer::update_crc;
 use crate::log::{
-    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, Record, ScannedFile, Tail,
+    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, Record,
+    ScannedFile, Tail,
 };
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::schema::Schemas;
 use crate::record::{self, Field, Frame, FrameError};
 use std::ops::Range;
 
-/// Replaces bytes that cannot be parsed. A run of it is not a valid length or varint, so it cannot be parsed either.
+/// Replaces bytes that cannot be parsed. A run of it is not a valid length or varint, so it cannot
+/// be parsed either.
 const UNPARSABLE_BYTE: u8 = 0xff;
 
-/// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last offset delta, both
-/// timestamps, and the record count. The CRC is not among them, since it would confirm a guessed password.
-const KEPT_HEADER_FIELDS: [Range<usize>; 8] = [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
+/// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last
+/// offset delta, both timestamps, and the record count. The CRC is not among them, since it would
+/// confirm a guessed password.
+const KEPT_HEADER_FIELDS: [Range<usize>; 8] =
+    [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
 const MAGIC_POSITION: usize = 16;
 
 /// Returns the masked bytes of a file.
@@ -40,7 +45,11 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
     }
     let tail = &bytes[end..];
     let is_truncated = file.tail == Tail::Truncated;
-    out.extend(if is_truncated { blank_except(tail, &KEPT_HEADER_FIELDS) } else { blank_garbage(tail) });
+    out.extend(if is_truncated {
+        blank_except(tail, &KEPT_HEADER_FIELDS)
+    } else {
+        blank_garbage(tail)
+    });
     out
 }
 
@@ -53,7 +62,8 @@ fn blank_garbage(bytes: &[u8]) -> Vec<u8> {
     out
 }
 
-/// Blanks all but these header fields and the magic. A field that is no small number may be text, and is replaced.
+/// Blanks all but these header fields and the magic. A field that is no small number may be text,
+/// and is replaced.
 fn blank_except(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
     let mut out = vec![UNPARSABLE_BYTE; batch.len()];
     for field in fields.iter().filter(|field| field.start < batch.len()) {
@@ -69,25 +79,44 @@ fn blank_except(batch: &[u8], fields: &[Range<usize>]) -> Vec<u8> {
     out
 }
 
-/// Blanks a batch whose records cannot be trusted or read. Its CRC stays as valid or invalid as it was.
-fn blank_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, batch: &[u8]) -> Vec<u8> {
-    let (fields, crc_field) =
-        if header.magic >= 2 { (&KEPT_HEADER_FIELDS[..], 17..21) } else { (&KEPT_HEADER_FIELDS[..1], 12..16) };
+/// Blanks a batch whose records cannot be trusted or read. Its CRC stays as valid or invalid as it
+/// was.
+fn blank_batch(
+    file: &ScannedFile,
+    entry: &BatchEntry,
+    header: &BatchHeader,
+    batch: &[u8],
+) -> Vec<u8> {
+    let (fields, crc_field) = if header.magic >= 2 {
+        (&KEPT_HEADER_FIELDS[..], 17..21)
+    } else {
+        (&KEPT_HEADER_FIELDS[..1], 12..16)
+    };
     let mut out = blank_except(batch, fields);
     // The length has led to this batch's end, and a valid CRC proves the rest of the header.
     let verified_range = if entry.is_valid_v2() { 0..HEADER_SIZE } else { 8..LOG_OVERHEAD };
     out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
     // Kafka checks no CRC in bootstrap.checkpoint, and starts if this feature is there.
     const VERSION_FEATURE: &[u8] = b"metadata.version";
-    if let Some(start) = memchr::memmem::find(batch, VERSION_FEATURE).filter(|_| file.kind == FileKind::Bootstrap) {
+    if let Some(start) =
+        memchr::memmem::find(batch, VERSION_FEATURE).filter(|_| file.kind == FileKind::Bootstrap)
+    {
         out[start..start + VERSION_FEATURE.len()].copy_from_slice(VERSION_FEATURE);
     }
     let crc = header.compute_crc(&out);
-    out[crc_field].copy_from_slice(&if entry.has_flag(BatchEntry::VALID_CRC) { crc } else { !crc }.to_be_bytes());
+    out[crc_field].copy_from_slice(
+        &if entry.has_flag(BatchEntry::VALID_CRC) { crc } else { !crc }.to_be_bytes(),
+    );
     out
 }
 
-fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw: &[u8], schemas: &Schemas) -> Vec<u8> {
+fn mask_batch(
+    file: &ScannedFile,
+    entry: &BatchEntry,
+    header: &BatchHeader,
+    raw: &[u8],
+    schemas: &Schemas,
+) -> Vec<u8> {
     let (buffer, start) = entry.record_buffer_and_start(file.source.bytes(entry.record_buffer));
     let original = &buffer[start..];
     let mut out = [&raw[..HEADER_SIZE], original].concat();
@@ -97,7 +126,8 @@ fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw:
             Ok(record) => masker.mask_record(&record, header.is_control()),
             Err(error) => {
                 let mut rest = Cursor::at(buffer, error.position.0 as usize);
-                let end = error.length.map_or(buffer.len(), |length| rest.position() + length as usize);
+                let end =
+                    error.length.map_or(buffer.len(), |length| rest.position() + length as usize);
                 // A valid length leads to the next record.
                 let _ = error.length.map(|_| rest.varint());
                 masker.fill(buffer.get(rest.position()..end).unwrap_or_default(), UNPARSABLE_BYTE);
@@ -110,7 +140,8 @@ fn mask_batch(file: &ScannedFile, entry: &BatchEntry, header: &BatchHeader, raw:
     const CODEC_BITS: i16 = 7;
     let size = (out.len() - LOG_OVERHEAD) as u32;
     out[8..LOG_OVERHEAD].copy_from_slice(&size.to_be_bytes());
-    out[21..23].copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_SECRETS_FLAG).to_be_bytes());
+    out[21..23]
+        .copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_SECRETS_FLAG).to_be_bytes());
     update_crc(&mut out);
     out
 }
@@ -155,11 +186,15 @@ impl Masker<'_> {
             Err(_) => return self.fill(value, UNPARSABLE_BYTE),
         };
         // Nearly all records are partitions, for which the typed reader is much faster.
-        if !secrets::carries_secrets(frame.api_key) && record::read(value).is_ok_and(|it| it.unknown_tag_count == 0) {
+        if !secrets::carries_secrets(frame.api_key)
+            && record::read(value).is_ok_and(|it| it.unknown_tag_count == 0)
+        {
             return;
         }
         match dynamic::decode(self.schemas, value) {
-            Ok(decoded) if !secrets::redefines_secret_record_type(frame.api_key, decoded.schema.name()) => {
+            Ok(decoded)
+                if !secrets::redefines_secret_record_type(frame.api_key, decoded.schema.name()) =>
+            {
                 self.mask_decoded(&decoded.data, decoded.leftover);
             }
             _ => self.fill(frame.body, UNPARSABLE_BYTE),
@@ -179,12 +214,17 @@ impl Masker<'_> {
         match value {
             Value::Text(text) if is_secret => self.fill(text.bytes(), MASK_BYTE),
             Value::Bytes(bytes) if is_secret => self.fill(bytes, MASK_BYTE),
-            Value::Array(list) => list.iter().for_each(|(item, _)| self.mask_value(item, is_secret)),
+            Value::Array(list) => {
+                list.iter().for_each(|(item, _)| self.mask_value(item, is_secret))
+            }
             Value::Struct(data) => {
                 data.for_each_unknown_tag(&mut |_, span| self.fill(data.bytes(span), MASK_BYTE));
                 for field in data.fields() {
                     if let Field::Present(value) = field.value {
-                        self.mask_value(value, is_secret || secrets::bundle_masks_field(&data, field.index));
+                        self.mask_value(
+                            value,
+                            is_secret || secrets::bundle_masks_field(&data, field.index),
+                        );
                     }
                 }
             }

@@ -1,7 +1,8 @@
 //! Packs the evidence of some nodes into a tar.gz that every command reads like their directories.
 //!
-//! A bundle has the directories as they are, except that one file of summaries takes the place of a log directory's
-//! partitions. It is masked unless secrets are to be revealed. `docs/copying.md` describes the layout.
+//! A bundle has the directories as they are, except that one file of summaries takes the place of a
+//! log directory's partitions. It is masked unless secrets are to be revealed. `docs/copying.md`
+//! describes the layout.
 
 mod archive;
 mod contents;
@@ -18,9 +19,10 @@ use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_APPLY_MARKER};
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BatchEntry, FileContent, FileKind,
-    LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties,
-    file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BatchEntry,
+    FileContent, FileKind, LOG_DIR_ONLY_FILES, LogOptions, MASKED_MARKER_FILE,
+    METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties, file_name, may_be_log_file,
+    parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{SourceBuffers, Storage};
@@ -58,7 +60,8 @@ pub struct BundleSummary {
     pub warnings: Vec<Error>,
 }
 
-/// Why a bundle is incomplete. Its last bytes are then not written, so that no reader takes it as complete.
+/// Why a bundle is incomplete. Its last bytes are then not written, so that no reader takes it as
+/// complete.
 #[derive(Debug, thiserror::Error)]
 pub enum BundleError {
     /// An input cannot be read.
@@ -82,11 +85,22 @@ pub fn write_bundle(
     progress: &dyn Progress,
 ) -> std::result::Result<BundleSummary, BundleError> {
     if let Some(path) = contents.first_masked_input.as_deref().filter(|_| options.reveal) {
-        return Err(Error::io(io::Error::other("it is masked, so --reveal cannot make a backup of it"), path).into());
+        return Err(Error::io(
+            io::Error::other("it is masked, so --reveal cannot make a backup of it"),
+            path,
+        )
+        .into());
     }
-    let mut archive = ArchiveWriter::new(out, &options.top_dir_name, options.created_at, !options.reveal);
+    let mut archive =
+        ArchiveWriter::new(out, &options.top_dir_name, options.created_at, !options.reveal);
     archive.add_top_dir()?;
-    let mut packer = Packer { archive, options, progress, storage: Storage::Disk, summary: BundleSummary::default() };
+    let mut packer = Packer {
+        archive,
+        options,
+        progress,
+        storage: Storage::Disk,
+        summary: BundleSummary::default(),
+    };
     let base = contents.common_ancestor();
     for ((part, bundled_path), path) in &contents.source_path_by_part {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
@@ -101,7 +115,9 @@ pub fn write_bundle(
         }
     }
     for places in &contents.unformatted_and_first_dirs {
-        let [disk, owner] = places.each_ref().map(|place| place.strip_prefix(&base).unwrap_or(place).to_string_lossy());
+        let [disk, owner] = places
+            .each_ref()
+            .map(|place| place.strip_prefix(&base).unwrap_or(place).to_string_lossy());
         packer.archive.manifest.disk_owners.insert(disk.into(), owner.into());
     }
     packer.archive.finish()?;
@@ -130,14 +146,20 @@ impl Packer<'_> {
 
     /// Comes before the files of a directory, so that even a part of a bundle has it.
     fn mark_as_masked(&mut self, dir: &Path) -> io::Result<()> {
-        if self.options.reveal { Ok(()) } else { self.archive.add_file(&dir.join(MASKED_MARKER_FILE), None, &[]) }
+        if self.options.reveal {
+            Ok(())
+        } else {
+            self.archive.add_file(&dir.join(MASKED_MARKER_FILE), None, &[])
+        }
     }
 
     fn pack_metadata_dir(&mut self, dir: &Path, name: &Path) -> PackResult {
         let loaded = self.load_dir(dir)?;
         self.archive.add_dir(name, self.storage.permissions(dir))?;
         self.mark_as_masked(name)?;
-        let sizes = loaded.iter().map(|(_, file)| if let Ok(LoadedFile::Log(_, file)) = file { file.size } else { 0 });
+        let sizes = loaded
+            .iter()
+            .map(|(_, file)| if let Ok(LoadedFile::Log(_, file)) = file { file.size } else { 0 });
         self.progress.set_total(sizes.sum::<u64>() as usize);
         for (path, file) in loaded {
             let name = name.join(path.file_name().unwrap_or_default());
@@ -150,14 +172,17 @@ impl Packer<'_> {
         Ok(())
     }
 
-    /// Reads all files of a directory, and starts again if one vanishes. The order of their names puts `quorum-state`
-    /// and the epochs last, so they are never behind the log.
+    /// Reads all files of a directory, and starts again if one vanishes. The order of their names
+    /// puts `quorum-state` and the epochs last, so they are never behind the log.
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_LISTING_ATTEMPTS {
             let mut paths = self.storage.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| !path.ends_with(BUNDLED_SERVER_PROPERTIES) && !path.ends_with("server.properties"));
+            paths.retain(|path| {
+                !path.ends_with(BUNDLED_SERVER_PROPERTIES) && !path.ends_with("server.properties")
+            });
             paths.sort();
-            let loaded: Vec<_> = paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
+            let loaded: Vec<_> =
+                paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();
             let has_vanished = |(path, file): &(PathBuf, Result<LoadedFile>)| {
                 file.as_ref().is_err_and(Error::is_not_found) && !self.storage.is_link(path)
             };
@@ -171,7 +196,9 @@ impl Packer<'_> {
     fn load(&self, path: &Path) -> Result<LoadedFile> {
         let name = file_name(path);
         let is_index = parse_log_file_offset(name.trim_end_matches(".deleted")).is_some();
-        let is_known = is_index || LOG_DIR_ONLY_FILES.contains(&&*name) || METADATA_DIR_SIDE_FILES.contains(&&*name);
+        let is_known = is_index
+            || LOG_DIR_ONLY_FILES.contains(&&*name)
+            || METADATA_DIR_SIDE_FILES.contains(&&*name);
         if self.storage.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
         } else if may_be_log_file(path) {
@@ -179,15 +206,24 @@ impl Packer<'_> {
         } else if !is_known {
             // It could hold anything, even messages.
             let is_empty = self.storage.size(path) == Some(0);
-            return Ok(LoadedFile::Other(if is_empty { Vec::new() } else { LEFT_OUT_PLACEHOLDER.into() }));
+            return Ok(LoadedFile::Other(if is_empty {
+                Vec::new()
+            } else {
+                LEFT_OUT_PLACEHOLDER.into()
+            }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
         let source = SourceBuffers::default();
-        Ok(LoadedFile::Other(source.bytes(self.storage.load(&source, path, false, &mut Defects::default())?).to_vec()))
+        Ok(LoadedFile::Other(
+            source
+                .bytes(self.storage.load(&source, path, false, &mut Defects::default())?)
+                .to_vec(),
+        ))
     }
 
     fn load_log(&self, path: &Path) -> Result<LoadedFile> {
-        let (content, file) = scan_and_salvage_file(&self.storage, path, &self.options.log_options)?;
+        let (content, file) =
+            scan_and_salvage_file(&self.storage, path, &self.options.log_options)?;
         Ok(LoadedFile::Log(content, Box::new(file)))
     }
 
@@ -219,12 +255,19 @@ impl Packer<'_> {
 
     fn mask(&self, content: FileContent, file: &ScannedFile) -> Result<Vec<u8>> {
         // Blanking what is only over our own limit would make it look damaged.
-        if let Some(defect) = file.batch_defects.stored().iter().find(|defect| defect.code == Code::BatchTooLarge) {
+        if let Some(defect) =
+            file.batch_defects.stored().iter().find(|defect| defect.code == Code::BatchTooLarge)
+        {
             return Err(Error::io(io::Error::other(defect.summary.clone()), &file.path));
         }
         Ok(match content {
-            FileContent::OtherKnownType(_) | FileContent::Archive(_) => vec![MASK_BYTE; file.size as usize],
-            _ => mask_log::mask_log(file, self.options.log_options.schemas.as_deref().unwrap_or(Schemas::builtin())),
+            FileContent::OtherKnownType(_) | FileContent::Archive(_) => {
+                vec![MASK_BYTE; file.size as usize]
+            }
+            _ => mask_log::mask_log(
+                file,
+                self.options.log_options.schemas.as_deref().unwrap_or(Schemas::builtin()),
+            ),
         })
     }
 
@@ -235,7 +278,9 @@ impl Packer<'_> {
 
     fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
         let config = ServerProperties::load(&self.storage, path)?;
-        let bytes = if self.options.reveal && (config.node_id().is_some() || !self.storage.is_link(path)) {
+        let bytes = if self.options.reveal
+            && (config.node_id().is_some() || !self.storage.is_link(path))
+        {
             self.storage.head_and_size(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
         } else {
             mask_server_properties(config.entries())
@@ -250,7 +295,11 @@ impl Packer<'_> {
         }
         // Only its presence matters.
         if self.storage.is_file(&dir.join(".lock")) {
-            self.archive.add_file(&name.join(".lock"), self.storage.permissions(&dir.join(".lock")), &[])?;
+            self.archive.add_file(
+                &name.join(".lock"),
+                self.storage.permissions(&dir.join(".lock")),
+                &[],
+            )?;
         }
         for file in LOG_DIR_ONLY_FILES {
             match self.load(&dir.join(file)) {
@@ -274,7 +323,8 @@ impl Packer<'_> {
             self.archive.add_dir(&name.join(other), self.storage.permissions(&path.join(other)))?;
         }
         self.pack_partition_summaries(&dir, name)?;
-        // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set aside.
+        // Of what `apply` left, a diagnosis needs to know whether it finished, and what it set
+        // aside.
         for (_, backup) in &dir.recovery_backup_dirs {
             let name = name.join(backup.file_name().unwrap_or_default());
             self.archive.add_dir(&name, self.storage.permissions(backup))?;
@@ -321,7 +371,11 @@ impl Packer<'_> {
             self.advance_progress(chunk.len() * PROGRESS_BYTES_PER_PARTITION)?;
         }
         if !lines.is_empty() {
-            self.archive.add_file(&name.join(BUNDLED_PARTITIONS_DIR).join(BUNDLED_PARTITIONS_FILE), None, &lines)?;
+            self.archive.add_file(
+                &name.join(BUNDLED_PARTITIONS_DIR).join(BUNDLED_PARTITIONS_FILE),
+                None,
+                &lines,
+            )?;
         }
         Ok(())
     }

@@ -43,9 +43,11 @@ impl ObjectRow<'_, '_> {
         field.write(self.object, Some(self.derived), sink);
     }
 
-    /// Whether the previous row has the same value. Never true for the first row that a writer asks for.
+    /// Whether the previous row has the same value. Never true for the first row that a writer asks
+    /// for.
     fn is_same_as_previous(&self, field: &Field) -> bool {
-        (field.same_per_topic && self.same_topic) || (field.same_for_snapshot_objects && self.same_snapshot)
+        (field.same_per_topic && self.same_topic)
+            || (field.same_for_snapshot_objects && self.same_snapshot)
     }
 }
 
@@ -82,28 +84,43 @@ impl<'a> ExportTable<'a> {
         let fields: Vec<&Field> = kind.fields().filter(|field| !is_raw(field)).collect();
         let columns = fields.iter().map(|field| Column::from(*field)).collect();
         let row_count = table.rows().len();
-        Self { columns, row_count, write_rows: Box::new(move |out| write_objects(&table, &fields, out)) }
+        Self {
+            columns,
+            row_count,
+            write_rows: Box::new(move |out| write_objects(&table, &fields, out)),
+        }
     }
 
-    /// One row that says what was exported, what the verdict is, and what the other tables lack. `unreadable_inputs` describes the
-    /// paths that could not be read.
-    pub(crate) fn from_assessment(assessment: &'a Assessment, unreadable_inputs: &'a [String]) -> Self {
+    /// One row that says what was exported, what the verdict is, and what the other tables lack.
+    /// `unreadable_inputs` describes the paths that could not be read.
+    pub(crate) fn from_assessment(
+        assessment: &'a Assessment,
+        unreadable_inputs: &'a [String],
+    ) -> Self {
         Self::from_rows(vec![(assessment, unreadable_inputs)], Self::CLUSTER_FIELDS)
     }
 
     const CLUSTER_FIELDS: &'a [ColumnSpec<(&'a Assessment, &'a [String])>] = &[
-        ("time", T::Time, |(a, _), to| to.put(a.cluster.best_node().state().image().provenance().time)),
-        ("severity", T::Text, |(a, _), to| to.put(a.diagnosis.worst_severity().map(|worst| worst.to_string()))),
+        ("time", T::Time, |(a, _), to| {
+            to.put(a.cluster.best_node().state().image().provenance().time)
+        }),
+        ("severity", T::Text, |(a, _), to| {
+            to.put(a.diagnosis.worst_severity().map(|worst| worst.to_string()))
+        }),
         ("summary", T::Text, |(a, _), to| to.put(a.headline())),
         ("nextStep", T::Text, |(a, _), to| to.put(a.next_step())),
         ("node", T::Number, |(a, _), to| to.put(a.cluster.best_node().id())),
         ("path", T::Text, |(a, _), to| to.put(a.cluster.best_node().path().to_string_lossy())),
-        ("damaged", T::Bool, |(a, _), to| to.put(a.cluster.best_node().defects().has_damage_errors())),
+        ("damaged", T::Bool, |(a, _), to| {
+            to.put(a.cluster.best_node().defects().has_damage_errors())
+        }),
         ("incomplete", T::Bool, |(a, _), to| {
             to.put(IncompleteState::from_state(a.cluster.best_node().state()).is_some());
         }),
         ("notSeen", T::Texts, |(a, unreadable_inputs), to| {
-            to.put_all(a.diagnosis.evidence_gaps.iter().chain(*unreadable_inputs).map(String::as_str))
+            to.put_all(
+                a.diagnosis.evidence_gaps.iter().chain(*unreadable_inputs).map(String::as_str),
+            )
         }),
         ("kraftlensVersion", T::Text, |_, to| to.put(env!("CARGO_PKG_VERSION"))),
     ];
@@ -116,7 +133,8 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
         let Some(object) = cursor.seek(index as RowIndex) else { continue };
         let same_topic = topic.is_some() && topic == object.id().topic();
         topic = object.id().topic();
-        if let Some(topic) = object.topic().filter(|_| !same_topic && object.partition().is_some()) {
+        if let Some(topic) = object.topic().filter(|_| !same_topic && object.partition().is_some())
+        {
             object.records().prefetch_partitions([topic]);
         }
         let same_snapshot = Origin::are_in_same_snapshot(origin.as_ref(), object.origin());
@@ -124,16 +142,27 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
             origin = object.origin().cloned();
         }
         let same_snapshot = same_snapshot && !table.derived().is_full_replay_enabled();
-        out.write_object(&ObjectRow { object, derived: table.derived(), fields, same_topic, same_snapshot });
+        out.write_object(&ObjectRow {
+            object,
+            derived: table.derived(),
+            fields,
+            same_topic,
+            same_snapshot,
+        });
     }
 }
 
-/// `TABLE/cluster_id=ID/log_offset=N`: Hive's layout, from which query engines take two more columns.
+/// `TABLE/cluster_id=ID/log_offset=N`: Hive's layout, from which query engines take two more
+/// columns.
 pub(crate) fn table_dir(table: &str, cluster_id: &str, offset: Offset) -> PathBuf {
     let encode = |byte: u8| match byte {
-        b'-' | b'_' | b'.' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => char::from(byte).to_string(),
+        b'-' | b'_' | b'.' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => {
+            char::from(byte).to_string()
+        }
         _ => format!("%{byte:02X}"),
     };
     let id: String = cluster_id.bytes().map(encode).collect();
-    [table.replace('-', "_"), format!("cluster_id={id}"), format!("log_offset={offset}")].iter().collect()
+    [table.replace('-', "_"), format!("cluster_id={id}"), format!("log_offset={offset}")]
+        .iter()
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Writes a table as Parquet. Row groups are encoded in parallel, and only their compressed pages are kept in memory.
+//! Writes a table as Parquet. Row groups are encoded in parallel, and only their compressed pages
+//! are kept in memory.
 
 use super::{CellWriter, ExportTable, ObjectRow};
 use crate::base::ids::Uuid;
@@ -25,7 +26,8 @@ const ROWS_PER_GROUP: usize = 1 << 16;
 const ROWS_PER_BATCH: usize = 1 << 9;
 /// How many row groups may wait to be written. It limits the memory on machines with many cores.
 const MAX_PENDING_GROUPS: usize = 8;
-/// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry can be.
+/// The end of the year 9999. Spark and DuckDB fail on times near `i64::MAX`, which a token's expiry
+/// can be.
 const MAX_TIMESTAMP_MS: i64 = 253_402_300_799_999;
 
 /// Writes the table, and reports its rows to `progress`. Secrets are masked unless `reveal` is set.
@@ -36,17 +38,25 @@ pub(crate) fn write_parquet(
     progress: &dyn Progress,
 ) -> io::Result<()> {
     write_groups(table, reveal, out, progress).map_err(|error| match error {
-        ParquetError::External(cause) => cause.downcast().map_or_else(io::Error::other, |error| *error),
+        ParquetError::External(cause) => {
+            cause.downcast().map_or_else(io::Error::other, |error| *error)
+        }
         error => io::Error::other(error),
     })
 }
 
-fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, progress: &dyn Progress) -> Result<()> {
+fn write_groups(
+    table: &ExportTable<'_>,
+    reveal: bool,
+    out: impl Write + Send,
+    progress: &dyn Progress,
+) -> Result<()> {
     let fields: String = table.columns.iter().map(format_column_schema).collect();
     let schema = Arc::new(parse_message_type(&format!("message kraftlens {{ {fields} }}"))?);
     let schema = SchemaDescriptor::new(schema);
     let properties = Arc::new(writer_properties(&schema));
-    let mut file = SerializedFileWriter::new(out, schema.root_schema_ptr(), Arc::clone(&properties))?;
+    let mut file =
+        SerializedFileWriter::new(out, schema.root_schema_ptr(), Arc::clone(&properties))?;
     let starts = (0..table.row_count).step_by(ROWS_PER_GROUP);
     let groups = starts.map(|start| start..table.row_count.min(start + ROWS_PER_GROUP));
     let encode = &|rows| encode_group(table, rows, reveal, &schema, &properties);
@@ -64,7 +74,9 @@ fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, p
             let chunks = receiver.recv().map_err(io::Error::other)??;
             pending.extend(started.next());
             let mut group = file.next_row_group()?;
-            chunks.into_iter().try_for_each(|(pages, summary)| group.append_column(&pages, summary))?;
+            chunks
+                .into_iter()
+                .try_for_each(|(pages, summary)| group.append_column(&pages, summary))?;
             group.close()?;
             if !progress.advance(row_count) {
                 return Err(ParquetError::from(io::Error::other("stopped")));
@@ -76,7 +88,8 @@ fn write_groups(table: &ExportTable<'_>, reveal: bool, out: impl Write + Send, p
 }
 
 fn writer_properties(schema: &SchemaDescriptor) -> WriterProperties {
-    // Engines skip files by the names of their directories; within one file, statistics would save little.
+    // Engines skip files by the names of their directories; within one file, statistics would save
+    // little.
     let mut builder = WriterProperties::builder().set_statistics_enabled(EnabledStatistics::None);
     // Ids and epochs are small, so their differences pack as well as a dictionary does, and faster.
     for leaf in schema.columns().iter().filter(|leaf| leaf.physical_type() == Type::INT64) {
@@ -87,12 +100,14 @@ fn writer_properties(schema: &SchemaDescriptor) -> WriterProperties {
     builder.set_compression(Compression::SNAPPY).build()
 }
 
-/// A column in Parquet's schema notation. [`ColumnBuffer`] relies on the order of the leaves, and on their levels.
+/// A column in Parquet's schema notation. [`ColumnBuffer`] relies on the order of the leaves, and
+/// on their levels.
 fn format_column_schema(&Column(name, kind): &Column) -> String {
     const RANGE: &str = "required int64 min; required int64 max;";
-    const ENDPOINT: &str =
-        "required binary host (STRING); required int64 port; optional binary securityProtocol (STRING);";
-    let list = |element| format!("optional group {name} (LIST) {{ repeated group list {{ {element} }} }}");
+    const ENDPOINT: &str = "required binary host (STRING); required int64 port; optional binary \
+         securityProtocol (STRING);";
+    let list =
+        |element| format!("optional group {name} (LIST) {{ repeated group list {{ {element} }} }}");
     let map = |value| {
         let entry = format!("required binary key (STRING); required group value {{ {value} }}");
         format!("optional group {name} (MAP) {{ repeated group key_value {{ {entry} }} }}")
@@ -120,10 +135,19 @@ fn encode_group(
     schema: &SchemaDescriptor,
     properties: &WriterPropertiesPtr,
 ) -> Result<Vec<(Bytes, ColumnCloseResult)>> {
-    let mut pages: Vec<_> = schema.columns().iter().map(|_| TrackedWrite::new(Vec::new())).collect();
-    let new_column =
-        |&Column(_, kind)| ColumnBuffer { kind, reveal, leaves: Vec::new(), id_text_cache: HashMap::default() };
-    let mut batch = RowBatch { columns: table.columns.iter().map(new_column).collect(), rows: 0..0, next_column: 0 };
+    let mut pages: Vec<_> =
+        schema.columns().iter().map(|_| TrackedWrite::new(Vec::new())).collect();
+    let new_column = |&Column(_, kind)| ColumnBuffer {
+        kind,
+        reveal,
+        leaves: Vec::new(),
+        id_text_cache: HashMap::default(),
+    };
+    let mut batch = RowBatch {
+        columns: table.columns.iter().map(new_column).collect(),
+        rows: 0..0,
+        next_column: 0,
+    };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
         let (max_def_level, is_repeated) = (leaf.max_def_level(), leaf.max_rep_level() > 0);
@@ -139,7 +163,11 @@ fn encode_group(
         leaves.zip(&mut writers).try_for_each(|(leaf, writer)| leaf.flush(writer))?;
     }
     let summaries = writers.into_iter().map(ColumnWriter::close).collect::<Result<Vec<_>>>()?;
-    pages.into_iter().zip(summaries).map(|(pages, summary)| Ok((pages.into_inner()?.into(), summary))).collect()
+    pages
+        .into_iter()
+        .zip(summaries)
+        .map(|(pages, summary)| Ok((pages.into_inner()?.into(), summary)))
+        .collect()
 }
 
 /// Rows that wait to be encoded.
@@ -164,7 +192,9 @@ impl CellWriter for RowBatch {
         for (field, column) in row.fields.iter().zip(&mut self.columns) {
             match column.leaves.as_mut_slice() {
                 _ if column.kind == T::Fields => column.write(&|sink| row.write(field, sink)),
-                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated => leaf.pending_repeats += 1,
+                [leaf] if row.is_same_as_previous(field) && !leaf.is_repeated => {
+                    leaf.pending_repeats += 1
+                }
                 [leaf] if leaf.pending_repeats > 0 => {
                     leaf.expand_repeats();
                     column.write(&|sink| row.write(field, sink));
@@ -236,12 +266,16 @@ impl LeafBuffer {
 
     fn expand_repeats(&mut self) {
         fn repeat_last<V: Copy>(values: &mut Vec<V>, count: usize) {
-            values.extend(values.last().map(|last| std::iter::repeat_n(*last, count)).into_iter().flatten());
+            values.extend(
+                values.last().map(|last| std::iter::repeat_n(*last, count)).into_iter().flatten(),
+            );
         }
         let count = std::mem::take(&mut self.pending_repeats);
         if self.def_levels.len() == self.len {
             repeat_last(&mut self.def_levels, count);
-        } else if let Some(text) = self.texts[..self.text_count].last().filter(|_| count > 0).cloned() {
+        } else if let Some(text) =
+            self.texts[..self.text_count].last().filter(|_| count > 0).cloned()
+        {
             return (0..count).for_each(|_| self.push_text(text.data()));
         } else {
             repeat_last(&mut self.bools, count);
@@ -254,14 +288,25 @@ impl LeafBuffer {
     fn flush(&mut self, writer: &mut ColumnWriter<'_>) -> Result<()> {
         self.expand_repeats();
         self.def_levels.resize(std::mem::take(&mut self.len), self.max_def_level);
-        let (def_levels, rep_levels) = (Some(&*self.def_levels), self.is_repeated.then_some(&*self.rep_levels));
+        let (def_levels, rep_levels) =
+            (Some(&*self.def_levels), self.is_repeated.then_some(&*self.rep_levels));
         let texts = &self.texts[..std::mem::take(&mut self.text_count)];
         match writer {
-            ColumnWriter::BoolColumnWriter(out) => out.write_batch(&self.bools, def_levels, rep_levels)?,
-            ColumnWriter::Int64ColumnWriter(out) => out.write_batch(&self.ints, def_levels, rep_levels)?,
-            ColumnWriter::DoubleColumnWriter(out) => out.write_batch(&self.reals, def_levels, rep_levels)?,
-            ColumnWriter::ByteArrayColumnWriter(out) => out.write_batch(texts, def_levels, rep_levels)?,
-            _ => return Err(ParquetError::General("the schema has an unsupported type".to_owned())),
+            ColumnWriter::BoolColumnWriter(out) => {
+                out.write_batch(&self.bools, def_levels, rep_levels)?
+            }
+            ColumnWriter::Int64ColumnWriter(out) => {
+                out.write_batch(&self.ints, def_levels, rep_levels)?
+            }
+            ColumnWriter::DoubleColumnWriter(out) => {
+                out.write_batch(&self.reals, def_levels, rep_levels)?
+            }
+            ColumnWriter::ByteArrayColumnWriter(out) => {
+                out.write_batch(texts, def_levels, rep_levels)?
+            }
+            _ => {
+                return Err(ParquetError::General("the schema has an unsupported type".to_owned()));
+            }
         };
         self.def_levels.clear();
         self.rep_levels.clear();
@@ -272,7 +317,8 @@ impl LeafBuffer {
     }
 }
 
-/// Splits the values of one column among its leaves: one for most types, the key and each member for a map.
+/// Splits the values of one column among its leaves: one for most types, the key and each member
+/// for a map.
 struct ColumnBuffer {
     kind: T,
     reveal: bool,
@@ -297,7 +343,10 @@ impl ValueSink for ColumnBuffer {
         match (value, self.leaves.as_mut_slice()) {
             (Value::Null | Value::TimeAtOrBefore(_), _) => self.null(),
             (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
-                let text = self.id_text_cache.entry(*id).or_insert_with(|| id.to_string().into_bytes().into());
+                let text = self
+                    .id_text_cache
+                    .entry(*id)
+                    .or_insert_with(|| id.to_string().into_bytes().into());
                 leaf.push_shared_text(text.clone());
             }
             // The old and new value of an event can have any type.
@@ -305,7 +354,9 @@ impl ValueSink for ColumnBuffer {
             (Value::Bool(flag), _) => self.bool(*flag),
             (Value::Real(number), [leaf]) => leaf.begin_value().reals.push(*number),
             (Value::Time(time), _) if time.0 >= 0 => self.int(time.0.min(MAX_TIMESTAMP_MS)),
-            (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => self.int(value.as_i64().unwrap_or(i64::MAX)),
+            (Value::Int(_) | Value::Count(_) | Value::Size(_), _) => {
+                self.int(value.as_i64().unwrap_or(i64::MAX))
+            }
             (Value::LevelRange(min, max), [.., min_leaf, max_leaf]) => {
                 min_leaf.begin_value().ints.push((*min).into());
                 max_leaf.begin_value().ints.push((*max).into());

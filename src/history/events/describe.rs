@@ -5,8 +5,8 @@ use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
 use crate::history::{
-    BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval, IntervalKind, PartitionEffects,
-    ReleaseChange, TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval, IntervalKind,
+    PartitionEffects, ReleaseChange, TopicChange,
 };
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
@@ -58,7 +58,9 @@ impl ClusterEvent {
         // A controlled shutdown normally takes seconds.
         let is_shutdown = matches!(self.kind, Kind::Broker(_, BrokerChange::ShuttingDown));
         let shortest = if is_shutdown { 30_000 } else { 1_000 };
-        self.title_with_duration(self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.is_ongoing))
+        self.title_with_duration(
+            self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.is_ongoing),
+        )
     }
 
     /// The title without a duration: `broker 2 down`.
@@ -81,16 +83,23 @@ impl ClusterEvent {
                 match (change, format_partition_count(*partition_count)) {
                     (TopicChange::Created, count) => format!("topic {name} created ({count})"),
                     (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
-                    (TopicChange::PartitionsAdded, count) => format!("{count} added to topic {name}"),
+                    (TopicChange::PartitionsAdded, count) => {
+                        format!("{count} added to topic {name}")
+                    }
                 }
             }
             Kind::OtherPartitionChanges => self.effects.describe(None).join("; "),
             Kind::OtherObject(update) => update.description.clone(),
-            Kind::MissingOffsets { first, last } => format!("offsets {first} to {last} are missing or damaged"),
+            Kind::MissingOffsets { first, last } => {
+                format!("offsets {first} to {last} are missing or damaged")
+            }
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
-                let restarts = || self.children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges);
-                let are_simultaneous = restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
+                let restarts = || {
+                    self.children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges)
+                };
+                let are_simultaneous =
+                    restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
                 let how = if are_simultaneous { "simultaneous" } else { "rolling" };
                 format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
             }
@@ -114,18 +123,27 @@ impl ClusterEvent {
         match &self.kind {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 let title = self.node_title(&group.children);
-                let is_repeated = group.children.iter().all(|other| node_id(other) == node_id(self));
-                let are_ongoing = group.children.iter().all(|other| other.duration.is_some_and(|its| its.is_ongoing));
+                let is_repeated =
+                    group.children.iter().all(|other| node_id(other) == node_id(self));
+                let are_ongoing = group
+                    .children
+                    .iter()
+                    .all(|other| other.duration.is_some_and(|its| its.is_ongoing));
                 let longest = group.children.iter().map(|other| other.duration).max().flatten();
                 match longest.filter(|longest| longest.ms >= 1000 || longest.is_ongoing) {
                     _ if is_repeated => format!("{title} {count} times, until {until}"),
                     Some(longest) if are_ongoing => format!("{title} {longest}"),
-                    Some(longest) if !longest.is_ongoing => format!("{title} for up to {longest:#}"),
+                    Some(longest) if !longest.is_ongoing => {
+                        format!("{title} for up to {longest:#}")
+                    }
                     _ => title,
                 }
             }
             Kind::Election { .. } => {
-                format!("{count} elections among {}, until {until}", describe_nodes("controller", &group.children))
+                format!(
+                    "{count} elections among {}, until {until}",
+                    describe_nodes("controller", &group.children)
+                )
             }
             Kind::Topic { change: TopicChange::Created, .. } => format!("{count} topics created"),
             Kind::Topic { change: TopicChange::Deleted, .. } => format!("{count} topics deleted"),
@@ -141,12 +159,15 @@ impl ClusterEvent {
 
     /// The releases that its nodes changed between, if any did.
     fn find_release_change(&self) -> Option<&ReleaseChange> {
-        self.release_change.as_ref().or_else(|| self.children.iter().find_map(Self::find_release_change))
+        self.release_change
+            .as_ref()
+            .or_else(|| self.children.iter().find_map(Self::find_release_change))
     }
 
     /// The first few children, as `describe` names them.
     fn list_first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
-        let names: Vec<String> = self.children.iter().take(MAX_LISTED_NAMES).filter_map(describe).collect();
+        let names: Vec<String> =
+            self.children.iter().take(MAX_LISTED_NAMES).filter_map(describe).collect();
         (!names.is_empty()).then(|| list_with_more(&names, self.children.len()))
     }
 
@@ -160,20 +181,31 @@ impl ClusterEvent {
 
     /// Its effects and other particulars, one phrase each: `39 partitions get a new leader`.
     pub(crate) fn details(&self) -> Vec<String> {
-        let release =
-            self.find_release_change().map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
+        let release = self
+            .find_release_change()
+            .map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
         let mut details = Vec::from_iter(release);
         match &self.kind {
             Kind::Election { no_leader_ms, .. } => {
-                details.extend(no_leader_ms.map(|ms| format!("there was none for up to {}", rounded_duration(ms))));
+                details.extend(
+                    no_leader_ms
+                        .map(|ms| format!("there was none for up to {}", rounded_duration(ms))),
+                );
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
             Kind::Topic { change: TopicChange::Deleted, .. } => {
-                details.push(self.describe_settings().unwrap_or_else(|| "it had no configs of its own".to_owned()));
+                details.push(
+                    self.describe_settings()
+                        .unwrap_or_else(|| "it had no configs of its own".to_owned()),
+                );
             }
-            Kind::Topic { .. } | Kind::StaticConfigChange { .. } => details.extend(self.describe_settings()),
-            Kind::MissingOffsets { .. } => details.push("what happened there is unknown".to_owned()),
+            Kind::Topic { .. } | Kind::StaticConfigChange { .. } => {
+                details.extend(self.describe_settings())
+            }
+            Kind::MissingOffsets { .. } => {
+                details.push("what happened there is unknown".to_owned())
+            }
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.push(self.describe_restart_outage());
                 details.extend(self.effects.describe_unclean_elections());
@@ -181,10 +213,14 @@ impl ClusterEvent {
             }
             Kind::OtherPartitionChanges => return details,
             Kind::Group => details.extend(match self.children.first() {
-                Some(first) if matches!(first.kind, Kind::StaticConfigChange { .. }) => first.describe_settings(),
+                Some(first) if matches!(first.kind, Kind::StaticConfigChange { .. }) => {
+                    first.describe_settings()
+                }
                 _ => self.list_first_children(|child| match &child.kind {
                     Kind::Topic { name, .. } => Some(name.to_string()),
-                    Kind::OtherObject(update) if update.id.kind() != model::Kind::Acl => Some(update.id.name(None)),
+                    Kind::OtherObject(update) if update.id.kind() != model::Kind::Acl => {
+                        Some(update.id.name(None))
+                    }
                     _ => None,
                 }),
             }),
@@ -195,11 +231,15 @@ impl ClusterEvent {
     }
 
     fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { went_offline, first_offline_names, offline_duration, .. } = &self.effects;
+        let PartitionEffects { went_offline, first_offline_names, offline_duration, .. } =
+            &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
-        let is_total_of_restarts = self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
+        let is_total_of_restarts =
+            self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
         let subject = match first_offline_names.len() {
-            few @ ..MAX_LISTED_NAMES => format_partition_names_or_count(first_offline_names, few as u64),
+            few @ ..MAX_LISTED_NAMES => {
+                format_partition_names_or_count(first_offline_names, few as u64)
+            }
             _ if is_total_of_restarts && *went_offline > MAX_LISTED_NAMES as u64 => {
                 format!("up to {}", format_partition_count(*went_offline))
             }
@@ -232,15 +272,22 @@ impl PartitionEffects {
             (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
         };
         let count = |count: u64, one, many| phrase(format_partition_count(count), count, one, many);
-        let offline_for = self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
+        let offline_for =
+            self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
         let offline = format_partition_names_or_count(&self.first_offline_names, self.went_offline);
         let offline = phrase(offline, self.went_offline, "goes offline", "go offline");
         let phrases = [
-            offline.map(|text| offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))),
+            offline.map(|text| {
+                offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))
+            }),
             count(self.back_online, "is online again", "are online again"),
             count(self.leader_changes, "gets a new leader", "get a new leader"),
             self.describe_unclean_elections(),
-            count(self.unexplained_isr_shrinks, "loses an in-sync replica", "lose an in-sync replica"),
+            count(
+                self.unexplained_isr_shrinks,
+                "loses an in-sync replica",
+                "lose an in-sync replica",
+            ),
             count(self.reassignments_begun, "begins a reassignment", "begin a reassignment"),
             count(self.reassignments_ended, "ends a reassignment", "end a reassignment"),
         ];
@@ -249,7 +296,10 @@ impl PartitionEffects {
 
     fn describe_unclean_elections(&self) -> Option<String> {
         (self.unclean_elections > 0).then(|| {
-            format!("unclean election in {}, so records may be lost", format_partition_count(self.unclean_elections))
+            format!(
+                "unclean election in {}, so records may be lost",
+                format_partition_count(self.unclean_elections)
+            )
         })
     }
 }
@@ -258,15 +308,25 @@ impl Interval {
     /// What was the case: `broker 2 down`.
     pub(crate) fn title(&self) -> String {
         match &self.kind {
-            IntervalKind::QuorumLeader { id: Some(id), epoch } => format!("controller {id} leads (epoch {epoch})"),
-            IntervalKind::QuorumLeader { id: None, epoch } => format!("an unknown controller leads (epoch {epoch})"),
+            IntervalKind::QuorumLeader { id: Some(id), epoch } => {
+                format!("controller {id} leads (epoch {epoch})")
+            }
+            IntervalKind::QuorumLeader { id: None, epoch } => {
+                format!("an unknown controller leads (epoch {epoch})")
+            }
             IntervalKind::NoQuorumLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {}", state.label()),
             IntervalKind::PartitionsOffline { partition_count, first_partition_names } => {
-                format!("{} offline", format_partition_names_or_count(first_partition_names, *partition_count))
+                format!(
+                    "{} offline",
+                    format_partition_names_or_count(first_partition_names, *partition_count)
+                )
             }
             IntervalKind::OutOfSync { peak_partition_count } => {
-                format!("replicas out of sync in up to {}", format_partition_count(*peak_partition_count))
+                format!(
+                    "replicas out of sync in up to {}",
+                    format_partition_count(*peak_partition_count)
+                )
             }
             IntervalKind::ClusterStateUnknown => "unknown state".to_owned(),
         }

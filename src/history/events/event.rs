@@ -19,8 +19,8 @@ pub struct PointInTime {
 }
 
 impl PointInTime {
-    /// Milliseconds from `earlier` to this point, never negative. A new leader's clock may be behind, so only offsets
-    /// are ordered.
+    /// Milliseconds from `earlier` to this point, never negative. A new leader's clock may be
+    /// behind, so only offsets are ordered.
     pub(crate) fn millis_since(self, earlier: Self) -> i64 {
         self.time.millis_since(earlier.time).max(0)
     }
@@ -43,13 +43,16 @@ pub struct ClusterEvent {
     /// Its last record.
     pub end: PointInTime,
     pub effects: PartitionEffects,
-    /// How long the broker stayed down, the leader led, or the restart took. `None` for events without a duration.
+    /// How long the broker stayed down, the leader led, or the restart took. `None` for events
+    /// without a duration.
     pub duration: Option<Elapsed>,
-    /// What it unfolds to, in log order: the steps of a restart, the members of a group, the configs of a topic.
+    /// What it unfolds to, in log order: the steps of a restart, the members of a group, the
+    /// configs of a topic.
     pub children: Vec<Self>,
     /// Set if a node registered with another release than before.
     pub(crate) release_change: Option<ReleaseChange>,
-    /// Whether its own object is selected. It may be reported anyway, for its effects or its children.
+    /// Whether its own object is selected. It may be reported anyway, for its effects or its
+    /// children.
     pub(crate) is_object_selected: bool,
 }
 
@@ -61,7 +64,8 @@ pub(crate) enum ClusterEventKind {
         leader: NodeId,
         epoch: Epoch,
         previous_leader: Option<NodeId>,
-        /// Milliseconds since the previous leader's last record, if the log was silent for that long.
+        /// Milliseconds since the previous leader's last record, if the log was silent for that
+        /// long.
         no_leader_ms: Option<i64>,
     },
     /// A step in the life of the broker with this id.
@@ -72,7 +76,8 @@ pub(crate) enum ClusterEventKind {
     StaticConfigChange { broker: i32 },
     /// The children are the configs that were created or deleted with the topic.
     Topic { change: TopicChange, id: Uuid, name: Arc<str>, partition_count: u64 },
-    /// Partitions changed, and no broker event explains it: an election on request, a reassignment, a slow follower.
+    /// Partitions changed, and no broker event explains it: an election on request, a reassignment,
+    /// a slow follower.
     OtherPartitionChanges,
     /// Any other object changed: a config, feature, ACL, quota, credential or token.
     OtherObject(Box<ObjectUpdate>),
@@ -109,7 +114,8 @@ named! {
         DirectoryFailed = "broker-directory-failed" => "lost a log directory",
         Unregistered = "broker-unregistered" => "unregistered",
         /// The record names an id that had no registration.
-        UnknownIdUnregistered = "broker-unregistered-unknown" => "unregistered, but had no registration",
+        UnknownIdUnregistered = "broker-unregistered-unknown" =>
+            "unregistered, but had no registration",
     }
 }
 
@@ -133,21 +139,28 @@ named! {
         Restarted = "controller-restarted" => "restarted",
         VoterAdded = "voter-added" => "added to the voters",
         VoterRemoved = "voter-removed" => "removed from the voters",
-        /// Patched Kafka marked it with the entry `__decommissioned_controller`, as in the next two.
-        Decommissioned = "controller-decommissioned" => "decommissioned (marked, feature ranges kept)",
-        DecommissionedWithoutRanges = "controller-decommissioned" => "decommissioned (marked, without feature ranges)",
-        DecommissionedPermissive = "controller-decommissioned" => "decommissioned (marked, with permissive ranges)",
+        /// Patched Kafka marked it with the entry `__decommissioned_controller`, as in the next
+        /// two.
+        Decommissioned = "controller-decommissioned" =>
+            "decommissioned (marked, feature ranges kept)",
+        DecommissionedWithoutRanges = "controller-decommissioned" =>
+            "decommissioned (marked, without feature ranges)",
+        DecommissionedPermissive = "controller-decommissioned" =>
+            "decommissioned (marked, with permissive ranges)",
         /// Patched Kafka gave it permissive feature ranges, without that entry.
-        DecommissionedByRangesOnly = "controller-decommissioned" => "decommissioned (permissive ranges, not marked)",
+        DecommissionedByRangesOnly = "controller-decommissioned" =>
+            "decommissioned (permissive ranges, not marked)",
         /// It registered normally after it had been decommissioned.
         Recommissioned = "controller-returned" => "back in service after being decommissioned",
         Unregistered = "controller-unregistered" => "unregistered",
         /// The record names an id that had no registration.
-        UnknownIdUnregistered = "controller-unregistered-unknown" => "unregistered, but had no registration",
+        UnknownIdUnregistered = "controller-unregistered-unknown" =>
+            "unregistered, but had no registration",
     }
 }
 
-/// The Kafka releases of a node before and after it restarted, inferred from the levels that it supports.
+/// The Kafka releases of a node before and after it restarted, inferred from the levels that it
+/// supports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ReleaseChange {
     pub before: String,
@@ -161,7 +174,8 @@ pub(crate) struct ObjectUpdate {
     pub action: Action,
     /// What happened, unescaped.
     pub description: String,
-    /// The value of a config or quota, or the level of a feature. `None` if the object did not exist or has no value.
+    /// The value of a config or quota, or the level of a feature. `None` if the object did not
+    /// exist or has no value.
     pub before: Option<Value>,
     pub after: Option<Value>,
 }
@@ -207,7 +221,9 @@ impl PartitionEffects {
         self.reassignments_ended += other.reassignments_ended;
         self.offline_duration = self.offline_duration.max(other.offline_duration);
         for name in &other.first_offline_names {
-            if self.first_offline_names.len() < MAX_LISTED_NAMES && !self.first_offline_names.contains(name) {
+            if self.first_offline_names.len() < MAX_LISTED_NAMES
+                && !self.first_offline_names.contains(name)
+            {
                 self.first_offline_names.push(name.clone());
             }
         }
@@ -268,12 +284,16 @@ impl ClusterEvent {
         use ControllerChange::{VoterAdded, VoterRemoved};
         let id = match &self.kind {
             K::Election { leader, .. } => Id::Controller(leader.0),
-            K::Broker(id, _) | K::StaticConfigChange { broker: id } | K::Restart { broker: id } => Id::Broker(*id),
+            K::Broker(id, _) | K::StaticConfigChange { broker: id } | K::Restart { broker: id } => {
+                Id::Broker(*id)
+            }
             K::Controller(id, VoterAdded | VoterRemoved) => Id::Voter(*id),
             K::Controller(id, _) => Id::Controller(*id),
             K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
             K::OtherObject(update) => update.id.clone(),
-            K::OtherPartitionChanges | K::MissingOffsets { .. } | K::RollingRestart | K::Group => return None,
+            K::OtherPartitionChanges | K::MissingOffsets { .. } | K::RollingRestart | K::Group => {
+                return None;
+            }
         };
         Some(ObjectKey::new(&id, None))
     }
@@ -291,12 +311,16 @@ impl ClusterEvent {
         }
     }
 
-    /// An error if partitions went offline or records were lost, a warning for other failures, `None` for routine.
+    /// An error if partitions went offline or records were lost, a warning for other failures,
+    /// `None` for routine.
     pub(crate) fn severity(&self) -> Option<Severity> {
         use BrokerChange as B;
         let is_failure = match self.kind {
             K::Broker(_, change) => {
-                matches!(change, B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnknownIdUnregistered)
+                matches!(
+                    change,
+                    B::Down | B::StartedUncleanly | B::DirectoryFailed | B::UnknownIdUnregistered
+                )
             }
             K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
             _ => false,

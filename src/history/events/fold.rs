@@ -9,7 +9,8 @@ const SECOND_MS: i64 = 1_000;
 const MINUTE_MS: i64 = 60 * SECOND_MS;
 /// The longest time that a restart takes, and the longest pause within a rolling restart.
 const MAX_RESTART_MS: i64 = 30 * MINUTE_MS;
-/// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a restarted broker.
+/// Twice the default of `leader.imbalance.check.interval.seconds`, after which leaders return to a
+/// restarted broker.
 const MAX_LEADER_REBALANCE_DELAY_MS: i64 = 10 * MINUTE_MS;
 /// How many events may lie between two that are folded.
 const MAX_FOLD_LOOKBACK_EVENTS: usize = 20;
@@ -20,21 +21,29 @@ pub(crate) fn fold(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
 }
 
 /// Replaces each list of events, given by ascending indexes, by one event of the given kind.
-fn apply_folds(events: Vec<ClusterEvent>, folds: impl IntoIterator<Item = (Kind, Vec<usize>)>) -> Vec<ClusterEvent> {
+fn apply_folds(
+    events: Vec<ClusterEvent>,
+    folds: impl IntoIterator<Item = (Kind, Vec<usize>)>,
+) -> Vec<ClusterEvent> {
     let mut slots: Vec<_> = events.into_iter().map(Some).collect();
     for (kind, members) in folds {
         let children: Vec<_> = members.iter().filter_map(|index| slots[*index].take()).collect();
-        let last =
-            children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges).map(|child| child.end).max();
+        let last = children
+            .iter()
+            .filter(|child| child.kind != Kind::OtherPartitionChanges)
+            .map(|child| child.end)
+            .max();
         let mut folded = ClusterEvent::new(kind, children[0].start);
         children.into_iter().for_each(|child| folded.add_child(child));
-        folded.duration = last.map(|last| Elapsed { ms: last.millis_since(folded.start), is_ongoing: false });
+        folded.duration =
+            last.map(|last| Elapsed { ms: last.millis_since(folded.start), is_ongoing: false });
         slots[members[0]] = Some(folded);
     }
     slots.into_iter().flatten().collect()
 }
 
-/// A restart is a controlled shutdown, a new registration and the unfencing. A crash is never hidden in one.
+/// A restart is a controlled shutdown, a new registration and the unfencing. A crash is never
+/// hidden in one.
 fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     use BrokerChange as B;
     let mut in_progress: HashMap<i32, (&ClusterEvent, Vec<usize>)> = HashMap::new();
@@ -47,7 +56,9 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 steps.push(index);
                 in_progress.insert(id, (first, steps));
             }
-            (B::UpAgain, Some((first, mut steps))) if event.start.millis_since(first.start) <= MAX_RESTART_MS => {
+            (B::UpAgain, Some((first, mut steps)))
+                if event.start.millis_since(first.start) <= MAX_RESTART_MS =>
+            {
                 steps.push(index);
                 restarts.push((Kind::Restart { broker: id }, steps));
             }
@@ -62,9 +73,13 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut rolling_restarts: Vec<(HashSet<i32>, Vec<usize>)> = Vec::new();
     let mut latest: Option<&ClusterEvent> = None;
     for (index, event) in events.iter().enumerate() {
-        let is_within = |ms| latest.is_some_and(|latest| event.start.millis_since(latest.end) <= ms);
+        let is_within =
+            |ms| latest.is_some_and(|latest| event.start.millis_since(latest.end) <= ms);
         let is_rebalance = event.effects
-            == crate::history::PartitionEffects { leader_changes: event.effects.leader_changes, ..Default::default() };
+            == crate::history::PartitionEffects {
+                leader_changes: event.effects.leader_changes,
+                ..Default::default()
+            };
         match (&event.kind, rolling_restarts.last_mut()) {
             (Kind::Restart { broker }, Some((brokers, members)))
                 if is_within(MAX_RESTART_MS) && !brokers.contains(broker) =>
@@ -72,7 +87,9 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 brokers.insert(*broker);
                 members.push(index);
             }
-            (Kind::Restart { broker }, _) => rolling_restarts.push((HashSet::from([*broker]), vec![index])),
+            (Kind::Restart { broker }, _) => {
+                rolling_restarts.push((HashSet::from([*broker]), vec![index]))
+            }
             (Kind::OtherPartitionChanges, Some((_, members)))
                 if is_rebalance && is_within(MAX_LEADER_REBALANCE_DELAY_MS) =>
             {
@@ -89,7 +106,10 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         latest = Some(event);
     }
     rolling_restarts.retain(|(brokers, _)| brokers.len() > 1);
-    apply_folds(events, rolling_restarts.into_iter().map(|(_, members)| (Kind::RollingRestart, members)))
+    apply_folds(
+        events,
+        rolling_restarts.into_iter().map(|(_, members)| (Kind::RollingRestart, members)),
+    )
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.
@@ -102,7 +122,8 @@ pub(crate) fn node_id(event: &ClusterEvent) -> Option<i32> {
     }
 }
 
-/// Whether the same thing happened to the nodes of both events, close enough in time to share a line.
+/// Whether the same thing happened to the nodes of both events, close enough in time to share a
+/// line.
 fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_close = |ms| {
         b.start.millis_since(a.start) <= ms
@@ -112,14 +133,17 @@ fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     };
     match (&a.kind, &b.kind) {
         (Kind::Broker(_, change), Kind::Broker(_, other)) => change == other && is_close(SECOND_MS),
-        (Kind::Controller(_, change), Kind::Controller(_, other)) => change == other && is_close(SECOND_MS),
+        (Kind::Controller(_, change), Kind::Controller(_, other)) => {
+            change == other && is_close(SECOND_MS)
+        }
         (Kind::StaticConfigChange { .. }, Kind::StaticConfigChange { .. }) => {
             fn setting(key: &ClusterEvent) -> Option<impl PartialEq> {
                 let update = key.object_update()?;
                 let Id::StaticConfig(_, name) = &update.id else { return None };
                 Some((name, &update.before, &update.after))
             }
-            is_close(MAX_RESTART_MS) && a.children.iter().map(setting).eq(b.children.iter().map(setting))
+            is_close(MAX_RESTART_MS)
+                && a.children.iter().map(setting).eq(b.children.iter().map(setting))
         }
         _ => false,
     }
@@ -139,16 +163,27 @@ fn fold_same_change_across_nodes(events: Vec<ClusterEvent>) -> Vec<ClusterEvent>
     // For each node, the first line that comes after all of its events so far.
     let mut first_joinable_line_by_node: HashMap<i32, usize> = HashMap::new();
     for event in events {
-        let first_joinable_line =
-            node_id(&event).map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
+        let first_joinable_line = node_id(&event)
+            .map_or(usize::MAX, |id| first_joinable_line_by_node.get(&id).copied().unwrap_or(0));
         let is_same = |old: &ClusterEvent| {
             let last = if old.kind == Kind::Group { old.children.last() } else { Some(old) };
             last.is_some_and(|last| is_same_change_across_nodes(last, &event))
         };
-        let mut recent = folded.iter().enumerate().skip(first_joinable_line).rev().take(MAX_FOLD_LOOKBACK_EVENTS);
-        let line = recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
-        first_joinable_line_by_node
-            .extend([&event].into_iter().chain(&event.children).filter_map(node_id).map(|id| (id, line + 1)));
+        let mut recent = folded
+            .iter()
+            .enumerate()
+            .skip(first_joinable_line)
+            .rev()
+            .take(MAX_FOLD_LOOKBACK_EVENTS);
+        let line =
+            recent.find(|(_, earlier)| is_same(earlier)).map_or(folded.len(), |(line, _)| line);
+        first_joinable_line_by_node.extend(
+            [&event]
+                .into_iter()
+                .chain(&event.children)
+                .filter_map(node_id)
+                .map(|id| (id, line + 1)),
+        );
         match folded.get_mut(line) {
             Some(group) => join_group(group, event),
             None => folded.push(event),
@@ -163,15 +198,22 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_level = |id: &Id| matches!(id, Id::Feature(name) if **name == *METADATA_VERSION);
     match (&a.kind, &b.kind) {
         (Kind::OtherObject(a), Kind::OtherObject(b)) => {
-            a.id.kind() == b.id.kind() && !is_level(&a.id) && !is_level(&b.id) && is_within(SECOND_MS)
+            a.id.kind() == b.id.kind()
+                && !is_level(&a.id)
+                && !is_level(&b.id)
+                && is_within(SECOND_MS)
         }
-        (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => change == other && is_within(SECOND_MS),
+        (Kind::Topic { change, .. }, Kind::Topic { change: other, .. }) => {
+            change == other && is_within(SECOND_MS)
+        }
         (Kind::Election { .. }, Kind::Election { .. }) => is_within(MINUTE_MS),
         (Kind::OtherPartitionChanges, Kind::OtherPartitionChanges) => {
             a.severity() == b.severity() && is_within(MAX_LEADER_REBALANCE_DELAY_MS)
         }
         // A node that keeps restarting.
-        (Kind::Broker(..) | Kind::Controller(..), _) => (&a.kind, &a.release_change) == (&b.kind, &b.release_change),
+        (Kind::Broker(..) | Kind::Controller(..), _) => {
+            (&a.kind, &a.release_change) == (&b.kind, &b.release_change)
+        }
         _ => false,
     }
 }

@@ -9,8 +9,12 @@ mod partitions;
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::diff::{Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff};
-use crate::history::events::event::{ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange};
+use crate::diff::{
+    Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff,
+};
+use crate::history::events::event::{
+    ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
+};
 use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
@@ -23,14 +27,20 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history. Returns `None` if
-    /// canceled.
-    pub fn replay(log: &Arc<Log>, options: &HistoryOptions, progress: &dyn Progress) -> Option<Self> {
+    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history.
+    /// Returns `None` if canceled.
+    pub fn replay(
+        log: &Arc<Log>,
+        options: &HistoryOptions,
+        progress: &dyn Progress,
+    ) -> Option<Self> {
         let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
-        pass.read_unless_canceled(0..log.batch_count(), progress).then(|| pass.finish_with_observer().1.finish())
+        pass.read_unless_canceled(0..log.batch_count(), progress)
+            .then(|| pass.finish_with_observer().1.finish())
     }
 
-    /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns `None` if canceled.
+    /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns
+    /// `None` if canceled.
     pub(crate) fn replay_from_earliest(
         log: &Arc<Log>,
         options: &HistoryOptions,
@@ -38,14 +48,21 @@ impl ClusterHistory {
     ) -> Option<Self> {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
-        let longest =
-            log.may_have_unread_history().then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()).flatten();
+        let longest = log
+            .may_have_unread_history()
+            .then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok())
+            .flatten();
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
-        if log.segments().is_empty() { Some(Self::default()) } else { Self::replay(&log, options, progress) }
+        if log.segments().is_empty() {
+            Some(Self::default())
+        } else {
+            Self::replay(&log, options, progress)
+        }
     }
 }
 
-/// An [`Observer`] that records the history of a cluster. [`ClusterHistory::replay`] is the short way to use it.
+/// An [`Observer`] that records the history of a cluster. [`ClusterHistory::replay`] is the short
+/// way to use it.
 #[derive(Debug)]
 pub(crate) struct HistoryRecorder {
     /// An empty image, through which records are read.
@@ -60,9 +77,11 @@ pub(crate) struct HistoryRecorder {
     /// The last record of the current batch and of the one before. `None` until the log begins.
     current_batch_end: Option<PointInTime>,
     previous_batch_end: Option<PointInTime>,
-    /// Whether the current batch describes the state before the history: a snapshot, or the log that it covers.
+    /// Whether the current batch describes the state before the history: a snapshot, or the log
+    /// that it covers.
     is_loading_initial_state: bool,
-    /// Whether the leaders write NoOp records when idle, so that silence means that there is no leader.
+    /// Whether the leaders write NoOp records when idle, so that silence means that there is no
+    /// leader.
     has_seen_no_op: bool,
     /// The ranges of missing offsets that are still ahead.
     upcoming_offset_gaps: VecDeque<(Offset, Offset)>,
@@ -87,7 +106,9 @@ impl HistoryRecorder {
             previous_batch_end: None,
             is_loading_initial_state: true,
             has_seen_no_op: false,
-            upcoming_offset_gaps: missing_offset_ranges(log).map(|(first, last, _)| (first, last)).collect(),
+            upcoming_offset_gaps: missing_offset_ranges(log)
+                .map(|(first, last, _)| (first, last))
+                .collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
         }
@@ -116,15 +137,24 @@ impl HistoryRecorder {
         }
         self.finish_nodes(end);
         let offline_counts = self.finish_offline_counts(end);
-        let (events, mut intervals) = (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
+        let (events, mut intervals) =
+            (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
         // Leaders that the snapshot has outlived are not part of this history.
         let ended_before_history = |one: &Interval| {
-            matches!(one.kind, IntervalKind::QuorumLeader { .. }) && !one.is_ongoing && one.end == self.history_start
+            matches!(one.kind, IntervalKind::QuorumLeader { .. })
+                && !one.is_ongoing
+                && one.end == self.history_start
         };
-        intervals.retain(|interval| !ended_before_history(interval) && self.selects_interval(interval));
+        intervals
+            .retain(|interval| !ended_before_history(interval) && self.selects_interval(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
         let replayed_range = self.current_batch_end.map(|end| (self.history_start, end));
-        ClusterHistory { events: self.select_and_fold(events), intervals, offline_counts, replayed_range }
+        ClusterHistory {
+            events: self.select_and_fold(events),
+            intervals,
+            offline_counts,
+            replayed_range,
+        }
     }
 
     /// Applies the bounds and the selection, and folds what remains.
@@ -169,8 +199,16 @@ impl HistoryRecorder {
     }
 
     /// Adds an event and returns its index.
-    fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef, is_object_selected: bool) -> usize {
-        self.events.push(ClusterEvent { is_object_selected, ..ClusterEvent::new(kind, self.log_point_of(record_ref)) });
+    fn push_event(
+        &mut self,
+        kind: ClusterEventKind,
+        record_ref: RecordRef,
+        is_object_selected: bool,
+    ) -> usize {
+        self.events.push(ClusterEvent {
+            is_object_selected,
+            ..ClusterEvent::new(kind, self.log_point_of(record_ref))
+        });
         self.events.len() - 1
     }
 
@@ -209,11 +247,17 @@ impl HistoryRecorder {
 
     /// Reports the missing offsets that lie before `next`.
     fn emit_missing_offsets(&mut self, next: PointInTime) {
-        while let Some(&(first, last)) = self.upcoming_offset_gaps.front().filter(|(first, _)| *first < next.offset) {
+        while let Some(&(first, last)) =
+            self.upcoming_offset_gaps.front().filter(|(first, _)| *first < next.offset)
+        {
             self.upcoming_offset_gaps.pop_front();
-            let start = PointInTime { offset: first, ..self.current_batch_end.unwrap_or(self.history_start) };
+            let start = PointInTime {
+                offset: first,
+                ..self.current_batch_end.unwrap_or(self.history_start)
+            };
             let end = PointInTime { offset: last, ..next };
-            let mut event = ClusterEvent::new(ClusterEventKind::MissingOffsets { first, last }, start);
+            let mut event =
+                ClusterEvent::new(ClusterEventKind::MissingOffsets { first, last }, start);
             event.extend_to(start, end);
             event.duration = Some(Elapsed { ms: end.millis_since(start), is_ongoing: false });
             self.events.push(event);
@@ -229,7 +273,9 @@ impl HistoryRecorder {
         self.flush_transitions();
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
-                Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => Some(&resource.name),
+                Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => {
+                    Some(&resource.name)
+                }
                 _ => None,
             });
             // The initial configs of a topic are part of its creation.
@@ -244,16 +290,28 @@ impl HistoryRecorder {
         }
     }
 
-    /// The selected objects that a record changed, as events: either its own, or the configs that changed along with
-    /// a broker or a topic.
-    fn object_events(&self, record_ref: RecordRef, change: &Change, only_side_effects: bool) -> Vec<ClusterEvent> {
+    /// The selected objects that a record changed, as events: either its own, or the configs that
+    /// changed along with a broker or a topic.
+    fn object_events(
+        &self,
+        record_ref: RecordRef,
+        change: &Change,
+        only_side_effects: bool,
+    ) -> Vec<ClusterEvent> {
         let mut events = Vec::new();
         for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
-            let has_own_event_kind = difference.kind() == Kind::Voter && difference.action != Action::Changed;
-            if is_side_effect == only_side_effects && !has_own_event_kind && self.selects_difference(&difference) {
+            let has_own_event_kind =
+                difference.kind() == Kind::Voter && difference.action != Action::Changed;
+            if is_side_effect == only_side_effects
+                && !has_own_event_kind
+                && self.selects_difference(&difference)
+            {
                 let update = Box::new(self.object_update(difference, is_side_effect));
-                events.push(ClusterEvent::new(ClusterEventKind::OtherObject(update), self.log_point_of(record_ref)));
+                events.push(ClusterEvent::new(
+                    ClusterEventKind::OtherObject(update),
+                    self.log_point_of(record_ref),
+                ));
             }
         });
         events
@@ -263,16 +321,21 @@ impl HistoryRecorder {
         // The record that defines an ACL or a token names its principal.
         let record = difference.after_record.or(difference.before_record);
         let record = record.and_then(|record| self.empty_image.records().read(record));
-        let subject = record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
+        let subject =
+            record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
         let (kind, id) = (Some(difference.kind()), Some(difference.id.clone()));
         self.options.selection.selects_object(&RecordSubject { kind, id, ..subject })
     }
 
     fn object_update(&self, difference: Difference, is_side_effect: bool) -> ObjectUpdate {
         let reveal = self.options.reveals_secrets;
-        let values = difference.old_and_new(if difference.kind() == Kind::Feature { "level" } else { "value" });
-        let [before, after] =
-            values.map(|value| if reveal { value.cloned().map(Value::revealed) } else { value.cloned() });
+        let values = difference.old_and_new(if difference.kind() == Kind::Feature {
+            "level"
+        } else {
+            "value"
+        });
+        let [before, after] = values
+            .map(|value| if reveal { value.cloned().map(Value::revealed) } else { value.cloned() });
         let description = match &difference.id {
             // The parent event names the broker or the topic.
             Id::Config(_, key) | Id::StaticConfig(_, key) if is_side_effect => {
@@ -285,7 +348,8 @@ impl HistoryRecorder {
 }
 
 fn is_no_op_batch(batch: &Batch<'_>) -> bool {
-    !batch.header.is_control() && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
+    !batch.header.is_control()
+        && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
 }
 
 impl Observer for HistoryRecorder {
@@ -319,8 +383,12 @@ impl Observer for HistoryRecorder {
     #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
         match change {
-            Change::Partition { topic, before: Some(before), after } => self.partition_changed(*topic, before, after),
-            Change::Partition { topic, after, .. } => self.partitions_created(*topic, std::slice::from_ref(after)),
+            Change::Partition { topic, before: Some(before), after } => {
+                self.partition_changed(*topic, before, after)
+            }
+            Change::Partition { topic, after, .. } => {
+                self.partitions_created(*topic, std::slice::from_ref(after))
+            }
             Change::Topic { after, .. } => self.topic_created(record_ref, after),
             Change::TopicRemoved { before, .. } => self.topic_deleted(record_ref, before, change),
             Change::Broker { id, before, after } => {
@@ -334,7 +402,10 @@ impl Observer for HistoryRecorder {
             }
             Change::QuorumLeader { after } => self.leader_changed(after),
             Change::Voters { after, .. } => {
-                self.voters_changed(record_ref, after.voters.iter().map(|voter| voter.id).collect());
+                self.voters_changed(
+                    record_ref,
+                    after.voters.iter().map(|voter| voter.id).collect(),
+                );
                 self.nodes.has_dynamic_quorum = true;
                 self.other_object_changed(record_ref, change);
             }
@@ -347,7 +418,10 @@ impl Observer for HistoryRecorder {
             | Change::AclScramOrToken { .. }
             | Change::ZkMigration { .. } => self.other_object_changed(record_ref, change),
             // Producer id allocation is routine, and mirrors are a draft feature.
-            Change::None | Change::ElrCleared { .. } | Change::Mirror { .. } | Change::ProducerIds { .. } => {}
+            Change::None
+            | Change::ElrCleared { .. }
+            | Change::Mirror { .. }
+            | Change::ProducerIds { .. } => {}
         }
     }
 }

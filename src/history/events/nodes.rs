@@ -4,7 +4,8 @@ use super::HistoryRecorder;
 use crate::base::ids::NodeId;
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
-    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime, ReleaseChange,
+    BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime,
+    ReleaseChange,
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
@@ -54,19 +55,25 @@ impl HistoryRecorder {
         let tracked = self.nodes.brokers.get(&id);
         let old_state = tracked.map(|tracked| tracked.state);
         let has_been_up = tracked.is_some_and(|tracked| tracked.has_been_up);
-        let has_registered = before.map(|broker| broker.registration) != after.map(|broker| broker.registration);
-        // Kafka: ClusterControlManager.registerBroker. After an upgrade a running broker amends its registration.
-        let process = |broker: Option<&Broker>| broker.map(|broker| (broker.incarnation, broker.epoch));
+        let has_registered =
+            before.map(|broker| broker.registration) != after.map(|broker| broker.registration);
+        // Kafka: ClusterControlManager.registerBroker. After an upgrade a running broker amends its
+        // registration.
+        let process =
+            |broker: Option<&Broker>| broker.map(|broker| (broker.incarnation, broker.epoch));
         // A broker of 3.7 registers several times at one start, each time with a new epoch.
         let incarnation = |broker: Option<&Broker>| broker.map(|broker| broker.incarnation);
-        let is_same_start = old_state == Some(BrokerPhase::Starting) && incarnation(before) == incarnation(after);
+        let is_same_start =
+            old_state == Some(BrokerPhase::Starting) && incarnation(before) == incarnation(after);
         let has_started = process(before) != process(after) && !is_same_start;
         let state = after.map(|broker| match (broker.fenced, broker.in_controlled_shutdown) {
             (false, false) => BrokerPhase::Up,
             (false, true) => BrokerPhase::ShuttingDown,
             (true, true) => BrokerPhase::StoppedCleanly,
             (true, false) if self.is_loading_initial_state => BrokerPhase::Down,
-            (true, false) if has_started || old_state == Some(BrokerPhase::Starting) => BrokerPhase::Starting,
+            (true, false) if has_started || old_state == Some(BrokerPhase::Starting) => {
+                BrokerPhase::Starting
+            }
             (true, false) => BrokerPhase::Down,
         });
         let change = match (before, after, state) {
@@ -74,12 +81,16 @@ impl HistoryRecorder {
             (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
             (None, ..) => Some(BrokerChange::FirstRegistered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
-            _ if has_started && old_state == Some(BrokerPhase::Up) => Some(BrokerChange::StartedUncleanly),
+            _ if has_started && old_state == Some(BrokerPhase::Up) => {
+                Some(BrokerChange::StartedUncleanly)
+            }
             _ if has_started => Some(BrokerChange::Started),
             (Some(before), Some(after), _) if state == old_state => {
-                let directories =
-                    |broker| self.empty_image.records().broker_view(broker).map(|view| view.log_dirs.len());
-                (!has_registered && directories(after) < directories(before)).then_some(BrokerChange::DirectoryFailed)
+                let directories = |broker| {
+                    self.empty_image.records().broker_view(broker).map(|view| view.log_dirs.len())
+                };
+                (!has_registered && directories(after) < directories(before))
+                    .then_some(BrokerChange::DirectoryFailed)
             }
             (.., Some(BrokerPhase::Up)) => {
                 Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::FirstUp })
@@ -90,10 +101,14 @@ impl HistoryRecorder {
         };
         let event = change.map(|change| {
             let sides = before.zip(after).filter(|_| has_registered);
-            let release =
-                sides.and_then(|(old, new)| self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker)));
-            let index =
-                self.push_event(ClusterEventKind::Broker(id, change), record, self.selects_object(Id::Broker(id)));
+            let release = sides.and_then(|(old, new)| {
+                self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker))
+            });
+            let index = self.push_event(
+                ClusterEventKind::Broker(id, change),
+                record,
+                self.selects_object(Id::Broker(id)),
+            );
             self.events[index].release_change = release;
             self.flush_transitions();
             index
@@ -123,15 +138,26 @@ impl HistoryRecorder {
             downtime_event_index = event;
         }
         let interval_index = self.open_interval(IntervalKind::Broker { id, state }, start);
-        self.nodes.brokers.insert(id, TrackedBroker { state, interval_index, has_been_up, downtime_event_index });
+        self.nodes
+            .brokers
+            .insert(id, TrackedBroker { state, interval_index, has_been_up, downtime_event_index });
     }
 
-    pub(super) fn static_configs_changed(&mut self, before: &Broker, after: &Broker, change: &Change) {
+    pub(super) fn static_configs_changed(
+        &mut self,
+        before: &Broker,
+        after: &Broker,
+        change: &Change,
+    ) {
         let records = self.empty_image.records();
-        let reports = |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
+        let reports =
+            |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
         // When a broker begins or stops to report its configs, they have not changed.
         let both_report_configs = reports(before).and(reports(after)).is_some();
-        if !self.is_loading_initial_state && before.registration != after.registration && both_report_configs {
+        if !self.is_loading_initial_state
+            && before.registration != after.registration
+            && both_report_configs
+        {
             let keys = self.object_events(after.registration, change, true);
             if !keys.is_empty() {
                 let index = self.push_event(
@@ -149,17 +175,27 @@ impl HistoryRecorder {
             let release = Object::new(self.log(), id.clone(), part).get("release")?;
             release.as_text().map(str::to_owned)
         });
-        Some(ReleaseChange { before: before?, after: after? }).filter(|change| change.before != change.after)
+        Some(ReleaseChange { before: before?, after: after? })
+            .filter(|change| change.before != change.after)
     }
 
     /// How a registration shows that the controller is decommissioned, if it does.
     fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
         let registration = self.empty_image.records().controller_record(controller.registration)?;
-        match (controller.decommission_record.is_some(), FeatureRangeRewrite::from_registration(&registration)) {
+        match (
+            controller.decommission_record.is_some(),
+            FeatureRangeRewrite::from_registration(&registration),
+        ) {
             (true, FeatureRangeRewrite::Original) => Some(ControllerChange::Decommissioned),
-            (true, FeatureRangeRewrite::Missing) => Some(ControllerChange::DecommissionedWithoutRanges),
-            (true, FeatureRangeRewrite::Permissive) => Some(ControllerChange::DecommissionedPermissive),
-            (false, FeatureRangeRewrite::Permissive) => Some(ControllerChange::DecommissionedByRangesOnly),
+            (true, FeatureRangeRewrite::Missing) => {
+                Some(ControllerChange::DecommissionedWithoutRanges)
+            }
+            (true, FeatureRangeRewrite::Permissive) => {
+                Some(ControllerChange::DecommissionedPermissive)
+            }
+            (false, FeatureRangeRewrite::Permissive) => {
+                Some(ControllerChange::DecommissionedByRangesOnly)
+            }
             (false, _) => None,
         }
     }
@@ -176,8 +212,9 @@ impl HistoryRecorder {
         }
         let [old_form, form] = [before, after].map(|side| self.decommission_change(side?));
         let release = before.zip(after).filter(|_| form.is_none());
-        let release = release
-            .and_then(|(old, new)| self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller)));
+        let release = release.and_then(|(old, new)| {
+            self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller))
+        });
         let change = match (before, after, form) {
             (None, None, _) => ControllerChange::UnknownIdUnregistered,
             (_, None, _) => ControllerChange::Unregistered,
@@ -185,12 +222,19 @@ impl HistoryRecorder {
             (.., Some(form)) => form,
             (None, ..) => ControllerChange::FirstRegistered,
             _ if old_form.is_some() => ControllerChange::Recommissioned,
-            (Some(old), Some(new), _) if old.incarnation == new.incarnation && release.is_none() => return,
+            (Some(old), Some(new), _)
+                if old.incarnation == new.incarnation && release.is_none() =>
+            {
+                return;
+            }
             _ => ControllerChange::Restarted,
         };
         self.flush_transitions();
-        let index =
-            self.push_event(ClusterEventKind::Controller(id, change), record, self.selects_object(Id::Controller(id)));
+        let index = self.push_event(
+            ClusterEventKind::Controller(id, change),
+            record,
+            self.selects_object(Id::Controller(id)),
+        );
         self.events[index].release_change = release;
     }
 
@@ -201,8 +245,16 @@ impl HistoryRecorder {
         let Some(before) = before.filter(|_| !self.is_loading_initial_state) else { return };
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
-            let change = if is_added { ControllerChange::VoterAdded } else { ControllerChange::VoterRemoved };
-            self.push_event(ClusterEventKind::Controller(id, change), record, self.selects_object(Id::Voter(id)));
+            let change = if is_added {
+                ControllerChange::VoterAdded
+            } else {
+                ControllerChange::VoterRemoved
+            };
+            self.push_event(
+                ClusterEventKind::Controller(id, change),
+                record,
+                self.selects_object(Id::Voter(id)),
+            );
         }
     }
 
@@ -212,8 +264,11 @@ impl HistoryRecorder {
         // A control batch is usually the election itself.
         if self.nodes.leader.is_none() && !first.header.is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
-            let id = state.filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0).map(|s| s.leader_id);
-            let interval_index = self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
+            let id = state
+                .filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0)
+                .map(|s| s.leader_id);
+            let interval_index =
+                self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
             self.nodes.leader = Some(Leadership { id, interval_index, election_event_index: None });
         }
     }
@@ -221,8 +276,9 @@ impl HistoryRecorder {
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
         self.flush_transitions();
         let (leader, epoch, start) = (new.leader, new.epoch, self.log_point_of(new.record));
-        let silent_since =
-            self.previous_batch_end.filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);
+        let silent_since = self
+            .previous_batch_end
+            .filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);
         let old = self.nodes.leader.take();
         if let Some(old) = &old {
             self.close_interval(old.interval_index, silent_since.unwrap_or(start));
@@ -231,8 +287,9 @@ impl HistoryRecorder {
         let previous_leader = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
             let is_long = start.millis_since(last) >= BROKER_STATE_EXPIRY_MS;
-            for kind in
-                [IntervalKind::NoQuorumLeader].into_iter().chain(is_long.then_some(IntervalKind::ClusterStateUnknown))
+            for kind in [IntervalKind::NoQuorumLeader]
+                .into_iter()
+                .chain(is_long.then_some(IntervalKind::ClusterStateUnknown))
             {
                 let interval = self.open_interval(kind, last);
                 self.close_interval(interval, start);
@@ -245,8 +302,10 @@ impl HistoryRecorder {
             let kind = ClusterEventKind::Election { leader, epoch, previous_leader, no_leader_ms };
             self.push_event(kind, new.record, is_selected)
         });
-        let interval_index = self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);
-        self.nodes.leader = Some(Leadership { id: Some(leader), interval_index, election_event_index });
+        let interval_index =
+            self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);
+        self.nodes.leader =
+            Some(Leadership { id: Some(leader), interval_index, election_event_index });
         // The log of a static quorum names its voters only here.
         if !self.nodes.has_dynamic_quorum {
             self.voters_changed(new.record, new.voters.iter().copied().collect());
@@ -255,11 +314,14 @@ impl HistoryRecorder {
 
     pub(super) fn finish_nodes(&mut self, end: PointInTime) {
         let NodeTracker { brokers, leader, .. } = std::mem::take(&mut self.nodes);
-        // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once if it leads nothing.
-        // Only its own files distinguish that from a crash.
+        // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once
+        // if it leads nothing. Only its own files distinguish that from a crash.
         let local = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
-        let local = local.filter(|_| has_clean_shutdown_file(self.log())).and_then(|id| brokers.get_key_value(&id.0));
-        if let Some((&id, tracked)) = local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
+        let local = local
+            .filter(|_| has_clean_shutdown_file(self.log()))
+            .and_then(|id| brokers.get_key_value(&id.0));
+        if let Some((&id, tracked)) =
+            local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
             && let Some(fencing) = tracked.downtime_event_index.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {

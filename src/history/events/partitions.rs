@@ -1,14 +1,17 @@
 //! Topics and partitions: what happens to them, and which broker event caused it.
 //!
-//! The log does not link a cause to its effects. The controller writes a controlled shutdown before the partition
-//! changes that follow from it, but a fencing, unfencing or registration after them
-//! (`ReplicationControlManager.handleBrokerFenced`). So changes wait here until their cause is known.
+//! The log does not link a cause to its effects. The controller writes a controlled shutdown before
+//! the partition changes that follow from it, but a fencing, unfencing or registration after them
+//! (`ReplicationControlManager.handleBrokerFenced`). So changes wait here until their cause is
+//! known.
 
 use super::HistoryRecorder;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::history::events::event::MAX_LISTED_NAMES;
-use crate::history::{BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime, TopicChange};
+use crate::history::{
+    BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime, TopicChange,
+};
 use crate::image::{Change, Partition, Topic};
 use crate::model::{Id, Kind, RecordSubject};
 use crate::record::Text;
@@ -112,8 +115,8 @@ impl HistoryRecorder {
         self.options.selection.selects_object(&self.subject(id))
     }
 
-    /// Which changes of a partition are counted. A selection without partitions still shows what its brokers did to all
-    /// of them.
+    /// Which changes of a partition are counted. A selection without partitions still shows what
+    /// its brokers did to all of them.
     fn selected_fields(&self, topic: Uuid, partition: i32) -> SelectedFields {
         let selection = &self.options.selection;
         if selection.selects_everything() || !selection.can_select(Kind::Partition) {
@@ -125,8 +128,18 @@ impl HistoryRecorder {
         SelectedFields { leader, isr, replicas }
     }
 
-    fn topic_event_kind(&self, change: TopicChange, id: Uuid, partition_count: u64) -> ClusterEventKind {
-        ClusterEventKind::Topic { change, id, name: self.partitions.topic_name(id), partition_count }
+    fn topic_event_kind(
+        &self,
+        change: TopicChange,
+        id: Uuid,
+        partition_count: u64,
+    ) -> ClusterEventKind {
+        ClusterEventKind::Topic {
+            change,
+            id,
+            name: self.partitions.topic_name(id),
+            partition_count,
+        }
     }
 
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
@@ -151,15 +164,20 @@ impl HistoryRecorder {
         }
         self.record_offline_count(point);
         if !self.is_loading_initial_state {
-            let kind = self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
+            let kind =
+                self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
             let index = self.push_event(kind, record, is_selected);
             self.events[index].children = self.object_events(record, change, true);
         }
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.is_loading_initial_state).then(|| self.add_partitions_to_event(topic, partitions)).flatten();
-        for partition in partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated()) {
+        let event = (!self.is_loading_initial_state)
+            .then(|| self.add_partitions_to_event(topic, partitions))
+            .flatten();
+        for partition in
+            partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated())
+        {
             let selected = self.selected_fields(topic, partition.id());
             let is_out_of_sync = selected.isr && partition.is_under_replicated();
             self.track_out_of_sync(false, is_out_of_sync, partition.creation_record());
@@ -170,11 +188,14 @@ impl HistoryRecorder {
         }
     }
 
-    /// Counts new partitions under the creation of their topic, or as an event of their own. Returns the event.
+    /// Counts new partitions under the creation of their topic, or as an event of their own.
+    /// Returns the event.
     fn add_partitions_to_event(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         self.flush_transitions();
-        let (first, last) =
-            (partitions.first()?.creation_record(), self.log_point_of(partitions.last()?.creation_record()));
+        let (first, last) = (
+            partitions.first()?.creation_record(),
+            self.log_point_of(partitions.last()?.creation_record()),
+        );
         let continues = self.last_unemitted_event().is_some_and(|event| {
             matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partition_count, .. }
                 if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partition_count == 0))
@@ -183,7 +204,8 @@ impl HistoryRecorder {
             let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
             self.push_event(kind, first, self.selects_object(Id::Topic(id)));
         }
-        let has_selected = partitions.iter().any(|new| self.selects_object(Id::Partition(id, new.id())));
+        let has_selected =
+            partitions.iter().any(|new| self.selects_object(Id::Partition(id, new.id())));
         let event = self.events.last_mut()?;
         if let ClusterEventKind::Topic { partition_count, .. } = &mut event.kind {
             *partition_count += partitions.len() as u64;
@@ -195,8 +217,8 @@ impl HistoryRecorder {
 
     pub(super) fn partition_changed(&mut self, topic: Uuid, before: &Partition, after: &Partition) {
         let selected = self.selected_fields(topic, after.id());
-        let keeps_replicas =
-            before.is_reassigning() == after.is_reassigning() && before.replica_count() == after.replica_count();
+        let keeps_replicas = before.is_reassigning() == after.is_reassigning()
+            && before.replica_count() == after.replica_count();
         let change = PartitionTransition {
             record: after.last_record(),
             topic,
@@ -204,30 +226,54 @@ impl HistoryRecorder {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
             is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
-            has_isr_shrunk: selected.isr && keeps_replicas && after.isr_count() < before.isr_count(),
-            reassigning_changed_to: (selected.replicas && !keeps_replicas).then_some(after.is_reassigning()),
+            has_isr_shrunk: selected.isr
+                && keeps_replicas
+                && after.isr_count() < before.isr_count(),
+            reassigning_changed_to: (selected.replicas && !keeps_replicas)
+                .then_some(after.is_reassigning()),
         };
         if selected.isr {
-            self.track_out_of_sync(before.is_under_replicated(), after.is_under_replicated(), change.record);
+            self.track_out_of_sync(
+                before.is_under_replicated(),
+                after.is_under_replicated(),
+                change.record,
+            );
         }
-        if change.old_leader != change.new_leader || change.has_isr_shrunk || change.reassigning_changed_to.is_some() {
+        if change.old_leader != change.new_leader
+            || change.has_isr_shrunk
+            || change.reassigning_changed_to.is_some()
+        {
             self.partitions.pending_transitions.push(change);
-            self.partitions.pending_since = self.partitions.pending_since.or(self.current_batch_end);
+            self.partitions.pending_since =
+                self.partitions.pending_since.or(self.current_batch_end);
         }
     }
 
-    /// Adds each waiting transition to the recent broker event that explains it, or else to an event without a cause.
+    /// Adds each waiting transition to the recent broker event that explains it, or else to an
+    /// event without a cause.
     pub(super) fn flush_transitions(&mut self) {
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
-        let Some(first) = self.partitions.pending_transitions.first().map(|first| self.log_point_of(first.record))
+        let Some(first) = self
+            .partitions
+            .pending_transitions
+            .first()
+            .map(|first| self.log_point_of(first.record))
         else {
             return;
         };
-        let recent = self.events.iter().enumerate().skip(self.emitted_event_count).rev().take(MAX_CANDIDATE_CAUSES);
+        let recent = self
+            .events
+            .iter()
+            .enumerate()
+            .skip(self.emitted_event_count)
+            .rev()
+            .take(MAX_CANDIDATE_CAUSES);
         let causes = recent.filter_map(|(event_index, recent)| match recent.kind {
             _ if since.millis_since(recent.end) > MAX_CAUSE_DELAY_MS => None,
             ClusterEventKind::Broker(_, BrokerChange::ShuttingDown) if recent.start > first => None,
-            ClusterEventKind::Broker(id, change) => Some(CandidateCause { event_index, broker: NodeId(id), change }),
+            ClusterEventKind::Broker(id, change) => {
+                Some(CandidateCause { event_index, broker: NodeId(id), change })
+            }
             _ => None,
         });
         let mut causes: Vec<CandidateCause> = causes.collect();
@@ -252,14 +298,18 @@ impl HistoryRecorder {
     }
 
     fn add_transitions_to_event(&mut self, index: usize, transitions: &[PartitionTransition]) {
-        let [first, last] = [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
+        let [first, last] =
+            [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
         let event = &mut self.events[index];
         event.extend_to(first, last);
-        let (has_cause, effects) = (event.kind != ClusterEventKind::OtherPartitionChanges, &mut event.effects);
+        let (has_cause, effects) =
+            (event.kind != ClusterEventKind::OtherPartitionChanges, &mut event.effects);
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
                 (false, true) => effects.back_online += 1,
-                (true, true) if change.old_leader != change.new_leader => effects.leader_changes += 1,
+                (true, true) if change.old_leader != change.new_leader => {
+                    effects.leader_changes += 1
+                }
                 _ => {}
             }
             effects.unclean_elections += u64::from(change.is_unclean);
@@ -279,8 +329,14 @@ impl HistoryRecorder {
 
     fn mark_offline(&mut self, topic: Uuid, partition: i32, event_index: Option<usize>) {
         let outages = &self.partitions.outages;
-        if !outages.last().is_some_and(|last| last.event_index == event_index && last.still_offline > 0) {
-            let kind = IntervalKind::PartitionsOffline { partition_count: 0, first_partition_names: Vec::new() };
+        if !outages
+            .last()
+            .is_some_and(|last| last.event_index == event_index && last.still_offline > 0)
+        {
+            let kind = IntervalKind::PartitionsOffline {
+                partition_count: 0,
+                first_partition_names: Vec::new(),
+            };
             let interval_index = self.open_interval(kind, self.event_start(event_index));
             self.partitions.outages.push(Outage { event_index, interval_index, still_offline: 0 });
         }
@@ -305,7 +361,9 @@ impl HistoryRecorder {
     }
 
     fn mark_online(&mut self, topic: Uuid, partition: i32, point: PointInTime) {
-        let Some(index) = self.partitions.outage_by_partition.remove(&(topic, partition)) else { return };
+        let Some(index) = self.partitions.outage_by_partition.remove(&(topic, partition)) else {
+            return;
+        };
         let outage = &mut self.partitions.outages[index];
         outage.still_offline -= 1;
         if let Outage { event_index, interval_index, still_offline: 0 } = *outage {
@@ -322,7 +380,8 @@ impl HistoryRecorder {
     }
 
     fn record_offline_count(&mut self, point: PointInTime) {
-        let (counts, count) = (&mut self.partitions.offline_counts, self.partitions.outage_by_partition.len() as u64);
+        let (counts, count) =
+            (&mut self.partitions.offline_counts, self.partitions.outage_by_partition.len() as u64);
         counts.pop_if(|(last, _)| *last == point);
         if counts.last().map_or(0, |(_, last)| *last) != count {
             counts.push((point, count));
@@ -333,13 +392,22 @@ impl HistoryRecorder {
     pub(super) fn open_preexisting_out_of_sync(&mut self) {
         let peak = self.partitions.out_of_sync_count;
         self.partitions.preexisting_out_of_sync_count = peak;
-        self.partitions.preexisting_out_of_sync_interval = (peak > 0)
-            .then(|| self.open_interval(IntervalKind::OutOfSync { peak_partition_count: peak }, self.history_start));
+        self.partitions.preexisting_out_of_sync_interval = (peak > 0).then(|| {
+            self.open_interval(
+                IntervalKind::OutOfSync { peak_partition_count: peak },
+                self.history_start,
+            )
+        });
     }
 
-    fn track_out_of_sync(&mut self, was_out_of_sync: bool, is_out_of_sync: bool, record: RecordRef) {
-        let count =
-            (self.partitions.out_of_sync_count + u64::from(is_out_of_sync)).saturating_sub(was_out_of_sync.into());
+    fn track_out_of_sync(
+        &mut self,
+        was_out_of_sync: bool,
+        is_out_of_sync: bool,
+        record: RecordRef,
+    ) {
+        let count = (self.partitions.out_of_sync_count + u64::from(is_out_of_sync))
+            .saturating_sub(was_out_of_sync.into());
         self.partitions.out_of_sync_count = count;
         if was_out_of_sync == is_out_of_sync || self.is_loading_initial_state {
             return;
@@ -347,20 +415,28 @@ impl HistoryRecorder {
         if count > self.partitions.preexisting_out_of_sync_count {
             let open = self.partitions.new_out_of_sync_interval;
             let index = open.unwrap_or_else(|| {
-                self.open_interval(IntervalKind::OutOfSync { peak_partition_count: 0 }, self.log_point_of(record))
+                self.open_interval(
+                    IntervalKind::OutOfSync { peak_partition_count: 0 },
+                    self.log_point_of(record),
+                )
             });
             self.partitions.new_out_of_sync_interval = Some(index);
-            if let IntervalKind::OutOfSync { peak_partition_count } = &mut self.intervals[index].kind {
+            if let IntervalKind::OutOfSync { peak_partition_count } =
+                &mut self.intervals[index].kind
+            {
                 *peak_partition_count = count.max(*peak_partition_count);
             }
             return;
         }
         let state = &mut self.partitions;
         state.preexisting_out_of_sync_count = count;
-        for index in
-            [state.new_out_of_sync_interval.take(), state.preexisting_out_of_sync_interval.take_if(|_| count == 0)]
-        {
-            index.into_iter().for_each(|index| self.close_interval(index, self.log_point_of(record)));
+        for index in [
+            state.new_out_of_sync_interval.take(),
+            state.preexisting_out_of_sync_interval.take_if(|_| count == 0),
+        ] {
+            index
+                .into_iter()
+                .for_each(|index| self.close_interval(index, self.log_point_of(record)));
         }
     }
 

@@ -47,21 +47,28 @@ impl TimeBucket {
 
 /// Round bucket lengths in seconds, up to 90 days.
 const BUCKET_LENGTHS_SECONDS: [i64; 18] = [
-    1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 172_800, 604_800, 1_209_600, 2_592_000,
-    7_776_000,
+    1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 172_800, 604_800,
+    1_209_600, 2_592_000, 7_776_000,
 ];
 /// The maximum number of buckets per span, not counting partial buckets at the ends.
 const MAX_BUCKETS: i64 = 20;
 
-/// Empty buckets of equal length that cover a span, aligned to the Unix epoch, and their length in milliseconds.
+/// Empty buckets of equal length that cover a span, aligned to the Unix epoch, and their length in
+/// milliseconds.
 pub(super) fn empty_buckets(LogSpan { from, to, .. }: LogSpan) -> (Vec<TimeBucket>, i64) {
     let span_ms = to.millis_since(from);
     let mut round_lengths = BUCKET_LENGTHS_SECONDS.iter().map(|seconds| seconds * 1000);
-    let length = round_lengths.find(|length| span_ms / length < MAX_BUCKETS).unwrap_or(span_ms / MAX_BUCKETS + 1);
+    let length = round_lengths
+        .find(|length| span_ms / length < MAX_BUCKETS)
+        .unwrap_or(span_ms / MAX_BUCKETS + 1);
     let first = from.0.saturating_sub(from.0.rem_euclid(length));
-    let starts = std::iter::successors(Some(first), |start| start.checked_add(length)).map(Timestamp);
+    let starts =
+        std::iter::successors(Some(first), |start| start.checked_add(length)).map(Timestamp);
     (
-        starts.take_while(|start| *start <= to).map(|start| TimeBucket { start, ..TimeBucket::default() }).collect(),
+        starts
+            .take_while(|start| *start <= to)
+            .map(|start| TimeBucket { start, ..TimeBucket::default() })
+            .collect(),
         length,
     )
 }
@@ -71,12 +78,16 @@ pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> 
     let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
 
     for record in batch.records().map_while(Result::ok) {
-        types.entry(RecordType::from_record(batch, &record)).or_default().add_record(record.length.into());
+        types
+            .entry(RecordType::from_record(batch, &record))
+            .or_default()
+            .add_record(record.length.into());
     }
     if types.is_empty() {
         types.insert(RecordType::Unknown, TypeTally::default());
     }
-    let (on_disk, total) = (u128::from(batch.header.length), u128::from(TypeTally::sum_of(&types).bytes));
+    let (on_disk, total) =
+        (u128::from(batch.header.length), u128::from(TypeTally::sum_of(&types).bytes));
     let (mut seen, mut assigned) = (0, 0);
     for tally in types.values_mut() {
         seen += u128::from(tally.bytes);
@@ -89,7 +100,10 @@ pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> 
 }
 
 /// Adds one batch's shares to the totals.
-pub(super) fn add_tallies(total: &mut BTreeMap<RecordType, TypeTally>, shares: &BTreeMap<RecordType, TypeTally>) {
+pub(super) fn add_tallies(
+    total: &mut BTreeMap<RecordType, TypeTally>,
+    shares: &BTreeMap<RecordType, TypeTally>,
+) {
     for (kind, tally) in shares {
         total.entry(*kind).or_default().merge(*tally);
     }

@@ -1,4 +1,5 @@
-//! Log activity over time: records by type, snapshots, elections, and nodes that keep re-registering.
+//! Log activity over time: records by type, snapshots, elections, and nodes that keep
+//! re-registering.
 //!
 //! Reads only segments and needs no image: a snapshot shows the result of growth, not its rate.
 
@@ -21,8 +22,9 @@ use std::collections::BTreeMap;
 
 /// Statistics over time for the valid batches of all segments.
 ///
-/// Times are the leaders' batch timestamps. Each batch's size on disk, including its header, is divided among its
-/// records in proportion to their lengths, so the sizes per type add up to the total.
+/// Times are the leaders' batch timestamps. Each batch's size on disk, including its header, is
+/// divided among its records in proportion to their lengths, so the sizes per type add up to the
+/// total.
 #[derive(Clone, Debug, Default)]
 pub struct LogActivity {
     /// The first and the last batch, by offset.
@@ -61,10 +63,11 @@ pub struct LogSpan {
     pub to: Timestamp,
 }
 
-/// A period without an active controller, which would write a NoOp record every half second when idle.
+/// A period without an active controller, which would write a NoOp record every half second when
+/// idle.
 ///
-/// Detected only in logs with NoOp records, as at least a minute without a batch. If such pauses are common, it must
-/// also be ten times the average interval.
+/// Detected only in logs with NoOp records, as at least a minute without a batch. If such pauses
+/// are common, it must also be ten times the average interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ControllerGap {
@@ -89,7 +92,8 @@ pub struct LeaderElection {
     pub offset: Offset,
     /// When it was written.
     pub time: Timestamp,
-    /// When the last metadata record of the epoch was written. `None` if the leader never became the active controller.
+    /// When the last metadata record of the epoch was written. `None` if the leader never became
+    /// the active controller.
     pub active_until: Option<Timestamp>,
 }
 
@@ -113,10 +117,13 @@ impl LogActivity {
 
     /// Collects the statistics up to the offset or time at which the log was opened.
     pub fn from_log(log: &Log) -> Self {
-        let valid_batches = || log.applicable_batches().filter(|batch| log.is_within_cutoff(batch.header.base_offset));
+        let valid_batches = || {
+            log.applicable_batches().filter(|batch| log.is_within_cutoff(batch.header.base_offset))
+        };
         let span = span(valid_batches());
         let (buckets, bucket_ms) = span.map(empty_buckets).unwrap_or_default();
-        let mut activity = Self { span, bucket_ms, buckets, snapshots: snapshots(log), ..Self::default() };
+        let mut activity =
+            Self { span, bucket_ms, buckets, snapshots: snapshots(log), ..Self::default() };
         let mut collector = RegistrationCollector::default();
         let mut before: Option<(Offset, Timestamp)> = None;
         for batch in valid_batches() {
@@ -142,7 +149,8 @@ impl LogActivity {
             activity.collect_node_records(&batch, &mut collector);
         }
         let elapsed_ms = span.map_or(0, |span| span.to.millis_since(span.from));
-        let unusual_gap = (elapsed_ms / activity.batch_count.max(1) as i64).saturating_mul(Self::UNUSUAL_GAP_FACTOR);
+        let unusual_gap = (elapsed_ms / activity.batch_count.max(1) as i64)
+            .saturating_mul(Self::UNUSUAL_GAP_FACTOR);
         // One very long pause raises the average, and must not hide the shorter ones.
         let are_rare = activity.controller_gaps.len() as u64 * 10 <= activity.batch_count;
         let is_long = |s: &ControllerGap| are_rare || s.to.millis_since(s.from) >= unusual_gap;
@@ -156,12 +164,17 @@ impl LogActivity {
     /// Collects the elections and registrations in a batch.
     fn collect_node_records(&mut self, batch: &Batch<'_>, collector: &mut RegistrationCollector) {
         let header = &batch.header;
-        if let Some(election) = self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control()) {
+        if let Some(election) =
+            self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control())
+        {
             election.active_until = Some(header.max_timestamp);
         }
         for record in batch.records().map_while(Result::ok) {
             if header.is_control() {
-                let read = record::read_control(record.key.unwrap_or_default(), record.value.unwrap_or_default());
+                let read = record::read_control(
+                    record.key.unwrap_or_default(),
+                    record.value.unwrap_or_default(),
+                );
                 if let Ok(ControlRecord::LeaderChange(change)) = read {
                     self.elections.push(LeaderElection {
                         epoch: header.epoch,
@@ -195,24 +208,28 @@ impl LogActivity {
 
     /// Milliseconds that the cluster ran between two times.
     pub(crate) fn uptime_ms(&self, from: Timestamp, to: Timestamp) -> i64 {
-        let silent = self.controller_gaps.iter().map(|s| s.to.min(to).millis_since(s.from.max(from)).max(0));
+        let silent =
+            self.controller_gaps.iter().map(|s| s.to.min(to).millis_since(s.from.max(from)).max(0));
         silent.fold(to.millis_since(from), i64::saturating_sub).max(0)
     }
 
-    /// The average growth in bytes per day, excluding gaps. `None` for less than a minute of activity, which may be
-    /// just a startup.
+    /// The average growth in bytes per day, excluding gaps. `None` for less than a minute of
+    /// activity, which may be just a startup.
     pub fn bytes_per_day(&self) -> Option<u64> {
         let active_ms = i128::from(self.total_uptime_ms());
         let bytes = i128::from(self.total().bytes.saturating_sub(self.first_batch_bytes));
         (active_ms >= 60_000).then(|| u64::try_from(bytes * i128::from(DAY_MS) / active_ms).ok())?
     }
 
-    /// The elections at the end of the log whose winners wrote nothing else, although a leader writes NoOp records as
-    /// soon as a majority has fetched its leader change. Empty in a cluster that does not write them.
+    /// The elections at the end of the log whose winners wrote nothing else, although a leader
+    /// writes NoOp records as soon as a majority has fetched its leader change. Empty in a cluster
+    /// that does not write them.
     pub(crate) fn trailing_failed_elections(&self) -> &[LeaderElection] {
         /// More batches than a new leader writes before its first NoOp record.
         const MAX_STARTUP_BATCHES: usize = 4;
-        if self.no_op_tally().records == 0 && self.batch_count > (self.elections.len() + MAX_STARTUP_BATCHES) as u64 {
+        if self.no_op_tally().records == 0
+            && self.batch_count > (self.elections.len() + MAX_STARTUP_BATCHES) as u64
+        {
             return &[];
         }
         self.elections.rsplit(|election| election.active_until.is_some()).next().unwrap_or_default()
@@ -228,7 +245,8 @@ fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
     batches.fold(None, |span, batch| {
         let header = &batch.header;
         let (last, time) = (header.last_offset(), header.max_timestamp);
-        let span = span.unwrap_or(LogSpan { first: header.base_offset, last, from: time, to: time });
+        let span =
+            span.unwrap_or(LogSpan { first: header.base_offset, last, from: time, to: time });
         Some(LogSpan { last, from: span.from.min(time), to: span.to.max(time), ..span })
     })
 }
@@ -239,7 +257,12 @@ fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };
         let time = log.trusted_batch_at(end.plus(-1)).map(|batch| batch.header.max_timestamp);
         let is_listed = !kind.is_bootstrap() && log.is_within_cutoff(end.plus(-1));
-        is_listed.then(|| SnapshotInfo { end, epoch, bytes: log.storage().size(path).unwrap_or(0), time })
+        is_listed.then(|| SnapshotInfo {
+            end,
+            epoch,
+            bytes: log.storage().size(path).unwrap_or(0),
+            time,
+        })
     });
     sorted_by_key(snapshots, |snapshot| (snapshot.end, snapshot.epoch))
 }

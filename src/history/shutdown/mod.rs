@@ -11,8 +11,8 @@ use crate::image::{DecodedRecord, Image};
 use crate::kafka::levels;
 use crate::log::{Batch, Log};
 use crate::record::{
-    BrokerRegistrationChangeRecord, FenceBrokerRecord, Frame, MetadataRecord, NoOpRecord, PartitionChangeRecord,
-    RegisterBrokerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
+    BrokerRegistrationChangeRecord, FenceBrokerRecord, Frame, MetadataRecord, NoOpRecord,
+    PartitionChangeRecord, RegisterBrokerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
 };
 use BrokerEvent as E;
 use serde::Serialize;
@@ -29,10 +29,10 @@ const MAX_SCANNED_BATCHES: usize = 100_000;
 
 /// A run of brokers leaving at the end of a log, with none coming back up afterwards.
 ///
-/// A shutdown writes nearly the same records as an outage: brokers are fenced and partitions lose their leaders.
-/// `stopped_entire_cluster` tells them apart. The run begins after the last event that implies a
-/// running cluster: a broker that crashed while others served, one that registered, or one that was unregistered after
-/// leaving.
+/// A shutdown writes nearly the same records as an outage: brokers are fenced and partitions lose
+/// their leaders. `stopped_entire_cluster` tells them apart. The run begins after the last event
+/// that implies a running cluster: a broker that crashed while others served, one that registered,
+/// or one that was unregistered after leaving.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shutdown {
     /// The index of its first batch in the log.
@@ -45,7 +45,8 @@ pub struct Shutdown {
     pub stopped_brokers: BTreeMap<i32, BrokerStop>,
     /// Milliseconds that the log continued after the last one had left.
     pub ms_after_last_departure: i64,
-    /// Whether partition leaders were elected later, which shows that a controller and some brokers kept running.
+    /// Whether partition leaders were elected later, which shows that a controller and some brokers
+    /// kept running.
     pub has_later_partition_elections: bool,
     /// The election with which the controllers came back after the last broker had left.
     pub controller_restart: Option<PointInTime>,
@@ -60,7 +61,8 @@ pub struct Shutdown {
 pub enum StopKind {
     /// Every broker did a controlled shutdown.
     Clean,
-    /// The broker of this node began to shut down, and was killed or copied before it had closed its logs.
+    /// The broker of this node began to shut down, and was killed or copied before it had closed
+    /// its logs.
     Unfinished,
     /// A broker led no partition, so its records are the same whether it was stopped or killed.
     Unknown,
@@ -108,30 +110,47 @@ impl Shutdown {
     pub(crate) const MAX_CONTROLLER_STOP_LAG_MS: i64 = 60_000;
     /// Detects a shutdown at the end of a log.
     pub(crate) fn detect(log: &Log) -> Option<Self> {
-        let LogTail { events_newest_first, partition_election_time, controller_restart } = read_log_tail(log);
+        let LogTail { events_newest_first, partition_election_time, controller_restart } =
+            read_log_tail(log);
         let mut run: Option<Self> = None;
-        // The last controlled shutdown, the last killed broker, and the first registration after them.
-        let [mut last_controlled, mut last_killed, mut first_registered] = [None::<&PositionedEvent>; 3];
+        // The last controlled shutdown, the last killed broker, and the first registration after
+        // them.
+        let [mut last_controlled, mut last_killed, mut first_registered] =
+            [None::<&PositionedEvent>; 3];
         for entry in &events_newest_first {
-            let precedes = |other: Option<&PositionedEvent>| other.is_some_and(|it| it.batch_index > entry.batch_index);
-            let ms_until_last_kill = last_killed.map(|last| entry.uptime_ms_to_log_end - last.uptime_ms_to_log_end);
+            let precedes = |other: Option<&PositionedEvent>| {
+                other.is_some_and(|it| it.batch_index > entry.batch_index)
+            };
+            let ms_until_last_kill =
+                last_killed.map(|last| entry.uptime_ms_to_log_end - last.uptime_ms_to_log_end);
             let id = match entry.event {
                 E::FencedUncleanly(_)
-                    if precedes(last_controlled) || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) =>
+                    if precedes(last_controlled)
+                        || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) =>
                 {
                     break;
                 }
-                // After a cold start, the first broker may register just before the old sessions of the others expire.
+                // After a cold start, the first broker may register just before the old sessions of
+                // the others expire.
                 E::Registered(id)
-                    if last_controlled.is_none() && ms_until_last_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
+                    if last_controlled.is_none()
+                        && ms_until_last_kill.is_some_and(|ms| ms <= MAX_FAILOVER_MS) =>
                 {
                     id
                 }
-                E::Registered(_) | E::UnregisteredAfterStop if precedes(last_controlled) || precedes(last_killed) => {
+                E::Registered(_) | E::UnregisteredAfterStop
+                    if precedes(last_controlled) || precedes(last_killed) =>
+                {
                     break;
                 }
-                E::ShutdownStarted(id) | E::FencedUncleanly(id) | E::Stopped(id) | E::Registered(id) => id,
-                E::Unregistered(_) | E::UnregisteredAfterStop | E::Unfenced | E::PartitionElection => continue,
+                E::ShutdownStarted(id)
+                | E::FencedUncleanly(id)
+                | E::Stopped(id)
+                | E::Registered(id) => id,
+                E::Unregistered(_)
+                | E::UnregisteredAfterStop
+                | E::Unfenced
+                | E::PartitionElection => continue,
             };
             let run = run.get_or_insert_with(|| Self {
                 first_batch_index: entry.batch_index,
@@ -142,13 +161,17 @@ impl Shutdown {
                 has_later_partition_elections: partition_election_time
                     .is_some_and(|time| time.millis_since(entry.time) > MAX_FAILOVER_MS),
                 controller_restart,
-                ms_to_end_ignoring_cutoff: entry.uptime_ms_to_log_end.saturating_add(uptime_ms_after_cutoff(log)),
+                ms_to_end_ignoring_cutoff: entry
+                    .uptime_ms_to_log_end
+                    .saturating_add(uptime_ms_after_cutoff(log)),
             });
             run.first_batch_index = match entry.event {
                 E::FencedUncleanly(_) => first_fencing_batch(log, entry.batch_index),
                 _ => entry.batch_index,
             };
-            run.start_offset = log.batch(run.first_batch_index).map_or(entry.offset, |batch| batch.header.base_offset);
+            run.start_offset = log
+                .batch(run.first_batch_index)
+                .map_or(entry.offset, |batch| batch.header.base_offset);
             let departure = run.stopped_brokers.entry(id).or_default();
             match entry.event {
                 E::ShutdownStarted(_) => {
@@ -178,15 +201,20 @@ impl Shutdown {
             MetadataRecord::BrokerRegistrationChange(r) => {
                 r.fenced.value() == 1 || r.in_controlled_shutdown.value() == 1
             }
-            other => matches!(other, MetadataRecord::FenceBroker(_) | MetadataRecord::PartitionChange(_)),
+            other => {
+                matches!(other, MetadataRecord::FenceBroker(_) | MetadataRecord::PartitionChange(_))
+            }
         }
     }
 
-    /// Whether it stopped the whole cluster in `before`: no broker is left, or no majority of the voters. If not, the
-    /// brokers that left are down.
+    /// Whether it stopped the whole cluster in `before`: no broker is left, or no majority of the
+    /// voters. If not, the brokers that left are down.
     pub(crate) fn stopped_entire_cluster(&self, before: &Image) -> bool {
         let brokers = before.cluster().brokers();
-        let mut up = brokers.values().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown).peekable();
+        let mut up = brokers
+            .values()
+            .filter(|broker| !broker.fenced && !broker.in_controlled_shutdown)
+            .peekable();
         if up.peek().is_none() {
             return false;
         }
@@ -201,35 +229,45 @@ impl Shutdown {
         {
             return false;
         }
-        // The last nodes cannot record their own stop, so only their files show whether they ran on.
+        // The last nodes cannot record their own stop, so only their files show whether they ran
+        // on.
         let is_stopped = match NodeExit::detect(before.log()) {
             NodeExit::CleanlyStopped => true,
             NodeExit::RunningOrKilled => self.stopped_local_broker(before.log()).is_some(),
             NodeExit::Unknown => self.is_controlled(),
         };
         // A combined node also leaves as a voter, and one that was already down had no vote.
-        let has_left =
-            |id| self.stopped_brokers.contains_key(&id) || brokers.get(&id).is_some_and(|broker| broker.fenced);
+        let has_left = |id| {
+            self.stopped_brokers.contains_key(&id)
+                || brokers.get(&id).is_some_and(|broker| broker.fenced)
+        };
         is_stopped && departed_voters_if_no_quorum(before, has_left).is_some()
     }
 
-    /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after. `image` is the state
-    /// before it or, if that is unknown, after it.
+    /// Whether the shutdown was controlled, or no broker crashed and the log ends soon after.
+    /// `image` is the state before it or, if that is unknown, after it.
     pub(crate) fn is_likely_deliberate(&self, image: &Image) -> bool {
         self.is_controlled()
-            || self.ms_to_end_ignoring_cutoff <= MAX_MS_BETWEEN_BROKER_STOPS && !self.has_crashed_broker(image)
+            || self.ms_to_end_ignoring_cutoff <= MAX_MS_BETWEEN_BROKER_STOPS
+                && !self.has_crashed_broker(image)
     }
 
-    /// Whether a broker was fenced while it led partitions. After a cold start that is how the old sessions end.
-    // Kafka: BrokerHeartbeatManager.calculateNextBrokerState skips the controlled shutdown only without leaderships.
+    /// Whether a broker was fenced while it led partitions. After a cold start that is how the old
+    /// sessions end.
+    // Kafka: BrokerHeartbeatManager.calculateNextBrokerState skips the controlled shutdown only
+    // without leaderships.
     fn has_crashed_broker(&self, image: &Image) -> bool {
         let level = image.features().metadata_version();
-        if self.has_reregistered_broker() || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN) {
+        if self.has_reregistered_broker()
+            || level.is_none_or(|(level, _)| level < levels::CONTROLLED_SHUTDOWN)
+        {
             return false;
         }
-        let uncontrolled = self.stopped_brokers.iter().filter(|(_, departure)| !departure.is_controlled);
+        let uncontrolled =
+            self.stopped_brokers.iter().filter(|(_, departure)| !departure.is_controlled);
         let brokers = uncontrolled.filter_map(|(id, _)| image.cluster().brokers().get(id));
-        let (fenced, up): (Vec<_>, Vec<_>) = brokers.filter(|b| !b.in_controlled_shutdown).partition(|b| b.fenced);
+        let (fenced, up): (Vec<_>, Vec<_>) =
+            brokers.filter(|b| !b.in_controlled_shutdown).partition(|b| b.fenced);
         let up: BTreeSet<i32> = up.iter().map(|broker| broker.id).collect();
         let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
         !fenced.is_empty() && image.topics().partition_counts().offline > 0
@@ -246,9 +284,14 @@ impl Shutdown {
     pub(crate) fn stop_kind(&self, log: &Log) -> StopKind {
         let local = self.stopped_local_broker(log);
         let closed = local.filter(|_| has_clean_shutdown_file(log));
-        if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::RunningOrKilled {
+        if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::RunningOrKilled
+        {
             StopKind::Unfinished
-        } else if self.stopped_brokers.iter().all(|(id, departure)| departure.is_controlled || closed == Some(*id)) {
+        } else if self
+            .stopped_brokers
+            .iter()
+            .all(|(id, departure)| departure.is_controlled || closed == Some(*id))
+        {
             StopKind::Clean
         } else {
             StopKind::Unknown
@@ -260,7 +303,8 @@ impl Shutdown {
         self.ms_after_last_departure > MAX_MS_BETWEEN_BROKER_STOPS
     }
 
-    /// Whether it began before the end of the snapshot, so that replay never passes through the state before it.
+    /// Whether it began before the end of the snapshot, so that replay never passes through the
+    /// state before it.
     pub(crate) fn began_before_snapshot(&self, log: &Log) -> bool {
         self.start_offset < log.first_applied_offset()
     }
@@ -288,32 +332,42 @@ struct LogTail {
 }
 
 fn read_log_tail(log: &Log) -> LogTail {
-    let (mut events_newest_first, mut partition_election_time, mut controller_restart) = (Vec::new(), None, None);
-    // The following batch, the time to the end of the log, and that time for the most recently visited event.
+    let (mut events_newest_first, mut partition_election_time, mut controller_restart) =
+        (Vec::new(), None, None);
+    // The following batch, the time to the end of the log, and that time for the most recently
+    // visited event.
     let mut next_batch: Option<Batch<'_>> = None;
-    let (mut uptime_ms_to_log_end, mut last_event_ms, mut has_seen_no_op) = (0i64, None::<i64>, false);
-    let batches = (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
-    let batches = batches.filter(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.base_offset));
+    let (mut uptime_ms_to_log_end, mut last_event_ms, mut has_seen_no_op) =
+        (0i64, None::<i64>, false);
+    let batches =
+        (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
+    let batches = batches
+        .filter(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
         let (batch_index, time) = (batch.index, batch.header.max_timestamp);
         if let Some(later) = next_batch {
             let gap = later.header.max_timestamp.millis_since(time).max(0);
             let silent = gap >= LogActivity::MIN_CONTROLLER_GAP_MS
                 && (has_seen_no_op || later.header.epoch > batch.header.epoch);
-            uptime_ms_to_log_end = uptime_ms_to_log_end.saturating_add(if silent { 0 } else { gap });
+            uptime_ms_to_log_end =
+                uptime_ms_to_log_end.saturating_add(if silent { 0 } else { gap });
             if last_event_ms.is_none() && is_controller_restart(&batch, &later) {
-                controller_restart
-                    .get_or_insert(PointInTime { offset: later.header.base_offset, time: later.header.max_timestamp });
+                controller_restart.get_or_insert(PointInTime {
+                    offset: later.header.base_offset,
+                    time: later.header.max_timestamp,
+                });
             }
         }
         next_batch = Some(batch);
-        let is_before_shutdown =
-            last_event_ms.is_some_and(|last| uptime_ms_to_log_end - last > MAX_MS_BETWEEN_BROKER_STOPS);
+        let is_before_shutdown = last_event_ms
+            .is_some_and(|last| uptime_ms_to_log_end - last > MAX_MS_BETWEEN_BROKER_STOPS);
         if is_before_shutdown || events_newest_first.len() > MAX_SCANNED_BATCHES {
             break;
         }
         let needs_election = last_event_ms.is_none() && partition_election_time.is_none();
-        for (offset, event) in broker_events(&batch, &mut has_seen_no_op, needs_election).into_iter().rev() {
+        for (offset, event) in
+            broker_events(&batch, &mut has_seen_no_op, needs_election).into_iter().rev()
+        {
             match event {
                 E::Unfenced => break 'log,
                 E::PartitionElection => {
@@ -323,7 +377,13 @@ fn read_log_tail(log: &Log) -> LogTail {
                 E::Unregistered(_) => {}
                 _ => last_event_ms = Some(uptime_ms_to_log_end),
             }
-            events_newest_first.push(PositionedEvent { event, batch_index, offset, time, uptime_ms_to_log_end });
+            events_newest_first.push(PositionedEvent {
+                event,
+                batch_index,
+                offset,
+                time,
+                uptime_ms_to_log_end,
+            });
         }
     }
     // What a fencing or an unregistration means depends on earlier events.
@@ -342,15 +402,20 @@ fn read_log_tail(log: &Log) -> LogTail {
     LogTail { events_newest_first, partition_election_time, controller_restart }
 }
 
-/// Whether the controllers were off between two adjacent batches. A failover takes only a few seconds.
+/// Whether the controllers were off between two adjacent batches. A failover takes only a few
+/// seconds.
 fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
     let (earlier, later) = (&earlier.header, &later.header);
-    later.epoch > earlier.epoch && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
+    later.epoch > earlier.epoch
+        && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
 }
 
-/// Milliseconds that the controllers ran on after the requested moment, up to just over `MAX_MS_BETWEEN_BROKER_STOPS`.
+/// Milliseconds that the controllers ran on after the requested moment, up to just over
+/// `MAX_MS_BETWEEN_BROKER_STOPS`.
 fn uptime_ms_after_cutoff(log: &Log) -> i64 {
-    let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else { return 0 };
+    let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else {
+        return 0;
+    };
     let from = log.split_batches_at_offset(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
@@ -366,7 +431,8 @@ fn uptime_ms_after_cutoff(log: &Log) -> i64 {
     ahead
 }
 
-/// The voters that are combined nodes and whose broker is down or leaving, if the others are no majority.
+/// The voters that are combined nodes and whose broker is down or leaving, if the others are no
+/// majority.
 pub(crate) fn stopped_voters_if_no_quorum(image: &Image) -> Option<Vec<i32>> {
     let brokers = image.cluster().brokers();
     departed_voters_if_no_quorum(image, |id| {
@@ -380,27 +446,37 @@ fn departed_voters_if_no_quorum(image: &Image, has_left: impl Fn(i32) -> bool) -
     (!voters.is_empty() && left.len() >= voters.len().div_ceil(2)).then_some(left)
 }
 
-/// The index of the first batch of a fencing. The controller writes the partition changes first, in separate batches if
-/// there are many.
+/// The index of the first batch of a fencing. The controller writes the partition changes first, in
+/// separate batches if there are many.
 fn first_fencing_batch(log: &Log, last_batch_index: usize) -> usize {
     let time = |batch: &Batch<'_>| batch.header.max_timestamp.0;
-    let Some(fenced_at) = log.batch(last_batch_index).as_ref().map(time) else { return last_batch_index };
+    let Some(fenced_at) = log.batch(last_batch_index).as_ref().map(time) else {
+        return last_batch_index;
+    };
     let is_fencing_batch = |batch: &Batch<'_>| {
         let mut values = batch.records().map_while(Result::ok).filter_map(|record| record.value);
-        let is_change = |value| Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY);
+        let is_change = |value| {
+            Frame::parse(value).is_ok_and(|frame| frame.api_key == PartitionChangeRecord::API_KEY)
+        };
         let is_recent = fenced_at.saturating_sub(time(batch)) <= 1000;
         !batch.in_snapshot() && batch.may_be_applied() && is_recent && values.all(is_change)
     };
     let before = (0..last_batch_index).rev().take(MAX_SCANNED_BATCHES);
     before
-        .take_while(|batch_index| log.batch(*batch_index).is_some_and(|batch| is_fencing_batch(&batch)))
+        .take_while(|batch_index| {
+            log.batch(*batch_index).is_some_and(|batch| is_fencing_batch(&batch))
+        })
         .last()
         .unwrap_or(last_batch_index)
 }
 
-/// Returns the broker events in a batch, plus partition elections if `include_elections` is set. Sets
-/// `has_seen_no_op` if it sees a NoOp record.
-fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections: bool) -> Vec<(Offset, BrokerEvent)> {
+/// Returns the broker events in a batch, plus partition elections if `include_elections` is set.
+/// Sets `has_seen_no_op` if it sees a NoOp record.
+fn broker_events(
+    batch: &Batch<'_>,
+    has_seen_no_op: &mut bool,
+    include_elections: bool,
+) -> Vec<(Offset, BrokerEvent)> {
     const BROKER_RECORD_KEYS: [i16; 5] = [
         RegisterBrokerRecord::API_KEY,
         UnregisterBrokerRecord::API_KEY,
@@ -423,7 +499,9 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
         let mut add = |event| events.push((record.offset, event));
         match DecodedRecord::decode(batch.log, &record).record_ignoring_trailing_bytes() {
             Some(MetadataRecord::RegisterBroker(r)) if r.fenced => add(E::Registered(r.broker_id)),
-            Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => add(E::Unfenced),
+            Some(MetadataRecord::RegisterBroker(_) | MetadataRecord::UnfenceBroker(_)) => {
+                add(E::Unfenced)
+            }
             Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),
             Some(MetadataRecord::FenceBroker(r)) => add(E::FencedUncleanly(r.id)),
             Some(MetadataRecord::BrokerRegistrationChange(r)) => {
@@ -436,7 +514,9 @@ fn broker_events(batch: &Batch<'_>, has_seen_no_op: &mut bool, include_elections
                     _ => {}
                 }
             }
-            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => add(E::PartitionElection),
+            Some(MetadataRecord::PartitionChange(r)) if r.leader.value() >= 0 => {
+                add(E::PartitionElection)
+            }
             _ => {}
         }
     }

@@ -13,23 +13,28 @@ pub(crate) enum NodeExit {
     Unknown,
 }
 
-/// Written by a broker after it has closed all its partitions, and deleted when it loads them again.
+/// Written by a broker after it has closed all its partitions, and deleted when it loads them
+/// again.
 const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 
 impl NodeExit {
-    /// Looks at the index of the newest segment, the producer snapshot, `.lock` and `.kafka_cleanshutdown`. Copies
-    /// often lack index and dot files, so a missing file proves nothing.
-    // Kafka: LogSegment.close trims the preallocated index. UnifiedLog.close writes a producer snapshot at the end of
-    // the log, and so does rolling a segment.
+    /// Looks at the index of the newest segment, the producer snapshot, `.lock` and
+    /// `.kafka_cleanshutdown`. Copies often lack index and dot files, so a missing file proves
+    /// nothing.
+    // Kafka: LogSegment.close trims the preallocated index. UnifiedLog.close writes a producer
+    // snapshot at the end of the log, and so does rolling a segment.
     pub(crate) fn detect(log: &Log) -> Self {
-        let (Some(dir), Some(end), Some(segment)) = (log.dir(), log.segments_end(), log.segments().last()) else {
+        let (Some(dir), Some(end), Some(segment)) =
+            (log.dir(), log.segments_end(), log.segments().last())
+        else {
             return Self::Unknown;
         };
         if log.has_records_past_cutoff() {
             return Self::Unknown;
         }
         let last_entry = log.storage().tail(&segment.path.with_extension("index"), 8).ok();
-        let has_file_at_end = |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
+        let has_file_at_end =
+            |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
         if last_entry.is_some_and(|entry| entry == [0; 8]) {
             Self::RunningOrKilled
         } else if has_file_at_end("snapshot") && !has_file_at_end("log") {
@@ -49,7 +54,9 @@ pub(crate) fn has_clean_shutdown_file(log: &Log) -> bool {
 
 /// Whether the log directory has files that only a broker writes.
 pub(crate) fn has_broker_files(log: &Log) -> bool {
-    [CLEAN_SHUTDOWN_FILE, "recovery-point-offset-checkpoint"].iter().any(|name| log_dir_has_file(log, name))
+    [CLEAN_SHUTDOWN_FILE, "recovery-point-offset-checkpoint"]
+        .iter()
+        .any(|name| log_dir_has_file(log, name))
 }
 
 fn log_dir_has_file(log: &Log, name: &str) -> bool {

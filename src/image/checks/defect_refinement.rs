@@ -1,5 +1,5 @@
-//! Refines defects once reading is complete: which are caused by earlier damage, which Kafka would never reach at
-//! startup, and whether the rest of the log would load without a record.
+//! Refines defects once reading is complete: which are caused by earlier damage, which Kafka would
+//! never reach at startup, and whether the rest of the log would load without a record.
 
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Uuid};
@@ -40,7 +40,8 @@ fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
     }
     let mut names: HashMap<Uuid, String> = HashMap::new();
     let mut removals: HashMap<Uuid, (Location, Offset)> = HashMap::new();
-    for batch in log.batches().filter(|batch| batch.may_be_applied() && !batch.header.is_control()) {
+    for batch in log.batches().filter(|batch| batch.may_be_applied() && !batch.header.is_control())
+    {
         for record in batch.records().filter_map(Result::ok) {
             let decoded = DecodedRecord::decode(log, &record);
             let Some(parsed) = decoded.parsed() else {
@@ -88,14 +89,18 @@ fn is_in_snapshot(log: &Log, position: ReadPosition) -> bool {
     log.files().get(position.0).is_some_and(|file| file.kind.is_snapshot())
 }
 
-/// Flags defects that Kafka never reaches, because it truncates the log or stops loading the snapshot earlier.
+/// Flags defects that Kafka never reaches, because it truncates the log or stops loading the
+/// snapshot earlier.
 fn mark_unreachable(defects: &mut Defects, log: &Log) {
     if let Some(stop) = snapshot_stop_location(defects, log) {
         defects.update_each(|defect| {
             let position = read_position(log, &defect.location);
-            if position.is_some_and(|at| !is_in_snapshot(log, at)) && defect.loads_if_record_skipped.is_some() {
-                defect.kafka_behavior =
-                    Some(format!("never reaches it: it stops loading the snapshot earlier, at {stop}"));
+            if position.is_some_and(|at| !is_in_snapshot(log, at))
+                && defect.loads_if_record_skipped.is_some()
+            {
+                defect.kafka_behavior = Some(format!(
+                    "never reaches it: it stops loading the snapshot earlier, at {stop}"
+                ));
                 defect.loads_if_record_skipped = None;
             }
         });
@@ -103,8 +108,10 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
     let Some(cut) = log.startup_truncation() else { return };
     let from = read_position(log, &cut.location);
     // The truncated file may not be among the log's segments, so fall back to the next one.
-    let next = log.segments().iter().find(|segment| Some(&segment.path) > cut.location.file.as_ref());
-    let next = next.and_then(|segment| read_position(log, &Location::file(Arc::clone(&segment.path))));
+    let next =
+        log.segments().iter().find(|segment| Some(&segment.path) > cut.location.file.as_ref());
+    let next =
+        next.and_then(|segment| read_position(log, &Location::file(Arc::clone(&segment.path))));
     defects.update_each(|defect| {
         let Some(position) = read_position(log, &defect.location) else {
             return;
@@ -126,10 +133,17 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
 fn snapshot_stop_location(defects: &Defects, log: &Log) -> Option<Location> {
     let path = &log.snapshot()?.path;
     let may_stop_controller = |defect: &&Defect| {
-        let code = matches!(defect.code, Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic);
+        let code = matches!(
+            defect.code,
+            Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic
+        );
         code && defect.location.file.as_ref() == Some(path)
     };
-    defects.stored().iter().find(may_stop_controller).map(|defect| with_file_name_only(&defect.location))
+    defects
+        .stored()
+        .iter()
+        .find(may_stop_controller)
+        .map(|defect| with_file_name_only(&defect.location))
 }
 
 /// Shortens a location's path to the file name.
@@ -141,14 +155,18 @@ fn with_file_name_only(location: &Location) -> Location {
 /// For each record that stops a controller, determines whether everything after it loads.
 fn update_loads_if_record_skipped(defects: &mut Defects, image: &Image) {
     // Defects that were only counted come after the kept ones.
-    let mut later = defects.counts().any(|(code, _, n)| n > Defects::MAX_STORED_PER_CODE && may_stop_controller(code));
+    let mut later = defects
+        .counts()
+        .any(|(code, _, n)| n > Defects::MAX_STORED_PER_CODE && may_stop_controller(code));
     let log = image.log();
     let mut loads = Vec::new();
     for defect in defects.stored().iter().rev() {
         loads.push(!later && !has_dependents(defect, image, log));
         later |= defect.loads_if_record_skipped.is_some();
     }
-    defects.update_each(|defect| defect.loads_if_record_skipped = defect.loads_if_record_skipped.and(loads.pop()));
+    defects.update_each(|defect| {
+        defect.loads_if_record_skipped = defect.loads_if_record_skipped.and(loads.pop())
+    });
 }
 
 /// Codes of records at which a controller may stop.
@@ -156,7 +174,8 @@ fn may_stop_controller(code: Code) -> bool {
     !prerequisite_api_keys(code).is_empty() || code.is_undecodable_record()
 }
 
-/// Whether later records depend on this rejected record, as when the second topic with a name has partitions.
+/// Whether later records depend on this rejected record, as when the second topic with a name has
+/// partitions.
 fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     if defect.code != Code::DuplicateTopicName {
         return false;
@@ -168,7 +187,8 @@ fn has_dependents(defect: &Defect, image: &Image, log: &Log) -> bool {
     image.topics().by_id(topic.topic_id).is_none_or(|topic| !topic.partitions().is_empty())
 }
 
-/// The record types whose loss could explain a conflict. Empty for a code that does not mean a missing prerequisite.
+/// The record types whose loss could explain a conflict. Empty for a code that does not mean a
+/// missing prerequisite.
 fn prerequisite_api_keys(code: Code) -> &'static [i16] {
     match code {
         Code::UnknownTopic => &[2],
@@ -214,8 +234,12 @@ fn required_object(code: Code, record: &MetadataRecord<'_>) -> Option<ObjectKey>
         (Code::UnknownTopic, R::Partition(r)) => ObjectKey::Topic(r.topic_id),
         (Code::UnknownTopic, R::PartitionChange(r)) => ObjectKey::Topic(r.topic_id),
         (Code::UnknownTopic, R::RemoveTopic(r)) => ObjectKey::Topic(r.topic_id),
-        (Code::UnknownPartition, R::PartitionChange(r)) => ObjectKey::Partition(r.topic_id, r.partition_id),
-        (UnknownBroker | BrokerEpochMismatch, R::BrokerRegistrationChange(r)) => ObjectKey::Broker(r.broker_id),
+        (Code::UnknownPartition, R::PartitionChange(r)) => {
+            ObjectKey::Partition(r.topic_id, r.partition_id)
+        }
+        (UnknownBroker | BrokerEpochMismatch, R::BrokerRegistrationChange(r)) => {
+            ObjectKey::Broker(r.broker_id)
+        }
         (UnknownBroker | BrokerEpochMismatch, R::FenceBroker(r)) => ObjectKey::Broker(r.id),
         (UnknownBroker | BrokerEpochMismatch, R::UnfenceBroker(r)) => ObjectKey::Broker(r.id),
         (UnknownBroker | BrokerEpochMismatch | RemovesAbsentObject, R::UnregisterBroker(r)) => {
@@ -243,8 +267,9 @@ const MAX_LINKED_DEFECTS: usize = 1000;
 
 /// Links records that cannot be applied to the damage that caused the failure.
 fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
-    let lacks_prerequisite =
-        |defect: &Defect| !prerequisite_api_keys(defect.code).is_empty() && defect.loads_if_record_skipped.is_some();
+    let lacks_prerequisite = |defect: &Defect| {
+        !prerequisite_api_keys(defect.code).is_empty() && defect.loads_if_record_skipped.is_some()
+    };
     if !defects.stored().iter().any(lacks_prerequisite) {
         return;
     }
@@ -267,15 +292,21 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
             .and_then(|key| objects_in_skipped_batches.get(&key))
             .filter(|found| found.0 < position);
         let cause = match exact {
-            Some((_, location, type_name)) => {
-                Some((location.clone(), format!("the {type_name} that it needs is in a batch that is ignored")))
-            }
+            Some((_, location, type_name)) => Some((
+                location.clone(),
+                format!("the {type_name} that it needs is in a batch that is ignored"),
+            )),
             None => {
                 let before = skipped.partition_point(|range| range.position < position);
                 let may_explain = |range: &&SkippedRange| {
-                    range.sole_record_api_key.is_none_or(|key| prerequisite_api_keys(defect.code).contains(&key))
+                    range
+                        .sole_record_api_key
+                        .is_none_or(|key| prerequisite_api_keys(defect.code).contains(&key))
                 };
-                skipped[..before].iter().rfind(may_explain).map(|range| (range.location.clone(), range.message.clone()))
+                skipped[..before]
+                    .iter()
+                    .rfind(may_explain)
+                    .map(|range| (range.location.clone(), range.message.clone()))
             }
         };
         if cause.is_some() {
@@ -318,7 +349,10 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
     let message = match (is_one_record, &defect.lost) {
         (true, _) => "it may depend on this record, which could not be decoded".to_owned(),
         (false, Some(DataLoss { first_and_last_offset: Some((first, last)), .. })) => {
-            format!("it may depend on the records skipped here, {}", describe_offsets(*first, *last))
+            format!(
+                "it may depend on the records skipped here, {}",
+                describe_offsets(*first, *last)
+            )
         }
         _ => "it may depend on the records skipped here".to_owned(),
     };
@@ -331,7 +365,9 @@ fn skipped_range(defect: &Defect, log: &Log) -> Option<SkippedRange> {
 }
 
 /// The objects that skipped batches would create, each with the location where it first appears.
-fn objects_in_skipped_batches(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
+fn objects_in_skipped_batches(
+    log: &Log,
+) -> BTreeMap<ObjectKey, (ReadPosition, Location, &'static str)> {
     let mut found = BTreeMap::new();
     for batch in log.batches() {
         if batch.may_be_applied() || batch.is_trusted() || batch.header.is_control() {
@@ -343,7 +379,9 @@ fn objects_in_skipped_batches(log: &Log) -> BTreeMap<ObjectKey, (ReadPosition, L
                 continue;
             };
             let location = batch.record_location(&record);
-            if let Some((key, position)) = created_object(&parsed.record).zip(read_position(log, &location)) {
+            if let Some((key, position)) =
+                created_object(&parsed.record).zip(read_position(log, &location))
+            {
                 let name = type_name(parsed.frame.api_key);
                 found.entry(key).or_insert((position, batch.location(), name));
             }
@@ -364,9 +402,15 @@ fn raw_record_at<'a>(log: &'a Log, location: &Location) -> Option<Record<'a>> {
 }
 
 fn record_at<'a>(log: &'a Log, location: &Location) -> Option<MetadataRecord<'a>> {
-    DecodedRecord::decode(log, &raw_record_at(log, location)?).parsed().map(|parsed| parsed.record.clone())
+    DecodedRecord::decode(log, &raw_record_at(log, location)?)
+        .parsed()
+        .map(|parsed| parsed.record.clone())
 }
 
 fn describe_offsets(first: Offset, last: Offset) -> String {
-    if first == last { format!("of offset {first}") } else { format!("of offsets {first} to {last}") }
+    if first == last {
+        format!("of offset {first}")
+    } else {
+        format!("of offsets {first} to {last}")
+    }
 }

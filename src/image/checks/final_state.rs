@@ -14,15 +14,22 @@ use crate::log::Log;
 use crate::source::RecordRef;
 use std::collections::{BTreeSet, HashMap};
 
-/// Runs all checks. `has_all_version_records` says that no record that could set metadata.version is missing.
-pub(crate) fn check(image: &Image, open: Option<&Transaction>, has_all_version_records: bool, defects: &mut Defects) {
+/// Runs all checks. `has_all_version_records` says that no record that could set metadata.version
+/// is missing.
+pub(crate) fn check(
+    image: &Image,
+    open: Option<&Transaction>,
+    has_all_version_records: bool,
+    defects: &mut Defects,
+) {
     let log = image.log();
     // An open transaction is normal if reading stopped before the end of the log.
     let unfinished = open.filter(|_| !log.has_records_past_cutoff());
     if let Some(transaction) = unfinished {
         defects.push(open_transaction_defect(image, transaction));
     }
-    // Kafka: if the image is empty, a new leader writes the bootstrap records, whatever the log contains.
+    // Kafka: if the image is empty, a new leader writes the bootstrap records, whatever the log
+    // contains.
     let is_bootstrapped = !image.is_empty() || unfinished.is_some();
     if image.features().metadata_version().is_none() && has_all_version_records && is_bootstrapped {
         defects.push(no_metadata_version_defect(image, open.is_some()));
@@ -35,25 +42,36 @@ pub(crate) fn check(image: &Image, open: Option<&Transaction>, has_all_version_r
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog.
 fn open_transaction_defect(image: &Image, open: &Transaction) -> Defect {
     let name = Quoted(open.name.as_deref().unwrap_or("without a name"));
-    let message =
-        format!("transaction {name} is open, with {} pending", counted(open.record_count, "record", "records"));
-    let defect = Defect::new(Code::OpenTransaction, record_location(image.log(), open.begin_record), message);
-    if image.features().metadata_version().is_none_or(|(level, _)| level >= levels::METADATA_TRANSACTIONS) {
+    let message = format!(
+        "transaction {name} is open, with {} pending",
+        counted(open.record_count, "record", "records")
+    );
+    let defect = Defect::new(
+        Code::OpenTransaction,
+        record_location(image.log(), open.begin_record),
+        message,
+    );
+    if image
+        .features()
+        .metadata_version()
+        .is_none_or(|(level, _)| level >= levels::METADATA_TRANSACTIONS)
+    {
         return defect.kafka_behavior("the next controller aborts it when it becomes active");
     }
-    defect
-        .severity(Severity::Error)
-        .kafka_behavior("a controller stops when it becomes active: metadata.version is too low for transactions")
+    defect.severity(Severity::Error).kafka_behavior(
+        "a controller stops when it becomes active: metadata.version is too low for transactions",
+    )
 }
 
 fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
     let (snapshot, damage) = (image.log().snapshot().map(|file| &file.path), image.log().defects());
     let truncates_snapshot = |defect: &Defect| {
-        matches!(defect.code, Code::NoFooter | Code::EmptySnapshot) && defect.location.file.as_ref() == snapshot
+        matches!(defect.code, Code::NoFooter | Code::EmptySnapshot)
+            && defect.location.file.as_ref() == snapshot
     };
     // No release writes these without a metadata.version.
-    let is_recent =
-        image.features().non_metadata_features().next().is_some() || !image.cluster().controllers().is_empty();
+    let is_recent = image.features().non_metadata_features().next().is_some()
+        || !image.cluster().controllers().is_empty();
     let message = if damage.stored().iter().any(truncates_snapshot) {
         "metadata.version is not recorded in the readable part of the snapshot"
     } else if damage.counts().any(|(code, ..)| code == Code::OffsetGap) {
@@ -67,16 +85,23 @@ fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
     };
     let defect = Defect::new(Code::NoMetadataVersion, Location::default(), message);
     if is_recent {
-        defect.severity(Severity::Error).kafka_behavior("a controller of 4.x stops on it: unknown metadata version")
+        defect
+            .severity(Severity::Error)
+            .kafka_behavior("a controller of 4.x stops on it: unknown metadata version")
     } else {
-        defect.kafka_behavior("3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version")
+        defect.kafka_behavior(
+            "3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version",
+        )
     }
 }
 
-/// Reports each broker that registers a directory that belongs to another broker. A controller stops at such a record.
-// Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker claims it.
+/// Reports each broker that registers a directory that belongs to another broker. A controller
+/// stops at such a record.
+// Kafka: ClusterControlManager tracks the owner of each directory and throws if another broker
+// claims it.
 fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
-    let brokers = sorted_by_key(image.cluster().brokers().values(), |broker| broker.log_dirs_record);
+    let brokers =
+        sorted_by_key(image.cluster().brokers().values(), |broker| broker.log_dirs_record);
     let mut owners: HashMap<Uuid, (i32, RecordRef)> = HashMap::new();
     for broker in brokers {
         let Some(view) = image.broker_view(broker) else {
@@ -88,12 +113,20 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
             if owner == broker.id {
                 continue;
             }
-            let message =
-                format!("broker {} registers log directory {directory}, which belongs to broker {owner}", broker.id);
-            let mut defect =
-                Defect::new(Code::SharedDirectoryId, record_location(log, broker.log_dirs_record), message)
-                    .conflicts_with(record_location(log, record), format!("broker {owner} with the same directory"))
-                    .kafka_behavior("a controller stops at this record; brokers apply it");
+            let message = format!(
+                "broker {} registers log directory {directory}, which belongs to broker {owner}",
+                broker.id
+            );
+            let mut defect = Defect::new(
+                Code::SharedDirectoryId,
+                record_location(log, broker.log_dirs_record),
+                message,
+            )
+            .conflicts_with(
+                record_location(log, record),
+                format!("broker {owner} with the same directory"),
+            )
+            .kafka_behavior("a controller stops at this record; brokers apply it");
             defect.loads_if_record_skipped = Some(true);
             defects.push(defect);
         }
@@ -103,12 +136,17 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
 fn check_decommissioned_voters(log: &Log, image: &Image, defects: &mut Defects) {
     let Some(set) = image.quorum().voters() else { return };
     let voters: BTreeSet<i32> = set.voters.iter().map(|voter| voter.id.0).collect();
-    for (controller, decommission) in image.decommissioned_controllers().filter(|(c, _)| voters.contains(&c.id)) {
+    for (controller, decommission) in
+        image.decommissioned_controllers().filter(|(c, _)| voters.contains(&c.id))
+    {
         let id = controller.id;
         let message = format!("controller {id} is decommissioned but is still a live voter");
         defects.push(
             Defect::new(Code::DecommissionedVoter, record_location(log, decommission), message)
-                .conflicts_with(record_location(log, set.record), format!("voters with {id} among them"))
+                .conflicts_with(
+                    record_location(log, set.record),
+                    format!("voters with {id} among them"),
+                )
                 .kafka_behavior("a level may be finalized that this voter cannot read"),
         );
     }

@@ -11,28 +11,34 @@ use crate::record::Frame;
 use crate::source::RecordRef;
 
 /// Reports the kinds of objects that the level cannot represent, with one example record.
-// Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before publishing it, and
-// ImageWriterOptions throws if metadata would be lost.
+// Kafka: MetadataLoader.initializeNewPublishers writes the image again at its level before
+// publishing it, and ImageWriterOptions throws if metadata would be lost.
 pub(crate) fn check(log: &Log, image: &Image, defects: &mut Defects) {
     let Some((level, set)) = image.features().metadata_version() else {
         return;
     };
-    let by_kind =
-        [unsupported_broker(image, level), unsupported_partition(image, level), unsupported_mirror(image, level)];
-    let lost: Vec<_> = by_kind.into_iter().flatten().chain(unsupported_records(image, level)).collect();
+    let by_kind = [
+        unsupported_broker(image, level),
+        unsupported_partition(image, level),
+        unsupported_mirror(image, level),
+    ];
+    let lost: Vec<_> =
+        by_kind.into_iter().flatten().chain(unsupported_records(image, level)).collect();
     let Some(&(_, first)) = lost.first() else {
         return;
     };
     let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
     let kinds = join_and(&kinds);
-    let message =
-        format!("the state has {kinds}, which metadata.version {} cannot express", MetadataVersionText(level));
+    let message = format!(
+        "the state has {kinds}, which metadata.version {} cannot express",
+        MetadataVersionText(level)
+    );
     defects.push(
         Defect::new(Code::UnrepresentableState, record_location(log, set), message)
             .conflicts_with(record_location(log, first), "the first such record")
             .kafka_behavior(
-                "no controller starts: it rewrites the state at that level while loading, and fails because metadata \
-                 would be lost",
+                "no controller starts: it rewrites the state at that level while loading, and \
+                 fails because metadata would be lost",
             ),
     );
 }
@@ -43,24 +49,30 @@ fn unsupported_broker(image: &Image, level: i16) -> FirstUnsupportedObject {
     if level >= levels::CORDONED_DIRECTORIES {
         return None;
     }
-    let mut views = image.cluster().brokers().values().filter_map(|broker| image.broker_view(broker));
+    let mut views =
+        image.cluster().brokers().values().filter_map(|broker| image.broker_view(broker));
     views.find_map(|view| {
-        let description = if level < levels::ZK_MIGRATION && view.registration.is_migrating_zk_broker.value() {
-            "brokers that migrate from ZooKeeper"
-        } else if level < levels::DIRECTORY_ASSIGNMENT && !view.log_dirs.is_empty() {
-            "log directories of brokers"
-        } else if view.cordoned_dirs.is_some() {
-            "cordoned log directories"
-        } else {
-            return None;
-        };
+        let description =
+            if level < levels::ZK_MIGRATION && view.registration.is_migrating_zk_broker.value() {
+                "brokers that migrate from ZooKeeper"
+            } else if level < levels::DIRECTORY_ASSIGNMENT && !view.log_dirs.is_empty() {
+                "log directories of brokers"
+            } else if view.cordoned_dirs.is_some() {
+                "cordoned log directories"
+            } else {
+                return None;
+            };
         Some((description, view.broker.last_record))
     })
 }
 
 /// Objects whose records the level does not write.
-fn unsupported_records(image: &Image, level: i16) -> impl Iterator<Item = (&'static str, RecordRef)> {
-    let controller = image.cluster().controllers().values().next().map(|controller| controller.registration);
+fn unsupported_records(
+    image: &Image,
+    level: i16,
+) -> impl Iterator<Item = (&'static str, RecordRef)> {
+    let controller =
+        image.cluster().controllers().values().next().map(|controller| controller.registration);
     image.one_record_per_kind().chain(controller).filter_map(move |handle| {
         let first = image.records().min_metadata_version(handle)?;
         (level < first.level).then_some((first.description, handle))

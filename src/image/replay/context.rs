@@ -63,7 +63,8 @@ impl ReplayResult {
 impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
-        let missing_before = self.result.history_missing_before.filter(|_| conflict.may_be_due_to_missing_history());
+        let missing_before =
+            self.result.history_missing_before.filter(|_| conflict.may_be_due_to_missing_history());
         let (handle, applied) = (conflict.offending_record(), conflict.is_applied());
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = missing_before {
@@ -72,15 +73,17 @@ impl ReplayContext<'_> {
                 (defect.kafka_behavior, defect.loads_if_record_skipped) = (None, None);
             }
             defect.severity = defect.severity.min(Severity::Warning);
-            defect.summary.push_str(&format!("; it may be older than offset {start}, and that history is missing"));
+            defect.summary.push_str(&format!(
+                "; it may be older than offset {start}, and that history is missing"
+            ));
         }
         self.observer.on_conflict(handle, &defect, applied);
         self.result.record_defects.push(defect);
     }
 }
 
-/// Whether damage may hide a record that sets the level. Missing offsets do not count, because Kafka lacks those
-/// records too.
+/// Whether damage may hide a record that sets the level. Missing offsets do not count, because
+/// Kafka lacks those records too.
 fn damage_may_hide_metadata_version(log: &Log) -> bool {
     let mut all = log.defects().stored().iter();
     all.any(|defect| defect.code != Code::OffsetGap && log.defect_may_hide_records(defect))
@@ -88,6 +91,7 @@ fn damage_may_hide_metadata_version(log: &Log) -> bool {
 
 /// The first offset in the files, if earlier records are missing.
 fn history_missing_before(log: &Log) -> Option<Offset> {
-    let missing = |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
+    let missing =
+        |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
     log.defects().stored().iter().find(missing)?.location.offset
 }

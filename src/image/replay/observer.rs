@@ -8,8 +8,8 @@ use crate::image::state_machine::transaction::Transaction;
 use crate::log::Batch;
 use crate::source::RecordRef;
 
-/// Receives events in reading order: the snapshot, then the segments. A transaction's records take effect when it
-/// commits.
+/// Receives events in reading order: the snapshot, then the segments. A transaction's records take
+/// effect when it commits.
 pub trait Observer {
     /// Which events the observer wants. Unobserved records are applied in bulk.
     fn event_filter(&self) -> EventFilter {
@@ -19,11 +19,12 @@ pub trait Observer {
     /// A batch begins. A batch that is excluded from the state produces no record events.
     fn on_batch(&mut self, _batch: &Batch<'_>) {}
 
-    /// A record was read, whether or not it takes effect. Only `EventFilter::All` guarantees a call for every record.
+    /// A record was read, whether or not it takes effect. Only `EventFilter::All` guarantees a call
+    /// for every record.
     fn on_record(&mut self) {}
 
-    /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes defects about them
-    /// meaningless. Records in a transaction are never skipped.
+    /// Whether to apply a partition's records. Skipping partitions keeps the image small, but makes
+    /// defects about them meaningless. Records in a transaction are never skipped.
     fn accepts_partition(&self, _topic: Uuid, _number: i32) -> bool {
         true
     }
@@ -31,7 +32,8 @@ pub trait Observer {
     /// A record took effect.
     fn on_change(&mut self, _handle: RecordRef, _change: &Change) {}
 
-    /// A topic got its first partitions at once. With `EventFilter::All` they come as changes instead.
+    /// A topic got its first partitions at once. With `EventFilter::All` they come as changes
+    /// instead.
     fn on_new_partitions(&mut self, _topic: Uuid, _partitions: &[Partition]) {}
 
     /// A record caused a conflict. If `applied` is set, it took effect anyway.
@@ -49,10 +51,12 @@ pub trait Observer {
 pub enum EventFilter {
     /// Everything, record by record.
     All,
-    /// Everything but partitions that are created with their topic, which are nearly all of a snapshot.
+    /// Everything but partitions that are created with their topic, which are nearly all of a
+    /// snapshot.
     BulkNewPartitions,
-    /// Like `BulkNewPartitions`, but routine partition changes may be left out. Unclean elections and epochs that do not rise are
-    /// always reported, in order among the changes of topics but possibly after later changes of other objects.
+    /// Like `BulkNewPartitions`, but routine partition changes may be left out. Unclean elections
+    /// and epochs that do not rise are always reported, in order among the changes of topics but
+    /// possibly after later changes of other objects.
     SkipRoutineChanges,
 }
 
@@ -66,7 +70,8 @@ impl Observer for NoObserver {
     }
 }
 
-/// Ignores all events, but keeps partition changes from being deferred, so that each can be filtered.
+/// Ignores all events, but keeps partition changes from being deferred, so that each can be
+/// filtered.
 pub(crate) struct NoDeferralObserver;
 
 impl Observer for NoDeferralObserver {

@@ -1,6 +1,6 @@
-//! Decodes records on all cores, as far as possible without the image, and delivers them in log order. A large snapshot
-//! is nearly all partitions, and most of the work on a partition needs only its bytes. A busy log is mostly partition
-//! changes.
+//! Decodes records on all cores, as far as possible without the image, and delivers them in log
+//! order. A large snapshot is nearly all partitions, and most of the work on a partition needs only
+//! its bytes. A busy log is mostly partition changes.
 
 use super::tally::TypeTally;
 use crate::base::ids::{Offset, Uuid};
@@ -44,14 +44,14 @@ pub(crate) enum RunRecords {
     PartitionChanges(Vec<(Uuid, i32, RecordRef)>),
 }
 
-/// The target size of a unit of work in bytes, counting both input and decoded items. A chunk consists of one or more
-/// whole batches. A single chunk is read on the calling thread.
+/// The target size of a unit of work in bytes, counting both input and decoded items. A chunk
+/// consists of one or more whole batches. A single chunk is read on the calling thread.
 const CHUNK_BYTES: u64 = 1 << 20;
 /// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
 
-/// Passes every item in `batches` to `consume`, in order. With `groups_partition_changes`, partition changes come in
-/// runs.
+/// Passes every item in `batches` to `consume`, in order. With `groups_partition_changes`,
+/// partition changes come in runs.
 pub(crate) fn read<'a>(
     log: &'a Log,
     batches: Range<usize>,
@@ -70,7 +70,8 @@ fn read_chunks<'a>(
     groups_partition_changes: bool,
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
-    let threads = std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
+    let threads =
+        std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
     std::thread::scope(|scope| {
         // Chunks are assigned to threads round-robin.
         let begin = |first: usize| {
@@ -79,7 +80,9 @@ fn read_chunks<'a>(
             let work = move || {
                 for chunk in own {
                     let mut items = Vec::new();
-                    read_sequential(log, chunk, groups_partition_changes, &mut |item| items.push(item));
+                    read_sequential(log, chunk, groups_partition_changes, &mut |item| {
+                        items.push(item)
+                    });
                     if send.send(items).is_err() {
                         return;
                     }
@@ -106,7 +109,10 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
     for batch in batches.clone().filter_map(|index| log.batch(index)) {
         let header = &batch.header;
         // Tiny batches take many times their size once decoded.
-        let items = u64::try_from(header.record_count).unwrap_or(0).min(header.length.into()).saturating_add(1);
+        let items = u64::try_from(header.record_count)
+            .unwrap_or(0)
+            .min(header.length.into())
+            .saturating_add(1);
         let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
         if size >= min_bytes {
@@ -136,7 +142,11 @@ pub(crate) fn read_sequential<'a>(
 }
 
 /// Hands every item of one batch to `consume`.
-fn read_batch<'a>(batch: Batch<'a>, groups_partition_changes: bool, consume: &mut impl FnMut(ReplayItem<'a>)) {
+fn read_batch<'a>(
+    batch: Batch<'a>,
+    groups_partition_changes: bool,
+    consume: &mut impl FnMut(ReplayItem<'a>),
+) {
     consume(ReplayItem::BatchStart(batch));
     if !batch.may_be_applied() {
         return;
@@ -145,13 +155,19 @@ fn read_batch<'a>(batch: Batch<'a>, groups_partition_changes: bool, consume: &mu
     // Topics in a cluster often have the same number of partitions.
     let mut expected_partitions = 0;
     loop {
-        if let Some(run) = RecordRun::read(&batch, &mut records, groups_partition_changes, &mut expected_partitions) {
+        if let Some(run) = RecordRun::read(
+            &batch,
+            &mut records,
+            groups_partition_changes,
+            &mut expected_partitions,
+        ) {
             consume(ReplayItem::RecordRun(run));
             continue;
         }
         match records.next() {
             None => return,
-            Some(Ok(record)) if !batch.in_snapshot() && !batch.log.is_within_cutoff(record.offset) => {}
+            Some(Ok(record))
+                if !batch.in_snapshot() && !batch.log.is_within_cutoff(record.offset) => {}
             Some(Ok(record)) => consume(ReplayItem::Record(record)),
             // The truncated batch has already been reported.
             Some(Err(_)) if batch.is_truncated() => {}
@@ -169,20 +185,27 @@ impl RecordRun {
         expected_partitions: &mut usize,
     ) -> Option<Self> {
         let (log, in_snapshot) = (batch.log, batch.in_snapshot());
-        let applies = |offset| in_snapshot || (offset >= log.first_applied_offset() && log.is_within_cutoff(offset));
-        let first = records.peek_fast().filter(|first| !batch.header.is_control() && applies(first.offset))?;
+        let applies = |offset| {
+            in_snapshot || (offset >= log.first_applied_offset() && log.is_within_cutoff(offset))
+        };
+        let first = records
+            .peek_fast()
+            .filter(|first| !batch.header.is_control() && applies(first.offset))?;
         let Frame { api_key, version, .. } = Frame::parse(first.value?).ok()?;
-        if !log.uses_only_builtin_schemas() && !log.schemas().uses_builtin_layout(api_key, version) {
+        if !log.uses_only_builtin_schemas() && !log.schemas().uses_builtin_layout(api_key, version)
+        {
             return None;
         }
         let (mut last_offset, mut tally) = (first.offset, TypeTally::default());
         let run_records = match api_key {
             PartitionRecord::API_KEY => {
-                let (mut topic, mut all, mut counts) = (None, Vec::new(), PartitionCounts::default());
+                let (mut topic, mut all, mut counts) =
+                    (None, Vec::new(), PartitionCounts::default());
                 all.reserve_exact(*expected_partitions);
                 while let Some(record) = records.peek_fast()
                     && applies(record.offset)
-                    && let Some((record_version, read)) = record::read_partition_fast(record.value.unwrap_or_default())
+                    && let Some((record_version, read)) =
+                        record::read_partition_fast(record.value.unwrap_or_default())
                     && record_version == version
                     && *topic.get_or_insert(read.topic_id) == read.topic_id
                     && all.last().is_none_or(|before: &Partition| before.id() < read.partition_id)

@@ -13,7 +13,9 @@ use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::log::{Batch, Record, RecordErrorKind};
-use crate::record::{self, ControlRecord, FeatureLevelRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord};
+use crate::record::{
+    self, ControlRecord, FeatureLevelRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord,
+};
 use crate::source::RecordRef;
 use std::ops::Range;
 
@@ -31,7 +33,11 @@ impl<'a> ReplayContext<'a> {
     }
 
     fn tally(&mut self, batch: &Batch<'_>) -> &mut Tally {
-        if batch.in_snapshot() { &mut self.result.snapshot_tally } else { &mut self.result.log_tally }
+        if batch.in_snapshot() {
+            &mut self.result.snapshot_tally
+        } else {
+            &mut self.result.log_tally
+        }
     }
 
     /// Counts a record. `kind` is `None` if its type is unreadable.
@@ -63,7 +69,9 @@ impl<'a> ReplayContext<'a> {
             ReplayItem::Record(record) => self.read_metadata_record(&batch, &record, replay),
             // The log has already reported the cause.
             ReplayItem::Malformed(error) if error.kind == RecordErrorKind::NotDecompressed => {}
-            ReplayItem::Malformed(error) => self.report_defect(batch.record_error_defect(&error), replay),
+            ReplayItem::Malformed(error) => {
+                self.report_defect(batch.record_error_defect(&error), replay)
+            }
             ReplayItem::BatchStart(_) => {}
         }
     }
@@ -78,7 +86,12 @@ impl<'a> ReplayContext<'a> {
         let RecordRun { version, first_record, last_offset, tally, records } = run;
         match records {
             RunRecords::PartitionChanges(changes) => {
-                self.check_record_version(first_record, PartitionChangeRecord::API_KEY, version, replay);
+                self.check_record_version(
+                    first_record,
+                    PartitionChangeRecord::API_KEY,
+                    version,
+                    replay,
+                );
                 self.tally(batch).add(false, PartitionChangeRecord::API_KEY, tally);
                 replay.defer_partition_changes(changes, self);
             }
@@ -106,7 +119,12 @@ impl<'a> ReplayContext<'a> {
         replay.in_transaction() || self.observer.accepts_partition(topic, partition)
     }
 
-    fn read_control_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut ImageBuilder) {
+    fn read_control_record(
+        &mut self,
+        batch: &Batch<'_>,
+        record: &Record<'_>,
+        replay: &mut ImageBuilder,
+    ) {
         let key = record.key.unwrap_or_default();
         let read = record::read_control(key, record.value.unwrap_or_default());
         let kind = record::control_type(key).unwrap_or(-1);
@@ -118,7 +136,12 @@ impl<'a> ReplayContext<'a> {
                 let old = !in_snapshot && record.offset < self.log.first_applied_offset();
                 // Skip voter sets older than the snapshot, but keep the leaders of all epochs.
                 if !old || matches!(control, ControlRecord::LeaderChange(_)) {
-                    replay.apply_control_record(record.reference, batch.header.epoch, &control, self);
+                    replay.apply_control_record(
+                        record.reference,
+                        batch.header.epoch,
+                        &control,
+                        self,
+                    );
                 }
                 // Kafka: RecordsIterator throws on control types that Raft does not write.
                 let reason = match control {
@@ -129,19 +152,31 @@ impl<'a> ReplayContext<'a> {
                     _ => return,
                 };
                 let message = format!("control record of type {kind}, {reason}");
-                let defect = Defect::new(Code::BadControlRecord, self.record_location(record), message);
-                self.result.record_defects.push(defect.kafka_behavior("its Raft reader stops here"));
+                let defect =
+                    Defect::new(Code::BadControlRecord, self.record_location(record), message);
+                self.result
+                    .record_defects
+                    .push(defect.kafka_behavior("its Raft reader stops here"));
             }
             Err(error) => {
-                let defect = Defect::new(Code::BadControlRecord, self.record_location(record), error.to_string())
-                    .lost(single_record_loss(record, in_snapshot))
-                    .kafka_behavior("its Raft reader stops here");
+                let defect = Defect::new(
+                    Code::BadControlRecord,
+                    self.record_location(record),
+                    error.to_string(),
+                )
+                .lost(single_record_loss(record, in_snapshot))
+                .kafka_behavior("its Raft reader stops here");
                 self.report_defect(defect, replay);
             }
         }
     }
 
-    fn read_metadata_record(&mut self, batch: &Batch<'_>, record: &Record<'_>, replay: &mut ImageBuilder) {
+    fn read_metadata_record(
+        &mut self,
+        batch: &Batch<'_>,
+        record: &Record<'_>,
+        replay: &mut ImageBuilder,
+    ) {
         let bytes = u64::from(record.length);
         let in_snapshot = batch.in_snapshot();
         if !in_snapshot && record.offset < self.log.first_applied_offset() {
@@ -164,8 +199,12 @@ impl<'a> ReplayContext<'a> {
                     self.check_record_version(handle, frame.api_key, frame.version, replay);
                 }
                 let is_accepted = match &parsed.record {
-                    MetadataRecord::Partition(r) => self.accepts_partition(r.topic_id, r.partition_id, replay),
-                    MetadataRecord::PartitionChange(r) => self.accepts_partition(r.topic_id, r.partition_id, replay),
+                    MetadataRecord::Partition(r) => {
+                        self.accepts_partition(r.topic_id, r.partition_id, replay)
+                    }
+                    MetadataRecord::PartitionChange(r) => {
+                        self.accepts_partition(r.topic_id, r.partition_id, replay)
+                    }
                     _ => true,
                 };
                 if !is_accepted || !(self.result.record_filter)(parsed) {
@@ -175,8 +214,13 @@ impl<'a> ReplayContext<'a> {
                 } else {
                     replay.apply_log_record(handle, &parsed.record, self);
                 }
-                if let (DecodedRecord::Builtin(_), MetadataRecord::AccessControl(_)) = (&decoded, &parsed.record) {
-                    self.report_defect(retired_acl_record_defect(self.record_location(record)), replay);
+                if let (DecodedRecord::Builtin(_), MetadataRecord::AccessControl(_)) =
+                    (&decoded, &parsed.record)
+                {
+                    self.report_defect(
+                        retired_acl_record_defect(self.record_location(record)),
+                        replay,
+                    );
                 }
             }
             None => {
@@ -185,7 +229,8 @@ impl<'a> ReplayContext<'a> {
                     &decoded,
                     self.result.last_metadata_version,
                 );
-                self.result.may_have_missed_version_record |= kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
+                self.result.may_have_missed_version_record |=
+                    kind.is_none_or(|key| key == FeatureLevelRecord::API_KEY);
             }
         }
         if let Some(mut defect) = decoded.defect(|| self.record_location(record)) {
@@ -200,18 +245,29 @@ impl<'a> ReplayContext<'a> {
         }
     }
 
-    /// Reports a record version that the level does not write, once for each type, version and level.
-    fn check_record_version(&mut self, handle: RecordRef, api_key: i16, version: i16, replay: &mut ImageBuilder) {
+    /// Reports a record version that the level does not write, once for each type, version and
+    /// level.
+    fn check_record_version(
+        &mut self,
+        handle: RecordRef,
+        api_key: i16,
+        version: i16,
+        replay: &mut ImageBuilder,
+    ) {
         if levels::is_draft_record(api_key, version)
             && version <= highest_version(api_key)
             && self.result.reported_too_new_versions.insert((api_key, version, i16::MAX))
         {
-            let message =
-                format!("{} of version {version}, a draft that no release up to 4.4 reads", type_name(api_key));
-            let mut defect = Defect::new(Code::DraftVersion, record_location(self.log, handle), message)
-                .kafka_behavior(
-                    "a controller of these releases stops at this record, and so does a broker that cannot decode it",
-                );
+            let message = format!(
+                "{} of version {version}, a draft that no release up to 4.4 reads",
+                type_name(api_key)
+            );
+            let mut defect =
+                Defect::new(Code::DraftVersion, record_location(self.log, handle), message)
+                    .kafka_behavior(
+                        "a controller of these releases stops at this record, and so does a broker \
+                     that cannot decode it",
+                    );
             defect.loads_if_record_skipped = Some(true);
             self.report_defect(defect, replay);
         }
@@ -232,10 +288,19 @@ impl<'a> ReplayContext<'a> {
             "{name} of version {version} at metadata.version {current}; \
              levels below {first_level} ({first_name}) do not write it"
         );
-        let defect = Defect::new(Code::PrematureRecordVersion, record_location(self.log, handle), message)
-            .expected_found(format!("metadata.version {} or later", first.level), level.to_string())
-            .kafka_behavior("a release that only knows the finalized level cannot read the record");
-        self.report_defect(if version == 0 { defect.severity(Severity::Info) } else { defect }, replay);
+        let defect =
+            Defect::new(Code::PrematureRecordVersion, record_location(self.log, handle), message)
+                .expected_found(
+                    format!("metadata.version {} or later", first.level),
+                    level.to_string(),
+                )
+                .kafka_behavior(
+                    "a release that only knows the finalized level cannot read the record",
+                );
+        self.report_defect(
+            if version == 0 { defect.severity(Severity::Info) } else { defect },
+            replay,
+        );
     }
 
     fn record_location(&self, record: &Record<'_>) -> Location {

@@ -33,18 +33,23 @@ impl State {
         Self::read_with(log, NoObserver, |_| true)
     }
 
-    /// Reads a log, applying only the records that `filter` accepts. Partitions bypass the filter. Defects are reported
-    /// as in [`State::read`].
+    /// Reads a log, applying only the records that `filter` accepts. Partitions bypass the filter.
+    /// Defects are reported as in [`State::read`].
     pub(crate) fn read_filtered(log: Arc<Log>, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
         Self::read_with(log, NoObserver, filter)
     }
 
-    /// Reads all of a log and hands each change to `on_change`, in the order in which they take effect.
+    /// Reads all of a log and hands each change to `on_change`, in the order in which they take
+    /// effect.
     pub fn read_with_changes(log: Arc<Log>, on_change: &mut dyn FnMut(RecordRef, &Change)) -> Self {
         Self::read_with(log, ChangeCallback(on_change), |_| true)
     }
 
-    fn read_with(log: Arc<Log>, observer: impl Observer, filter: fn(&ParsedRecord<'_>) -> bool) -> Self {
+    fn read_with(
+        log: Arc<Log>,
+        observer: impl Observer,
+        filter: fn(&ParsedRecord<'_>) -> bool,
+    ) -> Self {
         let mut pass = ReplayPass::new(&log, observer);
         pass.result.record_filter = filter;
         pass.read_all();
@@ -76,18 +81,21 @@ impl State {
         self.defects.extend(defects);
     }
 
-    /// The same state with the problems of a diagnosis in place of its defects, for views that list them.
+    /// The same state with the problems of a diagnosis in place of its defects, for views that list
+    /// them.
     pub(crate) fn with_defects_from(&self, problems: &Problems) -> Self {
         let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
         Self { defects, diagnosed_problems: problems.stored().into(), ..self.clone() }
     }
 
-    /// What [`Self::with_defects_from`] supplied, in the order of [`Self::defects`]. Otherwise empty.
+    /// What [`Self::with_defects_from`] supplied, in the order of [`Self::defects`]. Otherwise
+    /// empty.
     pub(crate) fn diagnosed_problems(&self) -> &[Problem] {
         &self.diagnosed_problems
     }
 
-    /// Records from a newer Kafka that could not be applied. If there are any, the state is incomplete.
+    /// Records from a newer Kafka that could not be applied. If there are any, the state is
+    /// incomplete.
     pub fn newer_kafka_records(&self) -> &NewerKafkaRecords {
         &self.newer_kafka_records
     }
@@ -151,7 +159,11 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Reads the next batches and reports progress in bytes. Returns `false` if cancelled.
-    pub(crate) fn read_unless_canceled(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
+    pub(crate) fn read_unless_canceled(
+        &mut self,
+        batches: Range<usize>,
+        progress: &dyn Progress,
+    ) -> bool {
         if batches.start == 0 {
             progress.set_total(total_bytes(self.log, 0..self.log.batch_count()));
         }
@@ -159,7 +171,11 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Like [`Self::read_unless_canceled`], but the caller sets the total.
-    pub(crate) fn read_in_chunks(&mut self, batches: Range<usize>, progress: &dyn Progress) -> bool {
+    pub(crate) fn read_in_chunks(
+        &mut self,
+        batches: Range<usize>,
+        progress: &dyn Progress,
+    ) -> bool {
         let (log, end) = (self.log, batches.end);
         let mut index = batches.start;
         while index < end {
@@ -177,8 +193,12 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 
     /// Reads batches that directly follow the last one read.
     pub(crate) fn read_batches(&mut self, batches: Range<usize>) {
-        let mut context =
-            ReplayContext { log: self.log, batch: None, result: &mut self.result, observer: &mut self.observer };
+        let mut context = ReplayContext {
+            log: self.log,
+            batch: None,
+            result: &mut self.result,
+            observer: &mut self.observer,
+        };
         context.read_batches(batches, &mut self.replay);
     }
 
@@ -196,12 +216,18 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         (PausedPass { result: self.result, replay: self.replay }, self.observer)
     }
 
-    /// Returns the state after also reading the batches from index `from_batch` on, filtered by `filter`.
-    pub(crate) fn preview_filtered_state(&self, from_batch: usize, filter: fn(&ParsedRecord<'_>) -> bool) -> State {
+    /// Returns the state after also reading the batches from index `from_batch` on, filtered by
+    /// `filter`.
+    pub(crate) fn preview_filtered_state(
+        &self,
+        from_batch: usize,
+        filter: fn(&ParsedRecord<'_>) -> bool,
+    ) -> State {
         let log = Arc::clone(self.replay.image().log());
         let mut result = self.result.clone();
         result.record_filter = filter;
-        let mut pass = PausedPass { result, replay: self.replay.clone() }.resume(&log, NoDeferralObserver);
+        let mut pass =
+            PausedPass { result, replay: self.replay.clone() }.resume(&log, NoDeferralObserver);
         pass.read_batches(from_batch..log.batch_count());
         pass.finish()
     }
@@ -215,8 +241,15 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     pub(crate) fn finish_with_observer(self) -> (State, O) {
         let (image, transactions) = self.replay.finish();
         let is_version_known = self.result.has_all_version_records();
-        let ReplayResult { mut record_defects, snapshot_tally, log_tally, mut newer_kafka_records, .. } = self.result;
-        let open = transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
+        let ReplayResult {
+            mut record_defects,
+            snapshot_tally,
+            log_tally,
+            mut newer_kafka_records,
+            ..
+        } = self.result;
+        let open =
+            transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
         final_state::check(&image, open, is_version_known, &mut record_defects);
         let mut defects = self.log.defects().clone();
         defects.extend(record_defects);
@@ -226,7 +259,9 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
             newer_kafka_records = NewerKafkaRecords::default();
             defects.downgrade_to_info(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
             // It keeps its level in confluent.metadata.version.
-            defects.retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
+            defects.retain_codes(|code| {
+                !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion)
+            });
         }
         let state = State {
             image,

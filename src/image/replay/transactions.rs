@@ -1,7 +1,7 @@
 //! Replays records in order, holding back those of metadata transactions (KIP-868) until they end.
 //!
-//! Follows the controller (`OffsetControlManager`): aborted records are never applied. The image loaders of brokers
-//! (`MetadataBatchLoader`) differ in one case, which is reported.
+//! Follows the controller (`OffsetControlManager`): aborted records are never applied. The image
+//! loaders of brokers (`MetadataBatchLoader`) differ in one case, which is reported.
 
 use super::context::ReplayContext;
 use crate::base::ids::{Epoch, Uuid};
@@ -102,19 +102,26 @@ impl ImageBuilder {
             R::BeginTransaction(begin) => {
                 if let Some(open) = &self.open_transaction {
                     context.report_conflict(
-                        Conflict::new(Code::BadTransaction, handle, "a transaction begins while another is still open")
-                            .conflicts_with(open.begin, "start of the open transaction")
-                            .kafka_behavior("a controller stops here; brokers skip this record"),
+                        Conflict::new(
+                            Code::BadTransaction,
+                            handle,
+                            "a transaction begins while another is still open",
+                        )
+                        .conflicts_with(open.begin, "start of the open transaction")
+                        .kafka_behavior("a controller stops here; brokers skip this record"),
                     );
                     return;
                 }
                 let name = begin.name.value().map(|name| name.to_str().into_owned());
-                self.open_transaction = Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
+                self.open_transaction =
+                    Some(OpenTransaction { begin: handle, name, pending_records: Vec::new() });
             }
             R::EndTransaction(_) => match self.open_transaction.take() {
                 Some(open) => {
                     for &pending in &open.pending_records {
-                        if let Some(record) = RecordResolver::from_log(&self.image.log.clone()).read(pending) {
+                        if let Some(record) =
+                            RecordResolver::from_log(&self.image.log.clone()).read(pending)
+                        {
                             self.apply(pending, &record, context);
                         }
                     }
@@ -134,7 +141,9 @@ impl ImageBuilder {
                     context.observer.on_abort(&transaction, &open.pending_records);
                     self.closed_transactions.push(transaction);
                 }
-                None => context.report_conflict(unopened_transaction_conflict(handle, "is aborted")),
+                None => {
+                    context.report_conflict(unopened_transaction_conflict(handle, "is aborted"))
+                }
             },
             _ => {
                 self.report_records_after_abort(handle, context);
@@ -161,7 +170,12 @@ impl ImageBuilder {
             return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
         }
         for (topic, partition, handle) in changes {
-            let change = self.image.topics.new_deferred_change(self.deferred_changes.len(), topic, partition, handle);
+            let change = self.image.topics.new_deferred_change(
+                self.deferred_changes.len(),
+                topic,
+                partition,
+                handle,
+            );
             self.deferred_changes.push(change);
         }
         if self.deferred_changes.len() >= MAX_DEFERRED {
@@ -169,14 +183,16 @@ impl ImageBuilder {
         }
     }
 
-    /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so that the deferral is
-    /// not observable.
+    /// Applies the deferred changes. Call this before accessing topics or reporting a defect, so
+    /// that the deferral is not observable.
     pub(crate) fn flush_deferred(&mut self, context: &mut ReplayContext<'_>) {
         if self.deferred_changes.is_empty() {
             return;
         }
         let Image { log, topics, .. } = &mut self.image;
-        for notable in topics.apply_deferred_changes(&mut self.deferred_changes, RecordResolver::from_log(log)) {
+        for notable in
+            topics.apply_deferred_changes(&mut self.deferred_changes, RecordResolver::from_log(log))
+        {
             match notable {
                 Ok((handle, change)) => context.observer.on_change(handle, &change),
                 Err(conflict) => context.report_conflict(conflict),
@@ -185,7 +201,8 @@ impl ImageBuilder {
         self.deferred_changes.clear();
     }
 
-    /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one by one.
+    /// Adds partitions in bulk to a topic that has none yet. Returns those that must be applied one
+    /// by one.
     pub(crate) fn try_add_partitions_bulk(
         &mut self,
         topic: Uuid,
@@ -197,12 +214,13 @@ impl ImageBuilder {
         if self.open_transaction.is_some() || self.transaction_aborted_in_batch.is_some() {
             return partitions;
         }
-        self.image
-            .topics
-            .try_fill_empty_topic(topic, partitions, counts, |filled| context.observer.on_new_partitions(topic, filled))
+        self.image.topics.try_fill_empty_topic(topic, partitions, counts, |filled| {
+            context.observer.on_new_partitions(topic, filled)
+        })
     }
 
-    /// Processes one decoded and validated partition, from the log or from a snapshot (which has no transactions).
+    /// Processes one decoded and validated partition, from the log or from a snapshot (which has no
+    /// transactions).
     pub(crate) fn apply_partition(
         &mut self,
         in_snapshot: bool,
@@ -257,11 +275,14 @@ impl ImageBuilder {
                 let level = version.kraft_version;
                 // Kafka: KRaftVersion.fromFeatureLevel.
                 if !(0..=1).contains(&level) {
-                    let message = format!("kraft.version {level}, which no release up to 4.4 supports");
-                    let conflict =
-                        Conflict::new(Code::UnsupportedLevel, handle, message).expected_found("0 or 1", level);
+                    let message =
+                        format!("kraft.version {level}, which no release up to 4.4 supports");
+                    let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
+                        .expected_found("0 or 1", level);
                     context.report_conflict(
-                        conflict.kafka_behavior("refuses to start: unknown KRaft feature level").mark_applied(),
+                        conflict
+                            .kafka_behavior("refuses to start: unknown KRaft feature level")
+                            .mark_applied(),
                     );
                 }
                 quorum.set_kraft_version(handle, level)
@@ -270,10 +291,15 @@ impl ImageBuilder {
                 let change = quorum.set_voters(handle, voters);
                 let retained = quorum.voters().map_or(0, |set| set.voters.len());
                 if retained < voters.voters.len() {
-                    let message =
-                        format!("a set of {} voters, of which the first {retained} are kept here", voters.voters.len());
-                    let conflict = Conflict::new(Code::InvalidValue, handle, message).mark_applied();
-                    context.report_conflict(conflict.kafka_behavior("has no such limit").mark_controller_continues());
+                    let message = format!(
+                        "a set of {} voters, of which the first {retained} are kept here",
+                        voters.voters.len()
+                    );
+                    let conflict =
+                        Conflict::new(Code::InvalidValue, handle, message).mark_applied();
+                    context.report_conflict(
+                        conflict.kafka_behavior("has no such limit").mark_controller_continues(),
+                    );
                 }
                 change
             }
@@ -286,8 +312,14 @@ impl ImageBuilder {
         context.observer.on_change(handle, &change);
     }
 
-    fn apply(&mut self, handle: RecordRef, record: &MetadataRecord<'_>, context: &mut ReplayContext<'_>) {
-        // Controllers interleave these records with partition changes, but they do not touch topics.
+    fn apply(
+        &mut self,
+        handle: RecordRef,
+        record: &MetadataRecord<'_>,
+        context: &mut ReplayContext<'_>,
+    ) {
+        // Controllers interleave these records with partition changes, but they do not touch
+        // topics.
         let is_independent_of_topics = matches!(
             record,
             R::NoOp(_)
@@ -321,7 +353,9 @@ impl ImageBuilder {
         let Some(aborted) = self.transaction_aborted_in_batch.take() else { return };
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
-        let message = format!("records follow an abort in one batch; its {count} aborted records are not applied here");
+        let message = format!(
+            "records follow an abort in one batch; its {count} aborted records are not applied here"
+        );
         context.report_conflict(
             Conflict::new(Code::RecordsAfterAbort, handle, message)
                 .conflicts_with(transaction.begin_record, "start of the aborted transaction")
@@ -334,7 +368,12 @@ impl ImageBuilder {
 
 impl OpenTransaction {
     fn to_transaction(&self, end: TransactionEnd) -> Transaction {
-        Transaction { name: self.name.clone(), begin_record: self.begin, record_count: self.pending_records.len(), end }
+        Transaction {
+            name: self.name.clone(),
+            begin_record: self.begin,
+            record_count: self.pending_records.len(),
+            end,
+        }
     }
 }
 

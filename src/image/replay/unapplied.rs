@@ -28,11 +28,15 @@ impl NewerKafkaRecords {
     ) {
         let is_newer = match record {
             DecodedRecord::CustomSchemaIncompatible(..) => true,
-            DecodedRecord::CustomSchemaNewType(decoded) => describe_retired_type(decoded.frame.api_key).is_none(),
+            DecodedRecord::CustomSchemaNewType(decoded) => {
+                describe_retired_type(decoded.frame.api_key).is_none()
+            }
             DecodedRecord::Undecodable(error) => match error {
                 ParseError::UnknownVersion(_) => true,
                 ParseError::UnknownType(frame) => describe_retired_type(frame.api_key).is_none(),
-                ParseError::Frame(_) | ParseError::MalformedBody(..) | ParseError::TrailingBytes(..) => false,
+                ParseError::Frame(_)
+                | ParseError::MalformedBody(..)
+                | ParseError::TrailingBytes(..) => false,
             },
             DecodedRecord::Builtin(_)
             | DecodedRecord::CustomSchema(..)

@@ -7,8 +7,9 @@ use crate::record::{DelegationTokenRecord, MetadataRecord, Text};
 use crate::source::RecordRef;
 
 impl Image {
-    /// Applies a record that is outside any transaction or in a committed one. Returns the change, plus a conflict if
-    /// the record applies but is worth reporting, as when Kafka's controller would stop at it.
+    /// Applies a record that is outside any transaction or in a committed one. Returns the change,
+    /// plus a conflict if the record applies but is worth reporting, as when Kafka's controller
+    /// would stop at it.
     ///
     /// # Errors
     /// When the record cannot be applied to the current state. The image is then unchanged.
@@ -25,18 +26,24 @@ impl Image {
         let removed = |before| Change::AclScramOrToken { before: Some(before), after: None };
         match record {
             R::RegisterBroker(r) => self.cluster.register_broker(handle, r),
-            R::UnregisterBroker(r) => Ok(self.cluster.unregister_broker(handle, r.broker_id, r.broker_epoch)),
+            R::UnregisterBroker(r) => {
+                Ok(self.cluster.unregister_broker(handle, r.broker_id, r.broker_epoch))
+            }
             R::Topic(r) => Ok(self.topics.create(handle, r)),
             R::Partition(r) => {
                 let partition = Partition::from_record(handle, r)?;
                 no_conflict(self.topics.set_partition(r.topic_id, partition)?)
             }
-            R::PartitionChange(r) => {
-                no_conflict(self.topics.change_partition(handle, r, RecordResolver::from_log(&self.log))?)
-            }
+            R::PartitionChange(r) => no_conflict(self.topics.change_partition(
+                handle,
+                r,
+                RecordResolver::from_log(&self.log),
+            )?),
             R::Config(r) => no_conflict(self.configs.set(handle, r)),
             R::FenceBroker(r) => no_conflict(self.cluster.set_fenced(handle, r.id, r.epoch, true)?),
-            R::UnfenceBroker(r) => no_conflict(self.cluster.set_fenced(handle, r.id, r.epoch, false)?),
+            R::UnfenceBroker(r) => {
+                no_conflict(self.cluster.set_fenced(handle, r.id, r.epoch, false)?)
+            }
             R::RemoveTopic(r) => {
                 let before = self.topics.remove(handle, r)?;
                 let configs = self.configs.remove_topic(before.name());
@@ -44,14 +51,16 @@ impl Image {
             }
             R::DelegationToken(r) => {
                 check_principals(handle, r)?;
-                no_conflict(inserted(self.delegation_tokens.insert(r.token_id.to_str().into(), handle)))
+                no_conflict(inserted(
+                    self.delegation_tokens.insert(r.token_id.to_str().into(), handle),
+                ))
             }
-            R::RemoveDelegationToken(r) => {
-                no_conflict(self.delegation_tokens.remove(&*r.token_id.to_str()).map_or(Change::None, removed))
-            }
-            R::UserScramCredential(r) => {
-                no_conflict(inserted(self.scram.insert((r.mechanism, r.name.to_str().into()), handle)))
-            }
+            R::RemoveDelegationToken(r) => no_conflict(
+                self.delegation_tokens.remove(&*r.token_id.to_str()).map_or(Change::None, removed),
+            ),
+            R::UserScramCredential(r) => no_conflict(inserted(
+                self.scram.insert((r.mechanism, r.name.to_str().into()), handle),
+            )),
             R::RemoveUserScramCredential(r) => {
                 let key = (r.mechanism, r.name.to_str().into());
                 match self.scram.remove(&key) {
@@ -70,8 +79,13 @@ impl Image {
             R::BrokerRegistrationChange(r) => no_conflict(self.cluster.change_broker(handle, r)?),
             R::AccessControlEntry(r) => no_conflict(inserted(self.acls.insert(r.id, handle))),
             R::RemoveAccessControlEntry(r) => {
-                let absent =
-                    || Conflict::new(Code::UnknownAcl, handle, format!("ACL {} is removed but does not exist", r.id));
+                let absent = || {
+                    Conflict::new(
+                        Code::UnknownAcl,
+                        handle,
+                        format!("ACL {} is removed but does not exist", r.id),
+                    )
+                };
                 no_conflict(removed(self.acls.remove(&r.id).ok_or_else(absent)?))
             }
             R::ZkMigrationState(r) => {
@@ -83,7 +97,9 @@ impl Image {
                 no_conflict(Change::ZkMigration { before, after })
             }
             R::RegisterController(r) => no_conflict(self.cluster.register_controller(handle, r)?),
-            R::UnregisterController(r) => Ok(self.cluster.unregister_controller(handle, r.controller_id)),
+            R::UnregisterController(r) => {
+                Ok(self.cluster.unregister_controller(handle, r.controller_id))
+            }
             R::ClearElr(r) => no_conflict(self.topics.clear_elr(handle, r)?),
             R::MirrorTopicStateChange(r) => no_conflict(self.topics.set_mirror(handle, r)?),
             // AccessControlRecord was retired in 3.5 and never had an effect in KRaft; transaction
@@ -101,18 +117,31 @@ impl Image {
 // Kafka: the image accepts them; ProducerIdControlManager.replay throws unless they increase.
 fn check_producer_ids(before: (i64, RecordRef), after: (i64, RecordRef)) -> Option<Conflict> {
     (after.0 <= before.0).then(|| {
-        Conflict::new(Code::InvalidValue, after.1, "the next producer id does not increase, so ids are reused")
-            .expected_found(format!("more than {}", before.0), after.0)
-            .conflicts_with(before.1, format!("the next producer id is {}", before.0))
-            .mark_applied()
+        Conflict::new(
+            Code::InvalidValue,
+            after.1,
+            "the next producer id does not increase, so ids are reused",
+        )
+        .expected_found(format!("more than {}", before.0), after.0)
+        .conflicts_with(before.1, format!("the next producer id is {}", before.0))
+        .mark_applied()
     })
 }
 
 // Kafka: SecurityUtils.parseKafkaPrincipal requires type:name for owner, requester and renewers.
 fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Result<(), Conflict> {
     let is_principal = |text: Text<'_>| text.bytes().contains(&b':');
-    let is_valid = [record.owner, record.requester].into_iter().chain(record.renewers.iter()).all(is_principal);
-    let wrong = || Conflict::new(Code::InvalidValue, handle, "a principal of the delegation token has no colon");
+    let is_valid = [record.owner, record.requester]
+        .into_iter()
+        .chain(record.renewers.iter())
+        .all(is_principal);
+    let wrong = || {
+        Conflict::new(
+            Code::InvalidValue,
+            handle,
+            "a principal of the delegation token has no colon",
+        )
+    };
     is_valid.then_some(()).ok_or_else(wrong)
 }
 

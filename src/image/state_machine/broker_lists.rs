@@ -19,8 +19,9 @@ pub enum BrokerList {
     LastKnownElr,
 }
 
-/// A filter over the broker ids in all of a partition's lists: 23 bits indexed by id modulo 23, plus a bit that says
-/// whether the filter is exact. It avoids most record reads, which cost more than any other work on a partition.
+/// A filter over the broker ids in all of a partition's lists: 23 bits indexed by id modulo 23,
+/// plus a bit that says whether the filter is exact. It avoids most record reads, which cost more
+/// than any other work on a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct BrokerBloomFilter(pub(crate) u32);
 
@@ -40,12 +41,17 @@ impl BrokerBloomFilter {
     #[inline(always)]
     pub(crate) fn with_lists(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
         let own = self.0 & !Self::EXACT_FLAG;
-        let all = own | Self::id_bits(a) | Self::id_bits(b) | Self::id_bits(c) | Self::id_bits(d) | Self::id_bits(e);
+        let all = own
+            | Self::id_bits(a)
+            | Self::id_bits(b)
+            | Self::id_bits(c)
+            | Self::id_bits(d)
+            | Self::id_bits(e);
         if all == own { self } else { Self(all & !Self::EXACT_FLAG) }
     }
 
-    /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large for a bit of its
-    /// own.
+    /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large
+    /// for a bit of its own.
     #[inline(always)]
     fn id_bits(list: Array<'_, i32>) -> u32 {
         let mut bits = 0;
@@ -76,7 +82,10 @@ impl BrokerBloomFilter {
 
 /// The list that a change sets, if it does.
 #[inline(always)]
-pub(crate) fn list_set_by_change<'a>(record: &PartitionChangeRecord<'a>, list: BrokerList) -> Option<Array<'a, i32>> {
+pub(crate) fn list_set_by_change<'a>(
+    record: &PartitionChangeRecord<'a>,
+    list: BrokerList,
+) -> Option<Array<'a, i32>> {
     match list {
         BrokerList::Replicas => record.replicas.value(),
         BrokerList::Isr => record.isr.value(),

@@ -1,5 +1,5 @@
-//! Brokers and controllers. Follows `ClusterDelta`, `BrokerRegistration` and `ControllerRegistration`, and also tracks
-//! decommissioned controllers.
+//! Brokers and controllers. Follows `ClusterDelta`, `BrokerRegistration` and
+//! `ControllerRegistration`, and also tracks decommissioned controllers.
 
 use super::static_configs::StaticConfigIndex;
 use crate::base::ids::Uuid;
@@ -9,7 +9,9 @@ use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
 use crate::kafka::decommission_marker;
-use crate::record::{Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord};
+use crate::record::{
+    Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord,
+};
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -81,8 +83,8 @@ pub struct Controller {
     pub incarnation: Uuid,
     /// The RegisterControllerRecord.
     pub registration: RecordRef,
-    /// Set while its registration lists `__decommissioned_controller`: the first such record after the last normal
-    /// registration.
+    /// Set while its registration lists `__decommissioned_controller`: the first such record after
+    /// the last normal registration.
     pub decommission_record: Option<RecordRef>,
 }
 
@@ -151,14 +153,18 @@ impl Cluster {
     ) -> Result<(Change, Option<Conflict>), Conflict> {
         // Kafka: Endpoint refuses an empty listener name.
         if record.end_points.iter().any(|e| e.name.bytes().is_empty()) {
-            let message = format!("broker {} registers a listener without a name", record.broker_id);
+            let message =
+                format!("broker {} registers a listener without a name", record.broker_id);
             return Err(Conflict::new(Code::InvalidValue, handle, message));
         }
         // Kafka: the image stores it as null; ClusterControlManager.replay throws.
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
         let conflict = protocols.find(|p| !SECURITY_PROTOCOLS.contains(p)).map(|unknown| {
-            let message = format!("broker {} registers an unknown security protocol", record.broker_id);
-            Conflict::new(Code::InvalidValue, handle, message).expected_found("0 to 3", unknown).mark_applied()
+            let message =
+                format!("broker {} registers an unknown security protocol", record.broker_id);
+            Conflict::new(Code::InvalidValue, handle, message)
+                .expected_found("0 to 3", unknown)
+                .mark_applied()
         });
         // A fenced broker that registers again as fenced keeps its original `fenced_change_record`.
         let old = self.brokers.get(&record.broker_id);
@@ -182,21 +188,34 @@ impl Cluster {
         Ok((self.put_broker(broker), conflict))
     }
 
-    // Kafka: the image checks neither epoch nor existence here; ClusterControlManager stops at both.
-    pub(crate) fn unregister_broker(&mut self, handle: RecordRef, id: i32, epoch: i64) -> (Change, Option<Conflict>) {
+    // Kafka: the image checks neither epoch nor existence here; ClusterControlManager stops at
+    // both.
+    pub(crate) fn unregister_broker(
+        &mut self,
+        handle: RecordRef,
+        id: i32,
+        epoch: i64,
+    ) -> (Change, Option<Conflict>) {
         let before = self.brokers.remove(&id);
         let conflict = match &before {
             None => {
                 let message = format!("broker {id} is unregistered but was never registered");
                 Some(Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied())
             }
-            Some(broker) if broker.epoch != epoch => Some(epoch_conflict(handle, broker, epoch).mark_applied()),
+            Some(broker) if broker.epoch != epoch => {
+                Some(epoch_conflict(handle, broker, epoch).mark_applied())
+            }
             Some(_) => None,
         };
         (Change::Broker { id, before, after: None }, conflict)
     }
 
-    fn broker_with_epoch(&self, handle: RecordRef, id: i32, epoch: i64) -> Result<Broker, Conflict> {
+    fn broker_with_epoch(
+        &self,
+        handle: RecordRef,
+        id: i32,
+        epoch: i64,
+    ) -> Result<Broker, Conflict> {
         let Some(broker) = self.brokers.get(&id) else {
             let message = format!("broker {id} is changed but is not registered");
             return Err(Conflict::new(Code::UnknownBroker, handle, message));
@@ -228,8 +247,9 @@ impl Cluster {
         Ok(self.put_broker(broker))
     }
 
-    // Kafka: ClusterDelta.replay(BrokerRegistrationChangeRecord), BrokerRegistrationFencingChange and
-    // BrokerRegistrationInControlledShutdownChange: shutdown can be set and never cleared by a change.
+    // Kafka: ClusterDelta.replay(BrokerRegistrationChangeRecord), BrokerRegistrationFencingChange
+    // and BrokerRegistrationInControlledShutdownChange: shutdown can be set and never cleared by a
+    // change.
     pub(crate) fn change_broker(
         &mut self,
         handle: RecordRef,
@@ -261,7 +281,8 @@ impl Cluster {
         Ok(self.put_broker(broker))
     }
 
-    // Kafka: ControllerRegistration refuses an unknown security protocol, unlike BrokerRegistration.
+    // Kafka: ControllerRegistration refuses an unknown security protocol, unlike
+    // BrokerRegistration.
     pub(crate) fn register_controller(
         &mut self,
         handle: RecordRef,
@@ -269,30 +290,43 @@ impl Cluster {
     ) -> Result<Change, Conflict> {
         for endpoint in record.end_points.iter() {
             if endpoint.name.bytes().is_empty() {
-                let message = format!("controller {} registers a listener without a name", record.controller_id);
+                let message = format!(
+                    "controller {} registers a listener without a name",
+                    record.controller_id
+                );
                 return Err(Conflict::new(Code::InvalidValue, handle, message));
             }
             if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
-                let message = format!("controller {} registers an unknown security protocol", record.controller_id);
+                let message = format!(
+                    "controller {} registers an unknown security protocol",
+                    record.controller_id
+                );
                 return Err(Conflict::new(Code::InvalidValue, handle, message)
                     .expected_found("0 to 3", endpoint.security_protocol));
             }
         }
         let old = self.controllers.get(&record.controller_id);
-        let is_decommissioned =
-            record.features.iter().any(|f| f.name.bytes() == decommission_marker::DECOMMISSIONED_FEATURE.as_bytes());
+        let is_decommissioned = record
+            .features
+            .iter()
+            .any(|f| f.name.bytes() == decommission_marker::DECOMMISSIONED_FEATURE.as_bytes());
         let controller = Arc::new(Controller {
             id: record.controller_id,
             incarnation: record.incarnation_id,
             registration: handle,
-            decommission_record: is_decommissioned.then(|| old.and_then(|c| c.decommission_record).unwrap_or(handle)),
+            decommission_record: is_decommissioned
+                .then(|| old.and_then(|c| c.decommission_record).unwrap_or(handle)),
         });
         let before = self.controllers.insert(controller.id, controller.clone());
         Ok(Change::Controller { id: controller.id, before, after: Some(controller) })
     }
 
     // Kafka: the image tolerates an unknown id; ClusterControlManager stops at it.
-    pub(crate) fn unregister_controller(&mut self, handle: RecordRef, id: i32) -> (Change, Option<Conflict>) {
+    pub(crate) fn unregister_controller(
+        &mut self,
+        handle: RecordRef,
+        id: i32,
+    ) -> (Change, Option<Conflict>) {
         let before = self.controllers.remove(&id);
         let conflict = before.is_none().then(|| {
             let message = format!("controller {id} is unregistered but was never registered");
@@ -304,7 +338,9 @@ impl Cluster {
 
 fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
     let (id, registered) = (broker.id, broker.epoch);
-    let message = format!("record for broker {id} carries epoch {epoch}; the broker is registered with {registered}");
+    let message = format!(
+        "record for broker {id} carries epoch {epoch}; the broker is registered with {registered}"
+    );
     Conflict::new(Code::BrokerEpochMismatch, handle, message)
         .expected_found(broker.epoch, epoch)
         .conflicts_with(broker.registration, format!("registration with epoch {}", broker.epoch))

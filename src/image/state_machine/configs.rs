@@ -1,4 +1,5 @@
-//! Dynamic configs (`ConfigurationsDelta`): maps each resource and key to the ConfigRecord that set it.
+//! Dynamic configs (`ConfigurationsDelta`): maps each resource and key to the ConfigRecord that set
+//! it.
 //!
 //! Keys that Kafka 4.2 and later drop on load are kept here, because they are in the log.
 
@@ -28,17 +29,23 @@ pub(crate) type Configs = KeyValuesByOwner<ConfigResource, RecordRef>;
 
 impl Configs {
     /// The configs of each broker, and the cluster default.
-    pub(crate) fn for_brokers(&self) -> impl Iterator<Item = (&ConfigResource, &Arc<ResourceConfigs>)> {
+    pub(crate) fn for_brokers(
+        &self,
+    ) -> impl Iterator<Item = (&ConfigResource, &Arc<ResourceConfigs>)> {
         self.iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0)
     }
 
     pub(crate) fn for_topic(&self, name: &Arc<str>) -> Option<&ResourceConfigs> {
-        self.get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() }).map(Arc::as_ref)
+        self.get(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() })
+            .map(Arc::as_ref)
     }
 
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value.
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
-        let resource = ConfigResource { kind: record.resource_type, name: record.resource_name.to_str().into() };
+        let resource = ConfigResource {
+            kind: record.resource_type,
+            name: record.resource_name.to_str().into(),
+        };
         let key: Arc<str> = record.name.to_str().into();
         let after = record.value.is_some().then_some(handle);
         let before = self.replace(&resource, &key, after);
@@ -48,8 +55,8 @@ impl Configs {
         Change::Config { resource, key, before, after }
     }
 
-    // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so only for
-    // configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
+    // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so
+    // only for configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
     pub(crate) fn remove_topic(&mut self, name: &Arc<str>) -> Option<Arc<ResourceConfigs>> {
         self.0.remove(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() })
     }

@@ -49,7 +49,11 @@ impl Features {
     }
 
     fn get(&self, name: &str) -> Option<(i16, RecordRef)> {
-        if name == METADATA_VERSION { self.metadata_version } else { self.non_metadata_features.get(name).copied() }
+        if name == METADATA_VERSION {
+            self.metadata_version
+        } else {
+            self.non_metadata_features.get(name).copied()
+        }
     }
 
     pub(crate) fn set(
@@ -87,12 +91,20 @@ impl Features {
         }
     }
 
-    // Kafka: MetadataVersion.fromFeatureLevel throws for a level that the reading release does not know. We accept any
-    // level from 1 up.
-    fn set_metadata_version(&mut self, handle: RecordRef, level: i16) -> Result<(Change, Option<Conflict>), Conflict> {
+    // Kafka: MetadataVersion.fromFeatureLevel throws for a level that the reading release does not
+    // know. We accept any level from 1 up.
+    fn set_metadata_version(
+        &mut self,
+        handle: RecordRef,
+        level: i16,
+    ) -> Result<(Change, Option<Conflict>), Conflict> {
         if level < 1 {
-            let mut conflict = Conflict::new(Code::InvalidValue, handle, "metadata.version is set to an invalid level")
-                .expected_found("1 or more", level);
+            let mut conflict = Conflict::new(
+                Code::InvalidValue,
+                handle,
+                "metadata.version is set to an invalid level",
+            )
+            .expected_found("1 or more", level);
             if let Some((old, record)) = self.metadata_version {
                 conflict = conflict.conflicts_with(record, format!("level {old}, which stays"));
             }
@@ -101,35 +113,48 @@ impl Features {
         let before = self.metadata_version.replace((level, handle));
         let conflict = match levels::level(level) {
             None => {
-                let message = format!("metadata.version {level} is unknown to this version of kraftlens");
+                let message =
+                    format!("metadata.version {level} is unknown to this version of kraftlens");
                 Some(
                     Conflict::new(Code::InvalidValue, handle, message)
                         .severity(Severity::Warning)
-                        .kafka_behavior("a release that does not know the level keeps the previous one, or stops"),
+                        .kafka_behavior(
+                            "a release that does not know the level keeps the previous one, or \
+                             stops",
+                        ),
                 )
             }
             Some(_) if level < levels::MIN_LEVEL_FOR_4X => {
                 let version = MetadataVersionText(level);
-                let message = format!("metadata.version {version}, which 3.x reads but 4.0 and later do not");
+                let message =
+                    format!("metadata.version {version}, which 3.x reads but 4.0 and later do not");
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
-                        .expected_found(format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)), version)
+                        .expected_found(
+                            format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)),
+                            version,
+                        )
                         .severity(Severity::Info)
                         .kafka_behavior(
-                            "a controller of 4.0 or later stops at this record; raise the level with 3.9 first",
+                            "a controller of 4.0 or later stops at this record; raise the level \
+                             with 3.9 first",
                         ),
                 )
             }
             Some(_) => None,
         };
         let name = Arc::from(METADATA_VERSION);
-        Ok((Change::Feature { name, before, after: Some((level, handle)) }, conflict.map(Conflict::mark_applied)))
+        Ok((
+            Change::Feature { name, before, after: Some((level, handle)) },
+            conflict.map(Conflict::mark_applied),
+        ))
     }
 }
 
-/// Returns a conflict for a level that no release supports, since controllers stop at it. Level 0 (off) is always
-/// accepted.
-// Kafka: FeatureControlManager.replay(FeatureLevelRecord) throws outside the range that its build supports.
+/// Returns a conflict for a level that no release supports, since controllers stop at it. Level 0
+/// (off) is always accepted.
+// Kafka: FeatureControlManager.replay(FeatureLevelRecord) throws outside the range that its build
+// supports.
 fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Conflict> {
     let known = features::feature(name);
     let highest = known.and_then(|feature| feature.levels.last()).map_or(0, |last| last.level);
@@ -137,12 +162,17 @@ fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Co
         return None;
     }
     let message = match known {
-        Some(_) => format!("feature {name:?} at level {level}, which no release up to 4.4 supports"),
+        Some(_) => {
+            format!("feature {name:?} at level {level}, which no release up to 4.4 supports")
+        }
         None => format!("feature {name:?}, which no release up to 4.4 knows, at level {level}"),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
         .expected_found(format!("0 to {highest}"), level)
-        .kafka_behavior("a controller stops at this record, unless its build supports the level; brokers apply it")
+        .kafka_behavior(
+            "a controller stops at this record, unless its build supports the level; brokers \
+             apply it",
+        )
         .mark_applied();
     Some(conflict)
 }

@@ -28,7 +28,8 @@ pub struct Partition {
 /// [`FieldOrigins`] in the space of three handles.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum PackedOrigins {
-    /// Only the ISR and the leader have changed, as they do when brokers restart. [`ISR_CHANGED_LAST`] says which did last.
+    /// Only the ISR and the leader have changed, as they do when brokers restart.
+    /// [`ISR_CHANGED_LAST`] says which did last.
     Compact {
         created: RecordRef,
         isr: RecordRef,
@@ -91,8 +92,9 @@ impl Partition {
         NodeId(self.leader)
     }
 
-    /// `leaderEpoch`: incremented by every record that sets a leader, even the same one. From metadata.version 35 on,
-    /// records carry it explicitly, so it can increase without a leader change and by more than one.
+    /// `leaderEpoch`: incremented by every record that sets a leader, even the same one. From
+    /// metadata.version 35 on, records carry it explicitly, so it can increase without a leader
+    /// change and by more than one.
     pub fn leader_epoch(&self) -> Epoch {
         Epoch(self.leader_epoch)
     }
@@ -127,7 +129,8 @@ impl Partition {
         self.flags & HAS_ELR_OR_LAST_KNOWN != 0
     }
 
-    /// Whether the ISR is smaller than the replica set, not counting replicas being added (`TopicCommand`).
+    /// Whether the ISR is smaller than the replica set, not counting replicas being added
+    /// (`TopicCommand`).
     pub(crate) fn is_under_replicated(&self) -> bool {
         self.flags & UNDER_REPLICATED != 0
     }
@@ -154,8 +157,8 @@ impl Partition {
         self.origins().last
     }
 
-    /// The record that last changed or removed the leader. Records that repeat the same leader for a new epoch are
-    /// ignored.
+    /// The record that last changed or removed the leader. Records that repeat the same leader for
+    /// a new epoch are ignored.
     pub(crate) fn leader_record(&self) -> RecordRef {
         self.origins().leader
     }
@@ -165,14 +168,15 @@ impl Partition {
         self.origins().isr
     }
 
-    /// Whether it follows from `before` as in everyday operation: without an unclean election, and with epochs that rise
-    /// as they should.
+    /// Whether it follows from `before` as in everyday operation: without an unclean election, and
+    /// with epochs that rise as they should.
     #[inline]
     pub(crate) fn is_routine_change_from(&self, before: &Self) -> bool {
         let leads = (self.leader, self.leader_epoch);
         (before.is_recovering() || !self.is_recovering())
             && self.partition_epoch > before.partition_epoch
-            && (self.leader_epoch > before.leader_epoch || leads == (before.leader, before.leader_epoch))
+            && (self.leader_epoch > before.leader_epoch
+                || leads == (before.leader, before.leader_epoch))
     }
 
     /// The record that set the directories of its replicas.
@@ -184,7 +188,8 @@ impl Partition {
     #[inline]
     fn broker_filter(&self) -> BrokerBloomFilter {
         BrokerBloomFilter(
-            u32::from(self.broker_filter_low_bits) | u32::from(self.flags >> BROKER_FILTER_SHIFT) << u16::BITS,
+            u32::from(self.broker_filter_low_bits)
+                | u32::from(self.flags >> BROKER_FILTER_SHIFT) << u16::BITS,
         )
     }
 
@@ -204,7 +209,10 @@ impl Partition {
 
     /// Builds a partition from a PartitionRecord.
     #[inline(always)]
-    pub(crate) fn from_record(handle: RecordRef, record: &PartitionRecord<'_>) -> Result<Self, Conflict> {
+    pub(crate) fn from_record(
+        handle: RecordRef,
+        record: &PartitionRecord<'_>,
+    ) -> Result<Self, Conflict> {
         let state = record.leader_recovery_state.value();
         if !(0..=1).contains(&state) {
             return Err(recovery_state_conflict(handle, state));
@@ -252,7 +260,8 @@ impl Partition {
     ///
     /// # Errors
     /// When the change is invalid. The partition is then unchanged.
-    // Kafka: PartitionRegistration.merge, field by field: null keeps, present (even empty) replaces.
+    // Kafka: PartitionRegistration.merge, field by field: null keeps, present (even empty)
+    // replaces.
     #[inline(always)]
     pub(crate) fn merge(
         &mut self,
@@ -268,23 +277,37 @@ impl Partition {
         let change = (handle, record, records);
         let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
         // The record with the replicas is far away in memory, and most changes can do without it.
-        let is_known = self.replica_count < u16::MAX && (leader == self.leader || self.has_preferred_leader());
-        let (replicas, has_preferred_leader, filter) = if is_known && record.replicas.value().is_none() {
-            (self.replica_count(), leader == self.leader && self.has_preferred_leader(), self.broker_filter())
-        } else {
-            let replicas = self.merge_list(change, BrokerList::Replicas, &mut origins.replicas);
-            (replicas.len(), is_preferred_leader(leader, replicas), BrokerBloomFilter::from_replicas(replicas))
-        };
+        let is_known =
+            self.replica_count < u16::MAX && (leader == self.leader || self.has_preferred_leader());
+        let (replicas, has_preferred_leader, filter) =
+            if is_known && record.replicas.value().is_none() {
+                (
+                    self.replica_count(),
+                    leader == self.leader && self.has_preferred_leader(),
+                    self.broker_filter(),
+                )
+            } else {
+                let replicas = self.merge_list(change, BrokerList::Replicas, &mut origins.replicas);
+                (
+                    replicas.len(),
+                    is_preferred_leader(leader, replicas),
+                    BrokerBloomFilter::from_replicas(replicas),
+                )
+            };
         let isr = self.merge_list(change, BrokerList::Isr, &mut origins.isr);
         let removing = self.merge_list(change, BrokerList::Removing, &mut origins.removing);
         let adding = self.merge_list(change, BrokerList::Adding, &mut origins.adding);
         let elr = self.merge_list(change, BrokerList::Elr, &mut origins.elr);
-        let last_known_elr = self.merge_list(change, BrokerList::LastKnownElr, &mut origins.last_known_elr);
+        let last_known_elr =
+            self.merge_list(change, BrokerList::LastKnownElr, &mut origins.last_known_elr);
         if record.directories.value().is_some() {
             origins.directories = handle;
         }
         if (origins.directories == handle || origins.replicas == handle)
-            && let ids = record.directories.value().or_else(|| read_directories(origins.directories, records))
+            && let ids = record
+                .directories
+                .value()
+                .or_else(|| read_directories(origins.directories, records))
             && let Directories::Listed(listed) = classify_directories(ids, replicas)
             && listed.len() != replicas
         {
@@ -316,7 +339,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Returns a list after the change. If the change sets the list, points `origins` at the change.
+    /// Returns a list after the change. If the change sets the list, points `origins` at the
+    /// change.
     #[inline(always)]
     fn merge_list<'a>(
         &self,
@@ -343,9 +367,13 @@ impl Partition {
     fn finish_change(&mut self, handle: RecordRef, origins: FieldOrigins) {
         self.partition_epoch = self.partition_epoch.wrapping_add(1);
         let origins = FieldOrigins { last: handle, ..origins };
-        self.flags = self.flags & !ISR_CHANGED_LAST | if origins.isr == handle { ISR_CHANGED_LAST } else { 0 };
-        self.packed_origins =
-            PackedOrigins::Compact { created: origins.created, isr: origins.isr, leader: origins.leader };
+        self.flags = self.flags & !ISR_CHANGED_LAST
+            | if origins.isr == handle { ISR_CHANGED_LAST } else { 0 };
+        self.packed_origins = PackedOrigins::Compact {
+            created: origins.created,
+            isr: origins.isr,
+            leader: origins.leader,
+        };
         if self.origins() != origins {
             self.packed_origins = PackedOrigins::Full(Box::new(origins));
         }
@@ -484,8 +512,8 @@ fn read_directories(handle: RecordRef, records: RecordResolver<'_>) -> Option<Ar
     }
 }
 
-// Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty list and an
-// all-MIGRATING list alike: every replica is MIGRATING.
+// Kafka: PartitionRegistration and DirectoryId.createDirectoriesFrom treat a missing list, an empty
+// list and an all-MIGRATING list alike: every replica is MIGRATING.
 #[inline(always)]
 fn classify_directories(listed: Option<Array<'_, Uuid>>, replica_count: usize) -> Directories<'_> {
     match listed {
@@ -502,8 +530,12 @@ fn recovery_state_conflict(handle: RecordRef, state: i8) -> Conflict {
 
 #[cold]
 fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usize) -> Conflict {
-    Conflict::new(Code::DirectoryCountMismatch, handle, format!("{replicas} replicas, but {directories} directories"))
-        .expected_found(format!("{replicas} directories"), directories)
+    Conflict::new(
+        Code::DirectoryCountMismatch,
+        handle,
+        format!("{replicas} replicas, but {directories} directories"),
+    )
+    .expected_found(format!("{replicas} directories"), directories)
 }
 
 impl<'a> RecordResolver<'a> {
@@ -512,24 +544,32 @@ impl<'a> RecordResolver<'a> {
     pub(crate) fn partition_view(self, partition: &'a Partition) -> PartitionView<'a> {
         // In most partitions only the ISR ever changes, so one record has all the other lists.
         if let PackedOrigins::Compact { created, isr, .. } = partition.packed_origins
-            && let Some((_, record)) = record::read_partition_fast(self.value(created).unwrap_or_default())
+            && let Some((_, record)) =
+                record::read_partition_fast(self.value(created).unwrap_or_default())
         {
             return PartitionView {
                 partition,
                 replicas: record.replicas,
-                isr: if isr == created { record.isr } else { read_list(partition, BrokerList::Isr, self) },
+                isr: if isr == created {
+                    record.isr
+                } else {
+                    read_list(partition, BrokerList::Isr, self)
+                },
                 removing: record.removing_replicas,
                 adding: record.adding_replicas,
                 elr: record.eligible_leader_replicas.value().unwrap_or_default(),
                 last_known_elr: record.last_known_elr.value().unwrap_or_default(),
-                directories: classify_directories(Some(record.directories.value()), record.replicas.len()),
+                directories: classify_directories(
+                    Some(record.directories.value()),
+                    record.replicas.len(),
+                ),
             };
         }
         PartitionView::read_lists_separately(partition, self)
     }
 
-    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is faster than reading the
-    /// lists.
+    /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is
+    /// faster than reading the lists.
     #[inline]
     pub fn is_broker_in_list(self, partition: &Partition, list: BrokerList, broker: i32) -> bool {
         partition
@@ -541,7 +581,11 @@ impl<'a> RecordResolver<'a> {
 
 /// Reads a single list, skipping the record if the list is known to be empty.
 #[inline(always)]
-fn read_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolver<'a>) -> Array<'a, i32> {
+fn read_list<'a>(
+    partition: &Partition,
+    list: BrokerList,
+    records: RecordResolver<'a>,
+) -> Array<'a, i32> {
     let is_empty = match list {
         BrokerList::Replicas | BrokerList::Isr => false,
         BrokerList::Removing | BrokerList::Adding => !partition.is_reassigning(),
@@ -550,9 +594,14 @@ fn read_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolve
     if is_empty { Array::EMPTY } else { decode_list(partition, list, records) }
 }
 
-fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResolver<'a>) -> Array<'a, i32> {
+fn decode_list<'a>(
+    partition: &Partition,
+    list: BrokerList,
+    records: RecordResolver<'a>,
+) -> Array<'a, i32> {
     let handle = partition.list_record(list);
-    // Most partitions never change, so decode their PartitionRecord only as far as the requested list.
+    // Most partitions never change, so decode their PartitionRecord only as far as the requested
+    // list.
     let list_index = match list {
         BrokerList::Replicas => Some(0),
         BrokerList::Isr => Some(1),
@@ -561,7 +610,8 @@ fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResol
         BrokerList::Elr | BrokerList::LastKnownElr => None,
     };
     let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
-    let first = value.and_then(|(value, list_index)| record::read_partition_broker_list(value, list_index));
+    let first =
+        value.and_then(|(value, list_index)| record::read_partition_broker_list(value, list_index));
     first.unwrap_or_else(|| match &records.read(handle) {
         Some(MetadataRecord::Partition(record)) => match list {
             BrokerList::Replicas => record.replicas,
@@ -571,7 +621,9 @@ fn decode_list<'a>(partition: &Partition, list: BrokerList, records: RecordResol
             BrokerList::Elr => record.eligible_leader_replicas.value().unwrap_or_default(),
             BrokerList::LastKnownElr => record.last_known_elr.value().unwrap_or_default(),
         },
-        Some(MetadataRecord::PartitionChange(r)) => broker_lists::list_set_by_change(r, list).unwrap_or_default(),
+        Some(MetadataRecord::PartitionChange(r)) => {
+            broker_lists::list_set_by_change(r, list).unwrap_or_default()
+        }
         // A ClearElrRecord.
         _ => Array::EMPTY,
     })

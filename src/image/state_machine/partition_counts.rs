@@ -39,7 +39,8 @@ impl PartitionCounts {
     fn update(&mut self, partition: &Partition, operation: fn(usize, usize) -> usize) {
         self.total = operation(self.total, 1);
         self.offline = operation(self.offline, partition.is_offline().into());
-        self.under_replicated = operation(self.under_replicated, partition.is_under_replicated().into());
+        self.under_replicated =
+            operation(self.under_replicated, partition.is_under_replicated().into());
         self.reassigning = operation(self.reassigning, partition.is_reassigning().into());
     }
 }

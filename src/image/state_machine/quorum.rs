@@ -1,7 +1,7 @@
 //! The Raft quorum according to control records: kraft.version, voters, leaders by epoch.
 //!
-//! Follows `KRaftControlRecordStateMachine` and `VoterSetHistory`: the last record wins, reading the snapshot and then
-//! the log to its end, whether committed or not.
+//! Follows `KRaftControlRecordStateMachine` and `VoterSetHistory`: the last record wins, reading
+//! the snapshot and then the log to its end, whether committed or not.
 
 use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::image::change::Change;
@@ -44,8 +44,8 @@ pub struct VoterSet {
 }
 
 impl VoterSet {
-    /// The limit on voters plus endpoints kept across all sets. A real quorum has about a dozen, with one set per
-    /// quorum change, but a record in a compressed batch can list millions.
+    /// The limit on voters plus endpoints kept across all sets. A real quorum has about a dozen,
+    /// with one set per quorum change, but a record in a compressed batch can list millions.
     const MAX_VOTERS_AND_ENDPOINTS: usize = 200_000;
 
     fn voter_and_endpoint_count(&self) -> usize {
@@ -94,12 +94,13 @@ pub struct Quorum {
 impl Quorum {
     /// The quorum before any record is read.
     pub(crate) fn new(files: &SideFiles) -> Self {
-        let voters = files.quorum_state.iter().flat_map(|file| file.current_voters.iter().flatten());
+        let voters =
+            files.quorum_state.iter().flat_map(|file| file.current_voters.iter().flatten());
         Self { quorum_state_voters: voters.copied().collect(), ..Self::default() }
     }
 
-    /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's configuration;
-    /// `None` if no record sets it, which means 0.
+    /// kraft.version: 1 when voters are in the log (dynamic quorum), 0 when they are in each node's
+    /// configuration; `None` if no record sets it, which means 0.
     pub(crate) fn kraft_version(&self) -> Option<(i16, RecordRef)> {
         self.kraft_version
     }
@@ -109,8 +110,8 @@ impl Quorum {
         self.voter_history.last()
     }
 
-    /// The current voter ids. In a static quorum, they come from the last leader change, or from quorum-state if
-    /// the log no longer has one. Empty if unknown.
+    /// The current voter ids. In a static quorum, they come from the last leader change, or from
+    /// quorum-state if the log no longer has one. Empty if unknown.
     pub fn voter_ids(&self) -> Vec<NodeId> {
         match (self.voters(), self.leader_history.last()) {
             (Some(set), _) => set.voters.iter().map(|voter| voter.id).collect(),
@@ -119,7 +120,8 @@ impl Quorum {
         }
     }
 
-    /// All voter sets seen, ending with the current one. The oldest are dropped if the history grows too long.
+    /// All voter sets seen, ending with the current one. The oldest are dropped if the history
+    /// grows too long.
     pub(crate) fn voter_history(&self) -> &[Arc<VoterSet>] {
         &self.voter_history
     }
@@ -156,7 +158,11 @@ impl Quorum {
                 endpoints: voter
                     .endpoints
                     .iter()
-                    .map(|e| Endpoint { name: e.name.to_str().into(), host: e.host.to_str().into(), port: e.port })
+                    .map(|e| Endpoint {
+                        name: e.name.to_str().into(),
+                        host: e.host.to_str().into(),
+                        port: e.port,
+                    })
                     .collect(),
                 kraft_version_range: (
                     voter.kraft_version_feature.min_supported_version,
@@ -182,7 +188,12 @@ impl Quorum {
         }
     }
 
-    pub(crate) fn set_leader(&mut self, handle: RecordRef, epoch: Epoch, record: &LeaderChangeMessage<'_>) -> Change {
+    pub(crate) fn set_leader(
+        &mut self,
+        handle: RecordRef,
+        epoch: Epoch,
+        record: &LeaderChangeMessage<'_>,
+    ) -> Change {
         let after = Arc::new(EpochLeader {
             epoch,
             leader: NodeId(record.leader_id),

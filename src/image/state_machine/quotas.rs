@@ -7,7 +7,8 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The entity that a quota applies to: (type, name) pairs sorted by type. A null name is the type's default.
+/// The entity that a quota applies to: (type, name) pairs sorted by type. A null name is the type's
+/// default.
 // There may be 100,000 entities, most with one part. A map would use eleven times the memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QuotaEntity(Box<[EntityPart]>);

@@ -1,4 +1,5 @@
-//! Maps for objects that a single record defines: ACLs, SCRAM credentials, delegation tokens, configs and quotas.
+//! Maps for objects that a single record defines: ACLs, SCRAM credentials, delegation tokens,
+//! configs and quotas.
 
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -7,7 +8,8 @@ use std::sync::Arc;
 /// Maps each object's key to the record that set it.
 pub(crate) type RecordMap<K> = BTreeMap<K, RecordRef>;
 
-/// Settings by owner and key, such as the configs of each resource. Clones share the settings of unchanged owners.
+/// Settings by owner and key, such as the configs of each resource. Clones share the settings of
+/// unchanged owners.
 #[derive(Clone, Debug)]
 pub(crate) struct KeyValuesByOwner<O, V>(pub(super) BTreeMap<O, Arc<BTreeMap<Arc<str>, V>>>);
 
@@ -27,10 +29,12 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
         self.0.get(owner)
     }
 
-    /// Sets a key, or deletes it for `None`, and returns its old value. An owner is removed with its last key.
+    /// Sets a key, or deletes it for `None`, and returns its old value. An owner is removed with
+    /// its last key.
     pub(super) fn replace(&mut self, owner: &O, key: &Arc<str>, value: Option<V>) -> Option<V> {
         if let Some(value) = value {
-            return Arc::make_mut(self.0.entry(owner.clone()).or_default()).insert(key.clone(), value);
+            return Arc::make_mut(self.0.entry(owner.clone()).or_default())
+                .insert(key.clone(), value);
         }
         let settings = Arc::make_mut(self.0.get_mut(owner)?);
         let before = settings.remove(key);

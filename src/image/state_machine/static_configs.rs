@@ -11,7 +11,8 @@ use std::sync::{Arc, OnceLock};
 /// The bytes of a key and of its value, within the value of the record.
 type KeyValueRanges = (Range<usize>, Option<Range<usize>>);
 
-/// A registration has hundreds of configs, and each is an object of its own, so it is decoded once, on first use.
+/// A registration has hundreds of configs, and each is an object of its own, so it is decoded once,
+/// on first use.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StaticConfigIndex(Arc<OnceLock<Option<Vec<KeyValueRanges>>>>);
 
@@ -25,12 +26,15 @@ pub(crate) struct StaticConfigs<'a> {
 impl<'a> StaticConfigs<'a> {
     /// The keys in ascending order, each with its value.
     pub(crate) fn iter(self) -> impl Iterator<Item = (Cow<'a, str>, Option<Text<'a>>)> {
-        self.entries.iter().map(move |(key, value)| (self.text(key).to_str(), value.as_ref().map(|at| self.text(at))))
+        self.entries.iter().map(move |(key, value)| {
+            (self.text(key).to_str(), value.as_ref().map(|at| self.text(at)))
+        })
     }
 
     /// `Some(None)` if the key is reported without a value.
     pub(crate) fn get(self, key: &str) -> Option<Option<Text<'a>>> {
-        let index = self.entries.binary_search_by(|(own, _)| (*self.text(own).to_str()).cmp(key)).ok()?;
+        let index =
+            self.entries.binary_search_by(|(own, _)| (*self.text(own).to_str()).cmp(key)).ok()?;
         Some(self.entries[index].1.as_ref().map(|value| self.text(value)))
     }
 
@@ -50,7 +54,9 @@ impl<'a> RecordResolver<'a> {
         let entries = broker.static_configs.0.get_or_init(|| {
             let mut by_key = BTreeMap::new();
             for config in self.broker_record(broker.registration)?.static_configs.present()? {
-                by_key.entry(config.name.to_str()).or_insert((range(config.name), config.value.map(range)));
+                by_key
+                    .entry(config.name.to_str())
+                    .or_insert((range(config.name), config.value.map(range)));
             }
             Some(by_key.into_values().collect())
         });

@@ -10,7 +10,8 @@ use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
 use crate::kafka::{MAX_TOPIC_NAME_LEN, codes::MirrorState};
 use crate::record::{
-    self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord, TopicRecord,
+    self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord,
+    TopicRecord,
 };
 use crate::source::RecordRef;
 use rayon::prelude::*;
@@ -43,7 +44,8 @@ impl Topic {
         self.record
     }
 
-    /// The MirrorTopicStateChangeRecord that put the topic in a cluster mirror; `None` if it is not mirrored.
+    /// The MirrorTopicStateChangeRecord that put the topic in a cluster mirror; `None` if it is not
+    /// mirrored.
     pub(crate) fn mirror_record(&self) -> Option<RecordRef> {
         self.mirror_record
     }
@@ -68,7 +70,8 @@ impl Topic {
 }
 
 /// A second TopicRecord for an id that no record removed.
-// Kafka: ReplicationControlManager rejects an existing name, and TopicDelta begins with no partitions.
+// Kafka: ReplicationControlManager rejects an existing name, and TopicDelta begins with no
+// partitions.
 fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Conflict {
     let (old, id) = (Quoted(&before.name), before.id);
     let partitions = counted(before.partitions.len(), "partition", "partitions");
@@ -106,7 +109,8 @@ pub struct Topics {
     last_appended_topic: Option<(Uuid, Slot)>,
 }
 
-// foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to open a log.
+// foldhash: ids and names are hashed millions of times, and SipHash takes a tenth of the time to
+// open a log.
 type HashMap<K, V> = std::collections::HashMap<K, V, foldhash::fast::RandomState>;
 
 /// An index into [`TopicSlab`].
@@ -210,21 +214,27 @@ impl Topics {
         self.topics.slots.iter().flatten()
     }
 
-    /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first use and shared by all
-    /// clones until a topic is created or removed.
+    /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first
+    /// use and shared by all clones until a topic is created or removed.
     pub fn sorted_by_name(&self) -> impl Iterator<Item = &Arc<Topic>> {
         let slots_in_name_order = self.slots_in_name_order.get_or_init(|| {
             let slots = (0..).zip(&self.topics.slots);
-            let named = slots.filter_map(|(slot, topic)| topic.as_ref().map(|topic| (&*topic.name, topic.id, slot)));
+            let named = slots.filter_map(|(slot, topic)| {
+                topic.as_ref().map(|topic| (&*topic.name, topic.id, slot))
+            });
             let mut all: Vec<_> = named.collect();
-            // Comparisons are faster on copies that lie side by side. Overlong names are not worth the memory.
+            // Comparisons are faster on copies that lie side by side. Overlong names are not worth
+            // the memory.
             let is_short = |name: &str| name.len() <= MAX_TOPIC_NAME_LEN;
-            let names: String = all.iter().map(|(name, ..)| *name).filter(|name| is_short(name)).collect();
+            let names: String =
+                all.iter().map(|(name, ..)| *name).filter(|name| is_short(name)).collect();
             let mut rest = names.as_str();
             for (name, ..) in all.iter_mut().filter(|(name, ..)| is_short(name)) {
                 (*name, rest) = rest.split_at(name.len());
             }
-            all.par_sort_unstable_by(|(a, x, _), (b, y, _)| java_cmp(a, b).then_with(|| x.java_cmp(y)));
+            all.par_sort_unstable_by(|(a, x, _), (b, y, _)| {
+                java_cmp(a, b).then_with(|| x.java_cmp(y))
+            });
             all.into_iter().map(|(.., slot)| slot).collect()
         });
         slots_in_name_order.iter().filter_map(|slot| self.topics.get(*slot))
@@ -271,39 +281,54 @@ impl Topics {
         shrink_if_unshared(&mut self.by_name);
     }
 
-    // Kafka: TopicsDelta.replay(TopicRecord) starts an empty topic whatever was under the id, and does
-    // not look at the name; ReplicationControlManager stops at a name that is taken.
-    pub(crate) fn create(&mut self, handle: RecordRef, record: &TopicRecord<'_>) -> (Change, Option<Conflict>) {
+    // Kafka: TopicsDelta.replay(TopicRecord) starts an empty topic whatever was under the id, and
+    // does not look at the name; ReplicationControlManager stops at a name that is taken.
+    pub(crate) fn create(
+        &mut self,
+        handle: RecordRef,
+        record: &TopicRecord<'_>,
+    ) -> (Change, Option<Conflict>) {
         let id = record.topic_id;
         let name: Arc<str> = record.name.to_str().into();
         let before = self.take(id);
         self.invalidate_order();
-        let topic =
-            Arc::new(Topic { name: name.clone(), id, record: handle, mirror_record: None, partitions: Vec::new() });
+        let topic = Arc::new(Topic {
+            name: name.clone(),
+            id,
+            record: handle,
+            mirror_record: None,
+            partitions: Vec::new(),
+        });
         let slot = self.topics.put(topic.clone());
         Arc::make_mut(&mut self.by_id).insert(id, slot);
         self.set_last_appended_topic(Some((id, slot)));
         let holder = Arc::make_mut(&mut self.by_name).insert(name.clone(), slot);
-        let duplicate =
-            holder.filter(|&holder| holder != slot).and_then(|holder| self.topics.get(holder)).map(|other| {
+        let duplicate = holder
+            .filter(|&holder| holder != slot)
+            .and_then(|holder| self.topics.get(holder))
+            .map(|other| {
                 let ids = Arc::make_mut(&mut self.ids_by_duplicate_name).entry(name.clone());
                 ids.or_default().extend([other.id, id]);
                 let name = Quoted(&name);
                 Conflict::new(
                     Code::DuplicateTopicName,
                     handle,
-                    format!("topic {name} is created with id {id}, but already exists with id {}", other.id),
+                    format!(
+                        "topic {name} is created with id {id}, but already exists with id {}",
+                        other.id
+                    ),
                 )
                 .expected_found(format!("id {}", other.id), format!("id {id}"))
                 .conflicts_with(other.record, format!("topic {name} with id {}", other.id))
                 .mark_applied()
             });
-        let duplicate_id = before.as_ref().map(|before| duplicate_id_conflict(before, &name, handle));
+        let duplicate_id =
+            before.as_ref().map(|before| duplicate_id_conflict(before, &name, handle));
         (Change::Topic { before, after: topic }, duplicate.or(duplicate_id))
     }
 
-    /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with that name remains
-    /// reachable by id.
+    /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with
+    /// that name remains reachable by id.
     fn take(&mut self, id: Uuid) -> Option<Arc<Topic>> {
         if !self.by_id.contains_key(&id) {
             return None;
@@ -321,12 +346,17 @@ impl Topics {
         Some(topic)
     }
 
-    pub(crate) fn remove(&mut self, handle: RecordRef, record: &RemoveTopicRecord<'_>) -> Result<Arc<Topic>, Conflict> {
-        self.take(record.topic_id).ok_or_else(|| unknown_topic_conflict(handle, "a removal", record.topic_id))
+    pub(crate) fn remove(
+        &mut self,
+        handle: RecordRef,
+        record: &RemoveTopicRecord<'_>,
+    ) -> Result<Arc<Topic>, Conflict> {
+        self.take(record.topic_id)
+            .ok_or_else(|| unknown_topic_conflict(handle, "a removal", record.topic_id))
     }
 
-    /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns the partitions if
-    /// the topic is missing, shared or not empty.
+    /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns
+    /// the partitions if the topic is missing, shared or not empty.
     pub(crate) fn try_fill_empty_topic(
         &mut self,
         id: Uuid,
@@ -345,8 +375,13 @@ impl Topics {
     }
 
     // Kafka: TopicDelta.replay(PartitionRecord) replaces the whole partition, epochs included.
-    pub(crate) fn set_partition(&mut self, id: Uuid, partition: Partition) -> Result<Change, Conflict> {
-        // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it is lost.
+    pub(crate) fn set_partition(
+        &mut self,
+        id: Uuid,
+        partition: Partition,
+    ) -> Result<Change, Conflict> {
+        // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it
+        // is lost.
         let unknown = || {
             let what = format!("partition {}", partition.id());
             unknown_topic_conflict(partition.last_record(), &what, id)
@@ -374,17 +409,24 @@ impl Topics {
         record: &PartitionChangeRecord<'_>,
         records: RecordResolver<'_>,
     ) -> Result<Change, Conflict> {
-        let topic = self.slot(record.topic_id).and_then(|slot| self.topics.get_mut(slot)).map(Arc::make_mut);
+        let topic = self
+            .slot(record.topic_id)
+            .and_then(|slot| self.topics.get_mut(slot))
+            .map(Arc::make_mut);
         let partition = find_partition_mut(topic, handle, record)?;
         let before = partition.clone();
         partition.merge(handle, record, records)?;
         self.partition_counts.remove(&before);
         self.partition_counts.add(partition);
-        Ok(Change::Partition { topic: record.topic_id, before: Some(before), after: partition.clone() })
+        Ok(Change::Partition {
+            topic: record.topic_id,
+            before: Some(before),
+            after: partition.clone(),
+        })
     }
 
-    /// Creates entry `queue_index` of the queue for [`Self::apply_deferred_changes`] from a decodable change. No topic
-    /// may be created or removed until it is applied.
+    /// Creates entry `queue_index` of the queue for [`Self::apply_deferred_changes`] from a
+    /// decodable change. No topic may be created or removed until it is applied.
     #[inline]
     pub(crate) fn new_deferred_change(
         &self,
@@ -401,9 +443,9 @@ impl Topics {
         }
     }
 
-    /// Applies changes grouped by topic, preserving their order within each topic. Applying them one by one would be
-    /// several times slower, because topics, partitions and records are far apart in memory. Returns the notable ones
-    /// in log order.
+    /// Applies changes grouped by topic, preserving their order within each topic. Applying them
+    /// one by one would be several times slower, because topics, partitions and records are far
+    /// apart in memory. Returns the notable ones in log order.
     pub(crate) fn apply_deferred_changes(
         &mut self,
         deferred: &mut [DeferredPartitionChange],
@@ -415,8 +457,8 @@ impl Topics {
         notable.into_iter().map(|(_, notable)| notable).collect()
     }
 
-    // Kafka: a draft of 4.5 (KIP-1279). The last record wins, and the controller repeats it to have brokers look at
-    // failed partitions once more.
+    // Kafka: a draft of 4.5 (KIP-1279). The last record wins, and the controller repeats it to have
+    // brokers look at failed partitions once more.
     pub(crate) fn set_mirror(
         &mut self,
         handle: RecordRef,
@@ -425,13 +467,23 @@ impl Topics {
         let name = record.topic_name.to_str();
         let state = MirrorState(record.desired_state);
         if record.mirror_name.is_none() && state.0 != -1 {
-            let message = format!("topic {} leaves its mirror, but still has a desired mirror state", Quoted(&name));
-            return Err(Conflict::new(Code::InvalidValue, handle, message).expected_found("-1", state.display_name()));
+            let message = format!(
+                "topic {} leaves its mirror, but still has a desired mirror state",
+                Quoted(&name)
+            );
+            return Err(Conflict::new(Code::InvalidValue, handle, message)
+                .expected_found("-1", state.display_name()));
         }
-        let topic = self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(|| {
-            let message = format!("the mirror of topic {} is set, but there is no such topic", Quoted(&name));
-            Conflict::new(Code::UnknownTopic, handle, message)
-        })?;
+        let topic =
+            self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(
+                || {
+                    let message = format!(
+                        "the mirror of topic {} is set, but there is no such topic",
+                        Quoted(&name)
+                    );
+                    Conflict::new(Code::UnknownTopic, handle, message)
+                },
+            )?;
         let after = record.mirror_name.is_some().then_some(handle);
         if topic.mirror_record.is_none() && after.is_none() {
             return Ok(Change::None);
@@ -441,16 +493,23 @@ impl Topics {
         Ok(Change::Mirror { topic: topic.id, before, after })
     }
 
-    // Kafka: TopicsDelta.replay(ClearElrRecord): only partitions that have an ELR change, and their partition epoch is
-    // incremented.
-    pub(crate) fn clear_elr(&mut self, handle: RecordRef, record: &ClearElrRecord<'_>) -> Result<Change, Conflict> {
+    // Kafka: TopicsDelta.replay(ClearElrRecord): only partitions that have an ELR change, and their
+    // partition epoch is incremented.
+    pub(crate) fn clear_elr(
+        &mut self,
+        handle: RecordRef,
+        record: &ClearElrRecord<'_>,
+    ) -> Result<Change, Conflict> {
         let name = record.topic_name.to_str();
         let slots: Vec<Slot> = if name.is_empty() {
             self.by_id.values().copied().collect()
         } else if let Some(slot) = self.by_name.get(&*name) {
             vec![*slot]
         } else {
-            let message = format!("the ELR of topic {} is cleared, but there is no such topic", Quoted(&name));
+            let message = format!(
+                "the ELR of topic {} is cleared, but there is no such topic",
+                Quoted(&name)
+            );
             return Err(Conflict::new(Code::UnknownTopic, handle, message));
         };
         let mut cleared = Vec::new();
@@ -462,7 +521,9 @@ impl Topics {
             if !topic.partitions.iter().any(Partition::has_elr_or_last_known) {
                 continue;
             }
-            for partition in Arc::make_mut(topic).partitions.iter_mut().filter(|p| p.has_elr_or_last_known()) {
+            for partition in
+                Arc::make_mut(topic).partitions.iter_mut().filter(|p| p.has_elr_or_last_known())
+            {
                 let before = partition.clone();
                 partition.clear_elr(handle);
                 cleared.push((id, before, partition.clone()));
@@ -472,8 +533,8 @@ impl Topics {
     }
 }
 
-/// Applies changes to the topics from slot `first_slot` on, in parallel if there are many. Returns the delta of the
-/// counts, and the notable changes with their queue positions.
+/// Applies changes to the topics from slot `first_slot` on, in parallel if there are many. Returns
+/// the delta of the counts, and the notable changes with their queue positions.
 fn apply_to_slots(
     slots: &mut [Option<Arc<Topic>>],
     first_slot: usize,
@@ -487,7 +548,8 @@ fn apply_to_slots(
         let middle = first_slot + low.len();
         let mut count = 0;
         for n in 0..deferred.len() {
-            let is_low = deferred.get(n).is_some_and(|change| (change.topic_slot as usize) < middle);
+            let is_low =
+                deferred.get(n).is_some_and(|change| (change.topic_slot as usize) < middle);
             deferred.swap(count, n);
             count += usize::from(is_low);
         }
@@ -500,34 +562,47 @@ fn apply_to_slots(
         notable.extend(others.1);
         return (counts, notable);
     }
-    deferred.sort_unstable_by_key(|change| u64::from(change.topic_slot) << u32::BITS | u64::from(change.queue_index));
+    deferred.sort_unstable_by_key(|change| {
+        u64::from(change.topic_slot) << u32::BITS | u64::from(change.queue_index)
+    });
     // Follow each kind of pointer in a short loop of its own, so that the cache misses overlap.
-    let topic =
-        |change: &DeferredPartitionChange| slots.get((change.topic_slot as usize).checked_sub(first_slot)?)?.as_ref();
-    let partitions: Vec<_> = deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
-    let created: Vec<_> = partitions.into_iter().map(|p| (p.creation_record(), p.has_preferred_leader())).collect();
-    let needed = created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
+    let topic = |change: &DeferredPartitionChange| {
+        slots.get((change.topic_slot as usize).checked_sub(first_slot)?)?.as_ref()
+    };
+    let partitions: Vec<_> =
+        deferred.iter().filter_map(|c| topic(c)?.partitions.get(c.partition as usize)).collect();
+    let created: Vec<_> =
+        partitions.into_iter().map(|p| (p.creation_record(), p.has_preferred_leader())).collect();
+    let needed =
+        created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
     records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
     let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
     for changes in deferred.chunk_by(|one, next| one.topic_slot == next.topic_slot) {
-        let slot = changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first_slot));
+        let slot =
+            changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first_slot));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
         for &DeferredPartitionChange { queue_index, handle, .. } in changes {
-            let Some((_, record)) = record::read_partition_change_fast(records.value(handle).unwrap_or_default())
+            let Some((_, record)) =
+                record::read_partition_change_fast(records.value(handle).unwrap_or_default())
             else {
                 continue;
             };
-            let applied = find_partition_mut(topic.as_deref_mut(), handle, &record).and_then(|partition| {
-                let before = partition.clone();
-                partition.merge(handle, &record, records)?;
-                counts.remove(&before);
-                counts.add(partition);
-                if !partition.is_routine_change_from(&before) {
-                    let (topic, before, after) = (record.topic_id, Some(before), partition.clone());
-                    notable.push((queue_index, Ok((handle, Change::Partition { topic, before, after }))));
-                }
-                Ok(())
-            });
+            let applied =
+                find_partition_mut(topic.as_deref_mut(), handle, &record).and_then(|partition| {
+                    let before = partition.clone();
+                    partition.merge(handle, &record, records)?;
+                    counts.remove(&before);
+                    counts.add(partition);
+                    if !partition.is_routine_change_from(&before) {
+                        let (topic, before, after) =
+                            (record.topic_id, Some(before), partition.clone());
+                        notable.push((
+                            queue_index,
+                            Ok((handle, Change::Partition { topic, before, after })),
+                        ));
+                    }
+                    Ok(())
+                });
             if let Err(conflict) = applied {
                 notable.push((queue_index, Err(conflict)));
             }
@@ -545,13 +620,22 @@ fn find_partition_mut<'t>(
 ) -> Result<&'t mut Partition, Conflict> {
     let id = record.partition_id;
     let Some(topic) = topic else {
-        return Err(unknown_topic_conflict(handle, &format!("a change of partition {id}"), record.topic_id));
+        return Err(unknown_topic_conflict(
+            handle,
+            &format!("a change of partition {id}"),
+            record.topic_id,
+        ));
     };
     let count = topic.partitions.len();
     topic.find_index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
-        let message = format!("change of partition {id} of topic {}, which has no such partition", Quoted(&topic.name));
-        Conflict::new(Code::UnknownPartition, handle, message)
-            .conflicts_with(topic.record, format!("the topic, with {}", counted(count, "partition", "partitions")))
+        let message = format!(
+            "change of partition {id} of topic {}, which has no such partition",
+            Quoted(&topic.name)
+        );
+        Conflict::new(Code::UnknownPartition, handle, message).conflicts_with(
+            topic.record,
+            format!("the topic, with {}", counted(count, "partition", "partitions")),
+        )
     })
 }
 
@@ -563,7 +647,11 @@ fn shrink_if_unshared<K: Eq + std::hash::Hash, V>(map: &mut Arc<HashMap<K, V>>) 
 }
 
 fn unknown_topic_conflict(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
-    Conflict::new(Code::UnknownTopic, handle, format!("{what} of topic id {id}, which does not exist"))
+    Conflict::new(
+        Code::UnknownTopic,
+        handle,
+        format!("{what} of topic id {id}, which does not exist"),
+    )
 }
 
 impl RecordResolver<'_> {
@@ -571,7 +659,9 @@ impl RecordResolver<'_> {
     pub(crate) fn prefetch_partitions<'t>(self, topics: impl IntoIterator<Item = &'t Topic>) {
         let partitions: Vec<_> = topics.into_iter().map(Topic::partitions).collect();
         let mut created = Vec::with_capacity(partitions.len() * 64);
-        partitions.iter().for_each(|all| created.extend(all.iter().take(64).map(Partition::creation_record)));
+        partitions
+            .iter()
+            .for_each(|all| created.extend(all.iter().take(64).map(Partition::creation_record)));
         self.prefetch::<120>(created.into_iter());
     }
 }

@@ -46,17 +46,22 @@ impl ReplayCache {
         };
         let last_offset = requested.map(|requested| {
             let ranges = log.available_offsets();
-            ranges.iter().find(|r| r.first <= requested && requested <= r.last).map_or(requested, |range| range.last)
+            ranges
+                .iter()
+                .find(|r| r.first <= requested && requested <= r.last)
+                .map_or(requested, |range| range.last)
         });
         Self { log, base_state_offset, first_offset, last_offset, paused_passes: BTreeMap::new() }
     }
 
     /// Whether the state at `offset` is available from this cache.
     pub(super) fn contains(&self, offset: Offset) -> bool {
-        self.first_offset.is_none_or(|first| first <= offset) && self.last_offset.is_none_or(|last| offset <= last)
+        self.first_offset.is_none_or(|first| first <= offset)
+            && self.last_offset.is_none_or(|last| offset <= last)
     }
 
-    /// Returns the state at `until` or at the end, with the changes after `since`; `None` if `progress` cancels.
+    /// Returns the state at `until` or at the end, with the changes after `since`; `None` if
+    /// `progress` cancels.
     pub(super) fn state_at(
         &mut self,
         until: Option<Offset>,
@@ -114,8 +119,8 @@ impl ReplayCache {
         Some(paused)
     }
 
-    /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense near the last
-    /// requested moment and get sparser with distance.
+    /// Caches an image and, if the cache is full, evicts the least useful one. Images stay dense
+    /// near the last requested moment and get sparser with distance.
     fn insert_pass(&mut self, next_batch: usize, paused: &PausedPass, requested_batch: usize) {
         self.paused_passes.entry(next_batch).or_insert_with(|| paused.clone());
         if self.paused_passes.len() <= MAX_CACHED_PASSES {

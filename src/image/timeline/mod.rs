@@ -9,22 +9,26 @@ use super::{Change, Progress, State};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::Rfc3339;
-use crate::log::{self, BaseSnapshot, Divergence, Log, LogFollower, LogOptions, Moment, OffsetRange};
+use crate::log::{
+    self, BaseSnapshot, Divergence, Log, LogFollower, LogOptions, Moment, OffsetRange,
+};
 use crate::source::RecordRef;
 use cache::ReplayCache;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-/// Provides the state after any record of a log at low cost. Images are cached, densely near the last requested moment
-/// and more sparsely further away, and the records in between are replayed. However a moment is reached, its image
-/// equals the one from [`LogOptions::at`].
+/// Provides the state after any record of a log at low cost. Images are cached, densely near the
+/// last requested moment and more sparsely further away, and the records in between are replayed.
+/// However a moment is reached, its image equals the one from [`LogOptions::at`].
 ///
-/// Long operations report to [`Progress`], which can cancel them. Images cached up to that point are kept.
+/// Long operations report to [`Progress`], which can cancel them. Images cached up to that point
+/// are kept.
 #[derive(Debug)]
 pub struct Timeline {
     path: PathBuf,
     options: LogOptions,
-    /// The open parts of the log, each starting at a different snapshot, in the order they were opened. Never empty.
+    /// The open parts of the log, each starting at a different snapshot, in the order they were
+    /// opened. Never empty.
     caches: Vec<ReplayCache>,
     available_ranges: OnceLock<Vec<OffsetRange>>,
     follower: Option<LogFollower>,
@@ -69,7 +73,11 @@ impl Timeline {
     ///
     /// # Errors
     /// Fails like [`Log::open`], or if a log to be followed cannot grow; see [`LogFollower::new`].
-    pub fn open(path: &Path, options: LogOptions, progress: &dyn Progress) -> Result<(Self, TimelinePoint)> {
+    pub fn open(
+        path: &Path,
+        options: LogOptions,
+        progress: &dyn Progress,
+    ) -> Result<(Self, TimelinePoint)> {
         let at = options.at;
         let options = LogOptions { at: None, ..options };
         let mut timeline = Self {
@@ -97,7 +105,8 @@ impl Timeline {
 
     /// Opens the log from the right base snapshot for a moment.
     fn open_at(&self, at: Option<Moment>) -> Result<Log> {
-        let options = LogOptions { at, follow: self.options.follow && at.is_none(), ..self.options.clone() };
+        let options =
+            LogOptions { at, follow: self.options.follow && at.is_none(), ..self.options.clone() };
         Log::open(&self.path, &options)
     }
 
@@ -121,9 +130,14 @@ impl Timeline {
     pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
         self.available_ranges.get_or_init(|| {
             let mut ranges = self.log().available_offsets();
-            let older = self.reopen_with_deleted_files().and_then(|log| log.available_offsets().first().copied());
-            if let Some((first, older)) = ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first) {
-                (first.first, first.first_time) = (first.first, first.first_time).min((older.first, older.first_time));
+            let older = self
+                .reopen_with_deleted_files()
+                .and_then(|log| log.available_offsets().first().copied());
+            if let Some((first, older)) =
+                ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first)
+            {
+                (first.first, first.first_time) =
+                    (first.first, first.first_time).min((older.first, older.first_time));
             }
             ranges
         })
@@ -132,7 +146,8 @@ impl Timeline {
     /// The log with its `*.deleted` files, if it has any.
     fn reopen_with_deleted_files(&self) -> Option<Log> {
         let log = self.log();
-        log.has_unread_deleted_files().then(|| log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok())?
+        log.has_unread_deleted_files()
+            .then(|| log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok())?
     }
 
     /// The last moment.
@@ -152,9 +167,12 @@ impl Timeline {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
                 let in_log = self.log().last_offset_at(moment);
-                let in_log = in_log.or_else(|| self.reopen_with_deleted_files()?.last_offset_at(moment));
+                let in_log =
+                    in_log.or_else(|| self.reopen_with_deleted_files()?.last_offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
-                let snapshot = ranges.iter().rfind(|range| range.first_time.is_some_and(|first| first <= time));
+                let snapshot = ranges
+                    .iter()
+                    .rfind(|range| range.first_time.is_some_and(|first| first <= time));
                 in_log.max(snapshot.map(|range| range.first)).ok_or_else(too_early)?
             }
         };
@@ -163,10 +181,11 @@ impl Timeline {
     }
 
     fn out_of_range_error(&self, moment: Option<Moment>) -> Error {
-        let describe = |offset: Offset, time: Option<Timestamp>| match time.filter(|time| time.0 >= 0) {
-            Some(time) => format!("offset {offset}, {}", Rfc3339(time)),
-            None => format!("offset {offset}"),
-        };
+        let describe =
+            |offset: Offset, time: Option<Timestamp>| match time.filter(|time| time.0 >= 0) {
+                Some(time) => format!("offset {offset}, {}", Rfc3339(time)),
+                None => format!("offset {offset}"),
+            };
         let message = match (moment, self.available_ranges()) {
             (_, []) => "no state is available".to_owned(),
             (None, [first, ..]) => {
@@ -184,7 +203,10 @@ impl Timeline {
                 match ranges.clone().rfind(before) {
                     None => format!("the earliest available state is at {next}, after {moment}"),
                     Some(OffsetRange { last, .. }) => {
-                        format!("records are missing from offset {last} to {next}, so {moment} cannot be shown")
+                        format!(
+                            "records are missing from offset {last} to {next}, so {moment} \
+                             cannot be shown"
+                        )
                     }
                 }
             }
@@ -192,12 +214,12 @@ impl Timeline {
         Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*self.path))
     }
 
-    /// Returns the state after the record at `offset`, with the changes of the step that ends there. Returns `None`
-    /// if `progress` cancels.
+    /// Returns the state after the record at `offset`, with the changes of the step that ends
+    /// there. Returns `None` if `progress` cancels.
     ///
     /// # Errors
-    /// Fails like [`Log::open`] if the moment is before the part already read or among missing records. Also fails if
-    /// the log has since been truncated or replaced.
+    /// Fails like [`Log::open`] if the moment is before the part already read or among missing
+    /// records. Also fails if the log has since been truncated or replaced.
     pub fn state_at(
         &mut self,
         offset: Offset,
@@ -235,7 +257,12 @@ impl Timeline {
         let is_end = self.last_offset().is_none_or(|last| offset >= last);
         let until = (!is_end).then_some(offset);
         let visited = self.caches[index].state_at(until, since, progress);
-        Ok(visited.map(|(state, last_step_changes)| TimelinePoint { offset, is_end, state, last_step_changes }))
+        Ok(visited.map(|(state, last_step_changes)| TimelinePoint {
+            offset,
+            is_end,
+            state,
+            last_step_changes,
+        }))
     }
 
     /// Whether the timeline follows a growing log.
@@ -254,13 +281,16 @@ impl Timeline {
         Ok(point)
     }
 
-    /// Polls once and applies new records. Returns the state at the end, all changes since the last call, and whether
-    /// the log diverged. Returns `None` if nothing is new, the timeline does not [follow](Self::is_following) the log, or
-    /// `progress` cancels.
+    /// Polls once and applies new records. Returns the state at the end, all changes since the last
+    /// call, and whether the log diverged. Returns `None` if nothing is new, the timeline does not
+    /// [follow](Self::is_following) the log, or `progress` cancels.
     ///
     /// # Errors
     /// Those of [`LogFollower::poll`].
-    pub fn poll(&mut self, progress: &dyn Progress) -> Result<Option<(TimelinePoint, Option<Divergence>)>> {
+    pub fn poll(
+        &mut self,
+        progress: &dyn Progress,
+    ) -> Result<Option<(TimelinePoint, Option<Divergence>)>> {
         let Some(follower) = &mut self.follower else { return Ok(None) };
         let cache = &mut self.caches[0];
         match follower.poll(&cache.log)? {
@@ -278,10 +308,14 @@ impl Timeline {
             }
         }
         let (last, last_polled_offset) = (self.last_offset(), self.last_polled_offset);
-        let (Some(last), true) = (last, last != last_polled_offset || self.pending_divergence.is_some()) else {
+        let (Some(last), true) =
+            (last, last != last_polled_offset || self.pending_divergence.is_some())
+        else {
             return Ok(None);
         };
-        let since = last_polled_offset.filter(|last_polled_offset| *last_polled_offset < last).unwrap_or(last.plus(-1));
+        let since = last_polled_offset
+            .filter(|last_polled_offset| *last_polled_offset < last)
+            .unwrap_or(last.plus(-1));
         let point = self.state_with_changes_since(last, since, progress)?;
         if point.is_some() {
             self.last_polled_offset = Some(last);

@@ -9,17 +9,26 @@ use itertools::Either;
 /// How far a step goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepSize {
-    /// To the next record, skipping the NoOpRecords that an active controller writes every half second.
+    /// To the next record, skipping the NoOpRecords that an active controller writes every half
+    /// second.
     Record,
     /// To the end of the next batch (one write by the controller) that has more than NoOpRecords.
     Batch,
 }
 
 impl Timeline {
-    /// Returns the offset one step away; `None` if there is none in that direction or `progress` cancels.
-    pub fn step(&self, from: Offset, step_size: StepSize, forward: bool, progress: &dyn Progress) -> Option<Offset> {
+    /// Returns the offset one step away; `None` if there is none in that direction or `progress`
+    /// cancels.
+    pub fn step(
+        &self,
+        from: Offset,
+        step_size: StepSize,
+        forward: bool,
+        progress: &dyn Progress,
+    ) -> Option<Offset> {
         let log = self.log();
-        let (start, end) = (log.segments().first().map(|file| file.batch_indexes.start), log.batch_count());
+        let (start, end) =
+            (log.segments().first().map(|file| file.batch_indexes.start), log.batch_count());
         let (beyond, _) = log.split_batches_at_offset(from);
         let indexes = if forward {
             Either::Left(beyond..end)
@@ -40,25 +49,43 @@ impl Timeline {
         let ranges = self.available_ranges();
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
         let ends = ends.chain(self.last_offset().filter(|_| forward));
-        let is_available = |offset: &Offset| ranges.iter().any(|range| (range.first..=range.last).contains(offset));
+        let is_available = |offset: &Offset| {
+            ranges.iter().any(|range| (range.first..=range.last).contains(offset))
+        };
         // The start and end of an available range are always valid stops.
         nearest_offset(from, forward, ends.chain(found.filter(is_available)))
     }
 }
 
 /// The offset nearest to `from` in the given direction.
-fn nearest_offset(from: Offset, forward: bool, moments: impl Iterator<Item = Offset>) -> Option<Offset> {
-    if forward { moments.filter(|moment| *moment > from).min() } else { moments.filter(|moment| *moment < from).max() }
+fn nearest_offset(
+    from: Offset,
+    forward: bool,
+    moments: impl Iterator<Item = Offset>,
+) -> Option<Offset> {
+    if forward {
+        moments.filter(|moment| *moment > from).min()
+    } else {
+        moments.filter(|moment| *moment < from).max()
+    }
 }
 
-/// Where a step stops in a batch: at its next record other than a NoOpRecord, or at its end if it has such a record.
-fn find_step_target(batch: Batch<'_>, from: Offset, step_size: StepSize, forward: bool) -> Option<Offset> {
+/// Where a step stops in a batch: at its next record other than a NoOpRecord, or at its end if it
+/// has such a record.
+fn find_step_target(
+    batch: Batch<'_>,
+    from: Offset,
+    step_size: StepSize,
+    forward: bool,
+) -> Option<Offset> {
     let mut offsets = non_noop_records(batch).map(|record| record.offset);
     match step_size {
         StepSize::Record => nearest_offset(from, forward, offsets),
-        StepSize::Batch => {
-            nearest_offset(from, forward, offsets.next().map(|_| batch.header.last_offset()).into_iter())
-        }
+        StepSize::Batch => nearest_offset(
+            from,
+            forward,
+            offsets.next().map(|_| batch.header.last_offset()).into_iter(),
+        ),
     }
 }
 

@@ -17,15 +17,18 @@ pub(super) enum UpdateMode {
     PerListener,
 }
 
-/// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config, or `None` if it
-/// accepts it. Unknown keys accept any value.
+/// Returns why a broker of the newest release ignores a per-broker or cluster-wide dynamic config,
+/// or `None` if it accepts it. Unknown keys accept any value.
 pub(crate) fn why_broker_ignores(key: &str, value: &str, is_cluster_wide: bool) -> Option<String> {
-    let exact_definition = exact_definition(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
+    let exact_definition =
+        exact_definition(Scope::Broker, key).filter(|definition| definition.is_in_latest_release());
     if let Some(exact) = exact_definition {
         match exact.dynamic {
             None => return Some("it is read from the configuration file only".to_owned()),
             Some(UpdateMode::PerListener) => {
-                return Some("it has to be set for a listener, as listener.name.LISTENER.KEY".to_owned());
+                return Some(
+                    "it has to be set for a listener, as listener.name.LISTENER.KEY".to_owned(),
+                );
             }
             Some(_) => {}
         }

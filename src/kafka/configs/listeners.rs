@@ -15,23 +15,34 @@ const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const INTER_BROKER: [&str; 2] = ["inter.broker.listener.name", "security.inter.broker.protocol"];
 const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
-/// Returns the key to change and why, if a node of `release` does not start with the listeners of this file. An
-/// excerpt, or a file with unknown values, passes.
-pub(crate) fn listener_error(file: &ServerProperties, release: Release) -> Option<(&'static str, String)> {
-    let mut keys = ["process.roles", LISTENERS, ADVERTISED, CONTROLLER_NAMES, PROTOCOL_MAP].iter().chain(&INTER_BROKER);
+/// Returns the key to change and why, if a node of `release` does not start with the listeners of
+/// this file. An excerpt, or a file with unknown values, passes.
+pub(crate) fn listener_error(
+    file: &ServerProperties,
+    release: Release,
+) -> Option<(&'static str, String)> {
+    let mut keys = ["process.roles", LISTENERS, ADVERTISED, CONTROLLER_NAMES, PROTOCOL_MAP]
+        .iter()
+        .chain(&INTER_BROKER);
     if keys.any(|key| is_masked_or_from_provider(file.get(key))) {
         return None;
     }
     // An entry of each of these settings begins with the name of a listener.
     let names = |key| -> Option<Vec<String>> {
-        let name = |entry: &str| redact_free_text(entry.split(':').next().unwrap_or_default().trim()).to_uppercase();
+        let name = |entry: &str| {
+            redact_free_text(entry.split(':').next().unwrap_or_default().trim()).to_uppercase()
+        };
         Some(file.get_list(key)?.into_iter().map(name).collect())
     };
-    let (roles, own, controllers) = (file.get_list("process.roles")?, names(LISTENERS)?, names(CONTROLLER_NAMES)?);
+    let (roles, own, controllers) =
+        (file.get_list("process.roles")?, names(LISTENERS)?, names(CONTROLLER_NAMES)?);
     let advertised = names(ADVERTISED).unwrap_or_default();
     for (key, names) in [(LISTENERS, &own), (ADVERTISED, &advertised)] {
-        let is_host = |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:[]".contains(c));
-        if file.addresses(key).filter(|(name, host, _)| name.is_some() && is_host(host)).count() < names.len() {
+        let is_host =
+            |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:[]".contains(c));
+        if file.addresses(key).filter(|(name, host, _)| name.is_some() && is_host(host)).count()
+            < names.len()
+        {
             return Some((key, format!("an entry of {key} is not NAME://HOST:PORT")));
         } else if let Some(name) = names.iter().duplicates().next() {
             return Some((key, format!("{key} has {name} twice")));
@@ -42,39 +53,65 @@ pub(crate) fn listener_error(file: &ServerProperties, release: Release) -> Optio
     if let Some((port, _)) = ports.duplicates().find(|(port, _)| *port != 0) {
         return Some((LISTENERS, format!("two {LISTENERS} have the port {port}")));
     }
-    let has_protocol =
-        |entry: &str| entry.rsplit_once(':').is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()));
+    let has_protocol = |entry: &str| {
+        entry
+            .rsplit_once(':')
+            .is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()))
+    };
     let protocols = file.get(PROTOCOL_MAP).unwrap_or_default().trim_end().trim_end_matches(',');
     if !protocols.split_terminator(',').all(has_protocol) {
-        return Some((PROTOCOL_MAP, format!("an entry of {PROTOCOL_MAP} ends in none of {}", PROTOCOLS.join(", "))));
+        return Some((
+            PROTOCOL_MAP,
+            format!("an entry of {PROTOCOL_MAP} ends in none of {}", PROTOCOLS.join(", ")),
+        ));
     }
-    let mapped = names(PROTOCOL_MAP).unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
+    let mapped = names(PROTOCOL_MAP)
+        .unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
     let (mapped, controllers) = (BTreeSet::from_iter(mapped), BTreeSet::from_iter(controllers));
     let between_brokers = names(INTER_BROKER[0]).map(|names| names.concat());
     let mut used = own.iter().chain(&advertised).chain(&controllers).chain(&between_brokers);
     if let Some(name) = used.find(|name| !mapped.contains(*name)) {
-        return Some((PROTOCOL_MAP, format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}")));
+        return Some((
+            PROTOCOL_MAP,
+            format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}"),
+        ));
     }
     let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
     // Here Kafka compares the names as they are written with the upper-case names of the listeners.
     let written = BTreeSet::from_iter(file.get_list(CONTROLLER_NAMES)?);
     let controller_count = own.iter().filter(|name| written.contains(name.as_str())).count();
-    if controllers.is_empty() || is_controller != (controller_count > 0) || !is_broker && controller_count < own.len() {
+    if controllers.is_empty()
+        || is_controller != (controller_count > 0)
+        || !is_broker && controller_count < own.len()
+    {
         if is_controller && written.iter().any(|name| name.contains(char::is_lowercase)) {
-            return Some((CONTROLLER_NAMES, format!("a controller needs {CONTROLLER_NAMES} in upper case")));
+            return Some((
+                CONTROLLER_NAMES,
+                format!("a controller needs {CONTROLLER_NAMES} in upper case"),
+            ));
         }
-        return Some((LISTENERS, format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles")));
+        return Some((
+            LISTENERS,
+            format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"),
+        ));
     }
     let (public_key, public) =
         if file.get(ADVERTISED).is_none() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };
     let is_for_clients = |name: &str| !controllers.contains(&name.to_uppercase());
     let mut unroutable = file.addresses(public_key).filter(|(_, host, _)| *host == "0.0.0.0");
     if unroutable.any(|(name, ..)| public_key == ADVERTISED || name.is_some_and(is_for_clients)) {
-        return Some((ADVERTISED, format!("0.0.0.0 is advertised, so {ADVERTISED} needs a reachable address")));
+        return Some((
+            ADVERTISED,
+            format!("0.0.0.0 is advertised, so {ADVERTISED} needs a reachable address"),
+        ));
     }
     match &INTER_BROKER.into_iter().filter_map(|key| Some(names(key)?.concat())).collect_vec()[..] {
-        [_, _, ..] => Some((INTER_BROKER[1], format!("both {} are set", INTER_BROKER.join(" and ")))),
-        _ if release >= Release::new(4, 0) && between_brokers.is_some_and(|name| written.contains(&*name)) => {
+        [_, _, ..] => {
+            Some((INTER_BROKER[1], format!("both {} are set", INTER_BROKER.join(" and "))))
+        }
+        _ if release >= Release::new(4, 0)
+            && between_brokers.is_some_and(|name| written.contains(&*name)) =>
+        {
             Some((INTER_BROKER[0], format!("{} is in {CONTROLLER_NAMES}", INTER_BROKER[0])))
         }
         given => {

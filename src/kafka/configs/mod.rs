@@ -1,5 +1,5 @@
-//! Every config definition of Kafka 3.3 to 4.4, from the releases 3.3.2, 3.6.2, 3.9.2, 4.0.0, 4.1.1,
-//! 4.2.1, 4.3.1 and 4.4.0.
+//! Every config definition of Kafka 3.3 to 4.4, from the releases 3.3.2, 3.6.2, 3.9.2, 4.0.0,
+//! 4.1.1, 4.2.1, 4.3.1 and 4.4.0.
 //!
 //! Kafka: the `ConfigDef` of `AbstractKafkaConfig` (broker), `LogConfig` (topic), `GroupConfig` and
 //! `ClientMetricsConfigs`.
@@ -11,7 +11,8 @@ mod valid_values;
 pub(crate) use dynamic::why_broker_ignores;
 pub(crate) use listeners::listener_error;
 pub(crate) use valid_values::{
-    is_known_word, parse_java_double, static_value_error, topic_value_error, value_error_since_release,
+    is_known_word, parse_java_double, static_value_error, topic_value_error,
+    value_error_since_release,
 };
 
 use super::codes::ConfigResourceType;
@@ -99,7 +100,8 @@ pub struct ConfigKey {
     pub broker_synonyms: Vec<&'static str>,
     /// For a topic config, the range or the words that Kafka accepts, as it prints them: `[1,...]`.
     accepts: Option<&'static str>,
-    /// For a broker config, where it can be set without a restart. `None` if it is only read at startup.
+    /// For a broker config, where it can be set without a restart. `None` if it is only read at
+    /// startup.
     dynamic: Option<dynamic::UpdateMode>,
 }
 
@@ -119,11 +121,12 @@ const SAMPLED_RELEASES: [Release; 8] = [
 ];
 
 impl ConfigKey {
-    /// Whether a release has this config. Releases between sampled ones are inferred from their neighbors, and later
-    /// ones are treated like the newest.
+    /// Whether a release has this config. Releases between sampled ones are inferred from their
+    /// neighbors, and later ones are treated like the newest.
     pub(crate) fn exists_in_release(&self, release: Release) -> bool {
-        let within =
-            |first: Release, last: Release| first <= release && (release <= last || self.is_in_latest_release());
+        let within = |first: Release, last: Release| {
+            first <= release && (release <= last || self.is_in_latest_release())
+        };
         matches!((self.first_release.parse(), self.last_release.parse()), (Ok(a), Ok(b)) if within(a, b))
     }
 
@@ -132,10 +135,13 @@ impl ConfigKey {
         // Between two sampled releases, it is unknown which one dropped it.
         let sampled = SAMPLED_RELEASES.iter().rfind(|sampled| **sampled <= release);
         !self.is_in_latest_release()
-            && sampled.is_some_and(|sampled| self.last_release.parse().is_ok_and(|last: Release| last < *sampled))
+            && sampled.is_some_and(|sampled| {
+                self.last_release.parse().is_ok_and(|last: Release| last < *sampled)
+            })
     }
 
-    /// The default as a user would set it: [`Self::printed_default`] without the brackets around lists.
+    /// The default as a user would set it: [`Self::printed_default`] without the brackets around
+    /// lists.
     pub fn default_value(&self) -> Option<&'static str> {
         let default = self.printed_default?;
         let items = default.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
@@ -153,9 +159,13 @@ impl ConfigKey {
         let value = value.trim();
         let parsed = match self.kind {
             Type::Boolean => Some(value.to_ascii_lowercase()),
-            Type::Int | Type::Short | Type::Long => value.parse::<i64>().ok().map(|number| number.to_string()),
+            Type::Int | Type::Short | Type::Long => {
+                value.parse::<i64>().ok().map(|number| number.to_string())
+            }
             Type::Double => value.parse::<f64>().ok().map(|number| JavaDouble(number).to_string()),
-            Type::List => Some(value.split(',').map(str::trim).filter(|item| !item.is_empty()).join(",")),
+            Type::List => {
+                Some(value.split(',').map(str::trim).filter(|item| !item.is_empty()).join(","))
+            }
             Type::String | Type::Class | Type::Password => None,
         };
         parsed.unwrap_or_else(|| value.to_owned())
@@ -185,8 +195,8 @@ pub(crate) fn exact_definition(scope: Scope, name: &str) -> Option<&'static Conf
     found.ok().and_then(|index| all().get(index))
 }
 
-/// Looks up the definition of a resource's key. A broker key prefixed with `listener.name.LISTENER.`, and optionally a
-/// SASL mechanism, uses the definition of the bare key.
+/// Looks up the definition of a resource's key. A broker key prefixed with
+/// `listener.name.LISTENER.`, and optionally a SASL mechanism, uses the definition of the bare key.
 pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'static ConfigKey> {
     let scope = Scope::from_resource_type(resource)?;
     if let Some(found) = exact_definition(scope, key) {
@@ -196,7 +206,9 @@ pub(crate) fn definition(resource: ConfigResourceType, key: &str) -> Option<&'st
         return None;
     }
     let rest = key.strip_prefix("listener.name.")?;
-    rest.match_indices('.').take(2).find_map(|(index, _)| exact_definition(scope, rest.get(index + 1..)?))
+    rest.match_indices('.')
+        .take(2)
+        .find_map(|(index, _)| exact_definition(scope, rest.get(index + 1..)?))
 }
 
 /// Whether a broker config is inherently per-node, so that differences between nodes are expected.
@@ -217,8 +229,8 @@ pub(crate) fn is_node_specific(name: &str) -> bool {
     )
 }
 
-/// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client config that brokers
-/// also define.
+/// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client
+/// config that brokers also define.
 // Kafka: a draft of 4.5 (KIP-1279).
 pub(crate) fn is_non_secret_mirror_key(name: &str) -> bool {
     const MIRROR_KEYS: [&str; 23] = [
@@ -248,15 +260,18 @@ pub(crate) fn is_non_secret_mirror_key(name: &str) -> bool {
     ];
     let is_client_key = name.starts_with("ssl.") || name.starts_with("sasl.");
     let is_public = |config: &ConfigKey| config.kind != Type::Password;
-    MIRROR_KEYS.contains(&name) || (is_client_key && exact_definition(Scope::Broker, name).is_some_and(is_public))
+    MIRROR_KEYS.contains(&name)
+        || (is_client_key && exact_definition(Scope::Broker, name).is_some_and(is_public))
 }
 
-pub(crate) fn inheriting_topic_configs(broker_name: &str) -> impl Iterator<Item = &'static ConfigKey> {
+pub(crate) fn inheriting_topic_configs(
+    broker_name: &str,
+) -> impl Iterator<Item = &'static ConfigKey> {
     all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
 }
 
-/// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys stay in the log but
-/// never reach an image, and are lost with the next snapshot.
+/// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys
+/// stay in the log but never reach an image, and are lost with the next snapshot.
 // Kafka: DefaultSupportedConfigChecker of 4.4.0.
 pub(crate) fn survives_kafka_replay(resource: ConfigResourceType, name: &str) -> bool {
     match Scope::from_resource_type(resource) {
@@ -268,10 +283,16 @@ pub(crate) fn survives_kafka_replay(resource: ConfigResourceType, name: &str) ->
 }
 
 /// Like [`survives_kafka_replay`], for a specific older release (4.2 or later).
-pub(crate) fn survives_kafka_replay_in(release: Release, resource: ConfigResourceType, name: &str) -> bool {
+pub(crate) fn survives_kafka_replay_in(
+    release: Release,
+    resource: ConfigResourceType,
+    name: &str,
+) -> bool {
     match Scope::from_resource_type(resource) {
         Some(Scope::Broker) => true,
-        Some(scope) => exact_definition(scope, name).is_some_and(|config| config.exists_in_release(release)),
+        Some(scope) => {
+            exact_definition(scope, name).is_some_and(|config| config.exists_in_release(release))
+        }
         None => false,
     }
 }
@@ -287,7 +308,10 @@ mod tests {
         assert_eq!(password.kind, Type::Password);
         let retention = exact_definition(Scope::Topic, "retention.ms").unwrap();
         assert_eq!((retention.kind, retention.printed_default), (Type::Long, Some("604800000")));
-        assert_eq!(retention.broker_synonyms, ["log.retention.ms", "log.retention.minutes", "log.retention.hours"]);
+        assert_eq!(
+            retention.broker_synonyms,
+            ["log.retention.ms", "log.retention.minutes", "log.retention.hours"]
+        );
         assert_eq!(exact_definition(Scope::Broker, "retention.ms"), None);
         assert_eq!(exact_definition(Scope::Topic, ""), None);
         assert!(exact_definition(Scope::Broker, "node.id").unwrap().required);
@@ -331,16 +355,27 @@ mod tests {
         }
         assert!(all().iter().all(|c| c.exists_in_release(c.first_release.parse().unwrap())));
         let removed = exact_definition(Scope::Topic, "message.format.version").unwrap();
-        assert!(removed.exists_in_release(Release::new(3, 9)) && !removed.exists_in_release(Release::new(4, 0)));
+        assert!(
+            removed.exists_in_release(Release::new(3, 9))
+                && !removed.exists_in_release(Release::new(4, 0))
+        );
         let new = exact_definition(Scope::Broker, "mirror.num.replica.fetchers").unwrap();
-        assert!(!new.exists_in_release(Release::new(4, 4)) && new.exists_in_release(Release::new(4, 5)));
-        assert!(exact_definition(Scope::Broker, "log.dirs").unwrap().exists_in_release(Release::new(4, 5)));
+        assert!(
+            !new.exists_in_release(Release::new(4, 4)) && new.exists_in_release(Release::new(4, 5))
+        );
+        assert!(
+            exact_definition(Scope::Broker, "log.dirs")
+                .unwrap()
+                .exists_in_release(Release::new(4, 5))
+        );
     }
 
     // Brokers of 4.4.0 report 229 keys: those that have a validator.
     #[test]
     fn broker_configs_with_a_validator() {
-        let broker = all().iter().filter(|c| c.scope == Scope::Broker && c.exists_in_release(Release::new(4, 4)));
+        let broker = all()
+            .iter()
+            .filter(|c| c.scope == Scope::Broker && c.exists_in_release(Release::new(4, 4)));
         assert_eq!(broker.filter(|c| c.has_validator).count(), 229);
     }
 

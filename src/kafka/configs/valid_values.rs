@@ -1,7 +1,8 @@
 //! Which config values a broker accepts.
 //!
-//! Kafka: `ConfigDef.parseType`, in `configs.json` the validators of `LogConfig` in 4.4.0, and in `validators.json`
-//! those of `AbstractKafkaConfig`, each under the first sampled release that has it.
+//! Kafka: `ConfigDef.parseType`, in `configs.json` the validators of `LogConfig` in 4.4.0, and in
+//! `validators.json` those of `AbstractKafkaConfig`, each under the first sampled release that has
+//! it.
 
 use super::{ConfigKey, Scope, Type, exact_definition};
 use crate::kafka::releases::Release;
@@ -26,7 +27,8 @@ enum Validator {
 impl Validator {
     /// Parses a validator as Kafka prints it: `[1,...]`, `[0,...,0.5]` or `[compact, delete]`.
     fn parse(text: &'static str) -> Option<Self> {
-        let items: Vec<&str> = text.strip_prefix('[')?.strip_suffix(']')?.split(',').map(str::trim).collect();
+        let items: Vec<&str> =
+            text.strip_prefix('[')?.strip_suffix(']')?.split(',').map(str::trim).collect();
         Some(match items.as_slice() {
             [min, "..."] => Self::Range(min.parse().ok()?, f64::INFINITY),
             [min, "...", max] => Self::Range(min.parse().ok()?, max.parse().ok()?),
@@ -54,27 +56,38 @@ impl Validator {
 
 const GZIP_LEVEL_KEY: &str = "compression.gzip.level";
 
-static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>> = LazyLock::new(|| {
-    #[derive(Deserialize)]
-    struct Entry<'a> {
-        name: &'a str,
-        accepts: BTreeMap<&'a str, &'a str>,
-    }
-    let entries: Vec<Entry<'static>> = serde_json::from_str(include_str!("validators.json"))
-        .expect("the validators are part of the program, and a test reads them");
-    let parse = |(release, text): (&str, &'static str)| Some((release.parse().ok()?, Validator::parse(text)?));
-    entries.into_iter().map(|entry| (entry.name, entry.accepts.into_iter().filter_map(parse).collect())).collect()
-});
+static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>> =
+    LazyLock::new(|| {
+        #[derive(Deserialize)]
+        struct Entry<'a> {
+            name: &'a str,
+            accepts: BTreeMap<&'a str, &'a str>,
+        }
+        let entries: Vec<Entry<'static>> = serde_json::from_str(include_str!("validators.json"))
+            .expect("the validators are part of the program, and a test reads them");
+        let parse = |(release, text): (&str, &'static str)| {
+            Some((release.parse().ok()?, Validator::parse(text)?))
+        };
+        entries
+            .into_iter()
+            .map(|entry| (entry.name, entry.accepts.into_iter().filter_map(parse).collect()))
+            .collect()
+    });
 
-/// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts it. Unknown keys
-/// accept any value.
+/// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts
+/// it. Unknown keys accept any value.
 pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
-    let definition = exact_definition(Scope::Topic, key).filter(|definition| definition.is_in_latest_release())?;
+    let definition = exact_definition(Scope::Topic, key)
+        .filter(|definition| definition.is_in_latest_release())?;
     if key == "segment.bytes"
-        && value.trim().parse().is_ok_and(|bytes| (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes))
+        && value
+            .trim()
+            .parse()
+            .is_ok_and(|bytes| (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes))
     {
         return Some(format!(
-            "Kafka 4.1 and later require at least {MIN_SEGMENT_BYTES} (earlier releases: {OLD_MIN_SEGMENT_BYTES})"
+            "Kafka 4.1 and later require at least {MIN_SEGMENT_BYTES} (earlier releases: \
+             {OLD_MIN_SEGMENT_BYTES})"
         ));
     }
     find_value_error(definition, value, &Validator::for_topic(key))
@@ -87,9 +100,14 @@ pub(crate) fn value_error_since_release(key: &str, value: &str, oldest: Release)
     static_value_error(definition, value, oldest).and(static_value_error(definition, value, newest))
 }
 
-/// Returns why a node of `release` does not start with this value in its `server.properties`, or `None` if it does.
-/// Only the type, range and allowed words are checked, and not how configs depend on each other.
-pub(crate) fn static_value_error(definition: &ConfigKey, value: &str, release: Release) -> Option<String> {
+/// Returns why a node of `release` does not start with this value in its `server.properties`, or
+/// `None` if it does. Only the type, range and allowed words are checked, and not how configs
+/// depend on each other.
+pub(crate) fn static_value_error(
+    definition: &ConfigKey,
+    value: &str,
+    release: Release,
+) -> Option<String> {
     // Kafka: a ConfigProvider replaces variables before the value is parsed.
     // A masked value needs no exception: what is checked here is only masked if it is invalid.
     if !definition.exists_in_release(release) || value.contains("${") {
@@ -99,27 +117,39 @@ pub(crate) fn static_value_error(definition: &ConfigKey, value: &str, release: R
         .or_else(|| empty_entry_error(definition, value, release))
 }
 
-// Kafka: ConfigDef.ValidList, which checks every list from 4.2 on (KIP-1161), and ControllerQuorumBootstrapServersValidator.
+// Kafka: ConfigDef.ValidList, which checks every list from 4.2 on (KIP-1161), and
+// ControllerQuorumBootstrapServersValidator.
 fn empty_entry_error(definition: &ConfigKey, value: &str, release: Release) -> Option<String> {
-    const REQUIRED: [&str; 6] =
-        ["listeners", "advertised.listeners", "controller.listener.names", "log.dir", "log.dirs", "process.roles"];
+    const REQUIRED: [&str; 6] = [
+        "listeners",
+        "advertised.listeners",
+        "controller.listener.names",
+        "log.dir",
+        "log.dirs",
+        "process.roles",
+    ];
     let name = definition.name;
     let is_checked = release >= Release::new(4, 2) || name == "controller.quorum.bootstrap.servers";
-    let is_required =
-        REQUIRED.contains(&name) || name.ends_with(".assignors") || name.ends_with(".rebalance.protocols");
+    let is_required = REQUIRED.contains(&name)
+        || name.ends_with(".assignors")
+        || name.ends_with(".rebalance.protocols");
     let reason = match value.trim() {
         "" if is_required => "it must not be empty",
-        list if list.contains(',') && list.split(',').any(|entry| entry.trim().is_empty()) => "it has a comma too many",
+        list if list.contains(',') && list.split(',').any(|entry| entry.trim().is_empty()) => {
+            "it has a comma too many"
+        }
         _ => return None,
     };
     (is_checked && definition.kind == Type::List).then(|| reason.to_owned())
 }
 
-/// Whether the default of a broker config has this word, or some release allows it there, in any case.
+/// Whether the default of a broker config has this word, or some release allows it there, in any
+/// case.
 pub(crate) fn is_known_word(definition: &ConfigKey, word: &str) -> bool {
     let validators = BROKER_VALIDATORS.get(definition.name).into_iter().flat_map(BTreeMap::values);
-    let allowed =
-        validators.flat_map(|validator| if let Validator::OneOf(allowed) = validator { &allowed[..] } else { &[] });
+    let allowed = validators.flat_map(|validator| {
+        if let Validator::OneOf(allowed) = validator { &allowed[..] } else { &[] }
+    });
     let defaults = definition.default_value().unwrap_or_default().split(',');
     allowed.copied().chain(defaults).any(|known| known.trim().eq_ignore_ascii_case(word))
 }
@@ -132,27 +162,42 @@ pub(super) fn dynamic_value_error(definition: &ConfigKey, value: &str) -> Option
 fn find_value_error(definition: &ConfigKey, value: &str, validator: &Validator) -> Option<String> {
     // Java trims every character up to the space.
     let value = value.trim_matches(|c| c <= ' ');
-    let integer =
-        |bits: u8, parsed: Option<f64>| parsed.ok_or_else(|| format!("it must be a whole number of {bits} bits"));
+    let integer = |bits: u8, parsed: Option<f64>| {
+        parsed.ok_or_else(|| format!("it must be a whole number of {bits} bits"))
+    };
     let number = match definition.kind {
         Type::Short => integer(16, value.parse::<i16>().ok().map(f64::from)),
         Type::Int => integer(32, value.parse::<i32>().ok().map(f64::from)),
         Type::Long => integer(64, value.parse::<i64>().ok().map(|number| number as f64)),
         Type::Double => parse_java_double(value).ok_or_else(|| "it must be a number".to_owned()),
-        Type::Boolean if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => return None,
+        Type::Boolean
+            if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") =>
+        {
+            return None;
+        }
         Type::Boolean => return Some("it must be true or false".to_owned()),
         Type::List if value.is_empty() => return None,
-        Type::List if definition.name.ends_with(".throttled.replicas") => return throttled_replicas_error(value),
-        Type::List => return value.split(',').find_map(|item| one_of_error(item.trim(), validator)),
+        Type::List if definition.name.ends_with(".throttled.replicas") => {
+            return throttled_replicas_error(value);
+        }
+        Type::List => {
+            return value.split(',').find_map(|item| one_of_error(item.trim(), validator));
+        }
         Type::String => return one_of_error(value, validator),
         Type::Class | Type::Password => return None,
     };
     match (number, validator) {
         (Err(reason), _) => Some(reason),
-        (Ok(0.0), _) if definition.name == GZIP_LEVEL_KEY => Some("it must be -1, or 1 to 9".to_owned()),
+        (Ok(0.0), _) if definition.name == GZIP_LEVEL_KEY => {
+            Some("it must be -1, or 1 to 9".to_owned())
+        }
         // NaN passes Java's range check too, because both comparisons are false.
-        (Ok(number), Validator::Range(min, _)) if number < *min => Some(format!("it must be {min} or more")),
-        (Ok(number), Validator::Range(_, max)) if number > *max => Some(format!("it must be {max} or less")),
+        (Ok(number), Validator::Range(min, _)) if number < *min => {
+            Some(format!("it must be {min} or more"))
+        }
+        (Ok(number), Validator::Range(_, max)) if number > *max => {
+            Some(format!("it must be {max} or less"))
+        }
         _ => None,
     }
 }
@@ -173,7 +218,8 @@ fn throttled_replicas_error(value: &str) -> Option<String> {
     let pair = |part: &str| {
         let part = part.trim();
         let pair = part.split_once(':');
-        part.is_empty() || pair.is_some_and(|(partition, broker)| digits(partition) && digits(broker))
+        part.is_empty()
+            || pair.is_some_and(|(partition, broker)| digits(partition) && digits(broker))
     };
     let is_accepted = value == "*" || value.split(',').all(pair);
     (!is_accepted).then(|| "it must be * or a list of PARTITION:BROKER".to_owned())
@@ -230,22 +276,29 @@ mod tests {
         }
     }
 
-    /// Reads the file by itself, and tries each bound in each release from the one that has it to the next change.
+    /// Reads the file by itself, and tries each bound in each release from the one that has it to
+    /// the next change.
     #[test]
     fn broker_ranges_accept_bounds_and_reject_values_beyond() {
-        let entries: Vec<serde_json::Value> = serde_json::from_str(include_str!("validators.json")).unwrap();
+        let entries: Vec<serde_json::Value> =
+            serde_json::from_str(include_str!("validators.json")).unwrap();
         for entry in &entries {
-            let definition = exact_definition(Scope::Broker, entry["name"].as_str().unwrap()).unwrap();
+            let definition =
+                exact_definition(Scope::Broker, entry["name"].as_str().unwrap()).unwrap();
             let mut tried = 0;
-            for release in
-                super::super::SAMPLED_RELEASES.into_iter().filter(|release| definition.exists_in_release(*release))
+            for release in super::super::SAMPLED_RELEASES
+                .into_iter()
+                .filter(|release| definition.exists_in_release(*release))
             {
                 let mut ranges = entry["accepts"].as_object().unwrap().iter();
                 let found = ranges.rfind(|(since, _)| since.parse::<Release>().unwrap() <= release);
                 let Some((_, range)) = found else { continue };
-                let items: Vec<&str> = range.as_str().unwrap().trim_matches(['[', ']']).split(',').collect();
+                let items: Vec<&str> =
+                    range.as_str().unwrap().trim_matches(['[', ']']).split(',').collect();
                 let beyond = |bound: &str, sign: i64| match definition.kind {
-                    Type::Double => (bound.parse::<f64>().unwrap() + sign as f64 * 0.001).to_string(),
+                    Type::Double => {
+                        (bound.parse::<f64>().unwrap() + sign as f64 * 0.001).to_string()
+                    }
                     _ => (bound.parse::<i64>().unwrap() + sign).to_string(),
                 };
                 let (inside, outside) = match items[..] {
@@ -255,10 +308,17 @@ mod tests {
                 };
                 let name = definition.name;
                 for value in inside {
-                    assert_eq!(static_value_error(definition, value, release), None, "{name}={value} on {release}");
+                    assert_eq!(
+                        static_value_error(definition, value, release),
+                        None,
+                        "{name}={value} on {release}"
+                    );
                 }
                 for value in outside {
-                    assert!(static_value_error(definition, &value, release).is_some(), "{name}={value} on {release}");
+                    assert!(
+                        static_value_error(definition, &value, release).is_some(),
+                        "{name}={value} on {release}"
+                    );
                 }
                 tried += 1;
             }
@@ -273,7 +333,8 @@ mod tests {
             if let Some(default) = config.default_value() {
                 assert_eq!(topic_value_error(name, default), None, "{name}");
             }
-            let known = Validator::for_topic(name) != Validator::Anything || name.ends_with(".throttled.replicas");
+            let known = Validator::for_topic(name) != Validator::Anything
+                || name.ends_with(".throttled.replicas");
             assert_eq!(config.has_validator, known, "{name}");
         }
     }

@@ -9,7 +9,10 @@ pub(super) fn is_secret_key(resource: ConfigResourceType, key: &str) -> bool {
         || is_prefixed_password_key(key)
         || match resource {
             ConfigResourceType::CLUSTER_MIRROR => !configs::is_non_secret_mirror_key(key),
-            _ => configs::definition(resource, key).is_none() && (is_sensitive_name(key) || last_word_is_key(key)),
+            _ => {
+                configs::definition(resource, key).is_none()
+                    && (is_sensitive_name(key) || last_word_is_key(key))
+            }
         }
 }
 
@@ -17,8 +20,8 @@ fn is_password_key(key: &str) -> bool {
     configs::exact_definition(Scope::Broker, key).is_some_and(|c| c.kind == Type::Password)
 }
 
-/// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix may end at any of
-/// them.
+/// Returns the suffix after each dot. Listener and provider names can contain dots, so the prefix
+/// may end at any of them.
 fn suffixes_after_dots(rest: &str) -> impl Iterator<Item = &str> {
     rest.match_indices('.').filter_map(|(index, dot)| rest.get(index + dot.len()..))
 }

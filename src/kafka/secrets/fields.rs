@@ -15,28 +15,52 @@ pub(crate) fn bundle_masks_field(data: &Struct<'_>, index: usize) -> bool {
     is_hidden(data, index, secrets::bundle_masks_config)
 }
 
-fn is_hidden(data: &Struct<'_>, index: usize, hides_config: fn(ConfigResourceType, &str, &str) -> bool) -> bool {
+fn is_hidden(
+    data: &Struct<'_>,
+    index: usize,
+    hides_config: fn(ConfigResourceType, &str, &str) -> bool,
+) -> bool {
     let Some(field) = data.layout().fields.get(index) else { return true };
-    let text = |name| if let Some(Value::Text(text)) = field_value(data, name) { Some(text.to_str()) } else { None };
+    let text = |name| {
+        if let Some(Value::Text(text)) = field_value(data, name) {
+            Some(text.to_str())
+        } else {
+            None
+        }
+    };
     let own = || text(&field.name).unwrap_or_default();
     match (data.name(), field.name.as_str()) {
         ("ConfigRecord", "Value") => {
             let Some(Value::Int(kind)) = field_value(data, "ResourceType") else { return true };
-            let resource_and_key = i8::try_from(kind).ok().map(ConfigResourceType).zip(text("Name"));
+            let resource_and_key =
+                i8::try_from(kind).ok().map(ConfigResourceType).zip(text("Name"));
             resource_and_key.is_none_or(|(resource, key)| hides_config(resource, &key, &own()))
         }
         ("BrokerStaticConfig", "Value") => {
             text("Name").is_none_or(|key| hides_config(ConfigResourceType::BROKER, &key, &own()))
         }
-        (record, name) if secrets::is_builtin_field(record, name) => secrets::is_secret_builtin_field(record, name),
+        (record, name) if secrets::is_builtin_field(record, name) => {
+            secrets::is_secret_builtin_field(record, name)
+        }
         (record, name) => {
             let can_hold_secret = match field.kind {
                 Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_) => true,
-                Type::Int8 | Type::Int16 | Type::Uint16 | Type::Int32 | Type::Uint32 | Type::Int64 => false,
+                Type::Int8
+                | Type::Int16
+                | Type::Uint16
+                | Type::Int32
+                | Type::Uint32
+                | Type::Int64 => false,
                 Type::Bool | Type::Float64 | Type::Uuid => false,
             };
             let key = text("Name").or_else(|| text("Key"));
-            can_hold_secret && secrets::is_secret_custom_schema_field(record, name, key.as_deref(), Some(&own()))
+            can_hold_secret
+                && secrets::is_secret_custom_schema_field(
+                    record,
+                    name,
+                    key.as_deref(),
+                    Some(&own()),
+                )
         }
     }
 }

@@ -1,7 +1,8 @@
-//! The only place that decides what is secret. Code that shows, writes or hex-dumps a value must check here, and show
-//! [`REDACTED`] instead unless the user asked to reveal secrets.
+//! The only place that decides what is secret. Code that shows, writes or hex-dumps a value must
+//! check here, and show [`REDACTED`] instead unless the user asked to reveal secrets.
 //!
-//! When in doubt, it hides the value: a leak cannot be undone, but a wrongly hidden value only takes a flag to reveal.
+//! When in doubt, it hides the value: a leak cannot be undone, but a wrongly hidden value only
+//! takes a flag to reveal.
 
 mod config_keys;
 mod fields;
@@ -21,7 +22,8 @@ use std::sync::OnceLock;
 
 pub(crate) use crate::record::json::REDACTED;
 
-/// What a masked bundle has in place of each byte of a secret: ASCII DEL, which no real value consists of.
+/// What a masked bundle has in place of each byte of a secret: ASCII DEL, which no real value
+/// consists of.
 pub(crate) const MASK_BYTE: u8 = 0x7f;
 
 /// Whether a value is what a masked bundle has in place of a secret.
@@ -30,55 +32,60 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
     value == REDACTED.as_bytes() || !value.is_empty() && value.iter().all(|byte| *byte == MASK_BYTE)
 }
 
-/// Whether a value in a `server.properties` is masked, at least in part, or comes from a config provider (KIP-421).
+/// Whether a value in a `server.properties` is masked, at least in part, or comes from a config
+/// provider (KIP-421).
 pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
     value.is_some_and(|value| value.contains("${") || value.contains(REDACTED))
 }
 
-/// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on, so this includes any
-/// text under a broker key that Kafka does not define.
+/// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on,
+/// so this includes any text under a broker key that Kafka does not define.
 pub(crate) fn bundle_masks_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     /// Kafka's authorizer and drafts define these, outside the broker's own list.
     const EXTRA_KNOWN_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
     let is_known = configs::definition(resource, key).is_some() || EXTRA_KNOWN_KEYS.contains(&key);
     let is_scalar = value.parse::<bool>().is_ok() || value.parse::<i64>().is_ok();
-    is_secret_config(resource, key, value) || resource == ConfigResourceType::BROKER && !is_known && !is_scalar
+    is_secret_config(resource, key, value)
+        || resource == ConfigResourceType::BROKER && !is_known && !is_scalar
 }
 
 /// Whether a config value is secret, because of its key or its content.
 ///
-/// Keys of type PASSWORD are secret on any resource, whether bare or prefixed with `listener.name.LISTENER.`,
-/// `listener.name.LISTENER.MECHANISM.` or `config.providers.PROVIDER.param.`. So are keys not defined for the resource
-/// whose name contains a sensitive word (password, pwd, token, private, ...) or ends in the word "key". Other defined
-/// keys are not secret, whatever their names. A cluster mirror holds another cluster's credentials, so its keys are
-/// secret unless known to be harmless.
+/// Keys of type PASSWORD are secret on any resource, whether bare or prefixed with
+/// `listener.name.LISTENER.`, `listener.name.LISTENER.MECHANISM.` or
+/// `config.providers.PROVIDER.param.`. So are keys not defined for the resource whose name contains
+/// a sensitive word (password, pwd, token, private, ...) or ends in the word "key". Other defined
+/// keys are not secret, whatever their names. A cluster mirror holds another cluster's credentials,
+/// so its keys are secret unless known to be harmless.
 ///
-/// Under any key, a value is secret if it contains a password in a URL or option, an Authorization header, or something
-/// that looks like a key or token.
+/// Under any key, a value is secret if it contains a password in a URL or option, an Authorization
+/// header, or something that looks like a key or token.
 pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     is_secret_key(resource, key) || values::has_secret(value) || is_masked_value(value)
 }
 
-/// Whether the value of a static config of a broker (RegisterBrokerRecord, StaticConfigs) is secret.
+/// Whether the value of a static config of a broker (RegisterBrokerRecord, StaticConfigs) is
+/// secret.
 pub(crate) fn is_secret_static_config(key: &str, value: &str) -> bool {
     is_secret_config(ConfigResourceType::BROKER, key, value)
 }
 
-/// Whether a field is secret wherever it appears, by the names of the record schema and of the field.
-/// Values of configs depend on their key: see [`is_secret_config`].
+/// Whether a field is secret wherever it appears, by the names of the record schema and of the
+/// field. Values of configs depend on their key: see [`is_secret_config`].
 // Kafka: RecordRedactor.
 pub(crate) fn is_secret_builtin_field(record: &str, field: &str) -> bool {
     record == "UserScramCredentialRecord" && matches!(field, "Salt" | "StoredKey" | "ServerKey")
 }
 
-/// Whether a record value must be hidden as a whole when its fields cannot be distinguished or trusted: it does not
-/// decode, has bytes left over or unknown tags, or is in a damaged batch. `None` means that even the type is
-/// unreadable.
+/// Whether a record value must be hidden as a whole when its fields cannot be distinguished or
+/// trusted: it does not decode, has bytes left over or unknown tags, or is in a damaged batch.
+/// `None` means that even the type is unreadable.
 ///
-/// ConfigRecord (4) and UserScramCredentialRecord (11) carry secrets. RegisterBrokerRecord (0) carries static configs
-/// from version 5 on, and a third-party broker may report any key. All its versions are hidden, because the version
-/// number may be damaged and an older version could carry the configs in an unknown tag. Values of unknown types are
-/// shown, since their bytes are the only evidence of what they are.
+/// ConfigRecord (4) and UserScramCredentialRecord (11) carry secrets. RegisterBrokerRecord (0)
+/// carries static configs from version 5 on, and a third-party broker may report any key. All its
+/// versions are hidden, because the version number may be damaged and an older version could carry
+/// the configs in an unknown tag. Values of unknown types are shown, since their bytes are the only
+/// evidence of what they are.
 pub(crate) fn should_redact_raw_value(api_key: Option<i16>) -> bool {
     api_key.is_none_or(carries_secrets)
 }
@@ -88,22 +95,31 @@ pub(crate) fn carries_secrets(api_key: i16) -> bool {
     matches!(api_key, 0 | 4 | 11)
 }
 
-/// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is the case if the
-/// schema reuses a secret-carrying apiKey for a different record, whose fields no rule covers.
+/// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is
+/// the case if the schema reuses a secret-carrying apiKey for a different record, whose fields no
+/// rule covers.
 pub(crate) fn redefines_secret_record_type(api_key: i16, name: &str) -> bool {
     let built_in = Schemas::builtin().metadata(api_key);
     carries_secrets(api_key) && built_in.is_none_or(|record| record.name() != name)
 }
 
-/// Whether a field known only to a user-supplied schema is secret. Checks the struct and field names, the key of a
-/// key-value pair, and the text content. Numbers, booleans and ids are not secret.
-pub(crate) fn is_secret_custom_schema_field(record: &str, field: &str, key: Option<&str>, text: Option<&str>) -> bool {
-    let is_secret_record = matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
+/// Whether a field known only to a user-supplied schema is secret. Checks the struct and field
+/// names, the key of a key-value pair, and the text content. Numbers, booleans and ids are not
+/// secret.
+pub(crate) fn is_secret_custom_schema_field(
+    record: &str,
+    field: &str,
+    key: Option<&str>,
+    text: Option<&str>,
+) -> bool {
+    let is_secret_record =
+        matches!(record, "ConfigRecord" | "UserScramCredentialRecord" | "BrokerStaticConfig");
     let lower = field.to_lowercase();
     is_secret_record
         || name_heuristics::is_sensitive_name(field)
         || (lower.ends_with("key") && lower != "key")
-        || (lower.contains("value") && key.is_some_and(|key| is_secret_key(ConfigResourceType::BROKER, key)))
+        || (lower.contains("value")
+            && key.is_some_and(|key| is_secret_key(ConfigResourceType::BROKER, key)))
         || text.is_some_and(values::has_secret)
 }
 
@@ -238,7 +254,9 @@ mod tests {
         ] {
             assert!(is_secret_key(mirror, key), "{key}");
         }
-        for key in ["bootstrap.servers", "topics.include", "ssl.truststore.location", "sasl.mechanism"] {
+        for key in
+            ["bootstrap.servers", "topics.include", "ssl.truststore.location", "sasl.mechanism"]
+        {
             assert!(!is_secret_key(mirror, key), "{key}");
         }
         assert!(is_secret_config(mirror, "bootstrap.servers", "https://user:hunter2@host"));
@@ -263,7 +281,10 @@ mod tests {
         }
         assert!(is_builtin_field("BrokerEndpoint", "Host"));
         assert!(!is_builtin_field("BrokerEndpoint", "Zone"));
-        assert!(redefines_secret_record_type(4, "SettingRecord") && !redefines_secret_record_type(4, "ConfigRecord"));
+        assert!(
+            redefines_secret_record_type(4, "SettingRecord")
+                && !redefines_secret_record_type(4, "ConfigRecord")
+        );
         assert!(!redefines_secret_record_type(1000, "VaultRecord"));
     }
 

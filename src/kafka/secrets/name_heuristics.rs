@@ -23,15 +23,19 @@ const SENSITIVE_SUBSTRINGS: [&str; 14] = [
 const SENSITIVE_TOKENS: [&str; 10] =
     ["pass", "storepass", "keypass", "pin", "pw", "psk", "cred", "creds", "jwk", "jwks"];
 
-/// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could hide a sensitive
-/// word.
+/// Whether a name suggests a secret. A name with invalid UTF-8 (U+FFFD) also does, since that could
+/// hide a sensitive word.
 pub(super) fn is_sensitive_name(name: &str) -> bool {
     let joined: String = name.chars().filter(|c| c.is_alphanumeric()).collect();
     let joined = joined.to_lowercase();
     name.contains(char::REPLACEMENT_CHARACTER)
         || SENSITIVE_SUBSTRINGS.iter().any(|token| joined.contains(token))
-        || split_name(name).any(|token| (7..=9).contains(&token.len()) && strsim::osa_distance(token, "password") == 1)
-        || split_name(name).any(|token| SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive)))
+        || split_name(name).any(|token| {
+            (7..=9).contains(&token.len()) && strsim::osa_distance(token, "password") == 1
+        })
+        || split_name(name).any(|token| {
+            SENSITIVE_TOKENS.iter().any(|sensitive| token.eq_ignore_ascii_case(sensitive))
+        })
 }
 
 /// Whether the last of several words is "key": `tls.key`, `accountKey`, not `monkey` or `key`.
@@ -84,7 +88,13 @@ mod tests {
         for name in ["bypass", "compass.x", "passive", "num.threads", "key", ""] {
             assert!(!is_sensitive_name(name), "{name}");
         }
-        assert!(last_word_is_key("tls.key") && last_word_is_key("accountKey") && last_word_is_key("A_KEY"));
-        assert!(!last_word_is_key("monkey") && !last_word_is_key("key") && !last_word_is_key("key.x"));
+        assert!(
+            last_word_is_key("tls.key")
+                && last_word_is_key("accountKey")
+                && last_word_is_key("A_KEY")
+        );
+        assert!(
+            !last_word_is_key("monkey") && !last_word_is_key("key") && !last_word_is_key("key.x")
+        );
     }
 }

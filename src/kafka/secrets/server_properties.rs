@@ -1,8 +1,9 @@
 //! What bundles, reports and exports keep of a `server.properties`.
 //!
-//! People write remarks after values, and a stray backslash joins lines. Java takes both as a part of the value. Neither
-//! can be recognized, so a value is kept only if it has the shape of its type. Any word could be a password, so a text is
-//! kept only if it is a path, a URL, a class, a word that Kafka knows, or a name that the checks compare with the metadata.
+//! People write remarks after values, and a stray backslash joins lines. Java takes both as a part
+//! of the value. Neither can be recognized, so a value is kept only if it has the shape of its
+//! type. Any word could be a password, so a text is kept only if it is a path, a URL, a class, a
+//! word that Kafka knows, or a name that the checks compare with the metadata.
 
 use super::{REDACTED, bundle_masks_config};
 use crate::kafka::codes::ConfigResourceType;
@@ -13,7 +14,9 @@ use std::sync::LazyLock;
 
 /// The configs whose values name listeners, hosts, directories and racks.
 static NAMING_KEY: LazyLock<Regex> = LazyLock::new(|| {
-    regex(r"listeners$|listener\.names?$|protocol\.map$|^controller\.quorum\.|log\.dirs?$|\.(rack|connect)$")
+    regex(
+        r"listeners$|listener\.names?$|protocol\.map$|^controller\.quorum\.|log\.dirs?$|\.(rack|connect)$",
+    )
 });
 
 /// A path, a variable, a URL, a class, a Kafka version, or a standard name of TLS or SASL.
@@ -28,7 +31,8 @@ fn regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the patterns are part of the program, and a test uses them")
 }
 
-/// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that lacks its backslash.
+/// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that
+/// lacks its backslash.
 pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let definition = configs::definition(ConfigResourceType::BROKER, key);
     let kind = definition.map(|config| config.kind);
@@ -36,28 +40,39 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         return None;
     }
     let is_harmless = |text: &str| {
-        let is_known = text.is_empty() || definition.is_none_or(|config| configs::is_known_word(config, text));
-        is_single_word(text) && (is_known || NAMING_KEY.is_match(key) || HARMLESS_TEXT.is_match(text))
+        let is_known =
+            text.is_empty() || definition.is_none_or(|config| configs::is_known_word(config, text));
+        is_single_word(text)
+            && (is_known || NAMING_KEY.is_match(key) || HARMLESS_TEXT.is_match(text))
     };
     let text = value.trim();
-    let is_list = kind == Some(Type::List) || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
+    let is_list = kind == Some(Type::List)
+        || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
     let is_valid = match kind.filter(|_| !text.starts_with("${")) {
         _ if text.is_empty() => true,
         _ if bundle_masks_config(ConfigResourceType::BROKER, key, value) => false,
         // No check judges a value with a variable, so the mask has to show that there was one.
-        _ if text.contains("${") && !NAMING_KEY.is_match(key) && !text.split(',').map(str::trim).all(is_harmless) => {
+        _ if text.contains("${")
+            && !NAMING_KEY.is_match(key)
+            && !text.split(',').map(str::trim).all(is_harmless) =>
+        {
             return Some(format!("${{{REDACTED}}}"));
         }
-        Some(Type::Int | Type::Short | Type::Long | Type::Double) => parse_java_double(text).is_some(),
+        Some(Type::Int | Type::Short | Type::Long | Type::Double) => {
+            parse_java_double(text).is_some()
+        }
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
         _ if is_list => return Some(mask_list(value, &is_harmless)),
-        _ if key == "super.users" => text.split_terminator(';').all(|principal| is_principal(principal.trim())),
+        _ if key == "super.users" => {
+            text.split_terminator(';').all(|principal| is_principal(principal.trim()))
+        }
         _ => is_harmless(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
     };
     Some(if is_valid { value } else { REDACTED }.to_owned())
 }
 
-/// Masks the entries from the first one with free text on. Their number stays, since checks count them.
+/// Masks the entries from the first one with free text on. Their number stays, since checks count
+/// them.
 fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
     let plain_count = list.split(',').take_while(|entry| is_harmless(entry.trim())).count();
     let mask = |(index, entry): (usize, &str)| match entry.split_once('#') {
@@ -72,7 +87,8 @@ fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
 
 /// Redacts everything after the name, address or path with which a text begins.
 pub(crate) fn redact_free_text(text: &str) -> String {
-    text.split_once(|c| !is_word_char(c)).map_or_else(|| text.to_owned(), |(token, _)| format!("{token}{REDACTED}"))
+    text.split_once(|c| !is_word_char(c))
+        .map_or_else(|| text.to_owned(), |(token, _)| format!("{token}{REDACTED}"))
 }
 
 fn is_single_word(text: &str) -> bool {
@@ -85,10 +101,13 @@ fn is_word_char(c: char) -> bool {
 
 /// `User:admin` or `User:CN=admin,O=shop`.
 fn is_principal(text: &str) -> bool {
-    let is_attribute =
-        |(name, value): (&str, &str)| name.chars().all(|c| c.is_ascii_uppercase()) && is_single_word(value);
-    let is_name =
-        |name: &str| is_single_word(name) || name.split(',').all(|part| part.split_once('=').is_some_and(is_attribute));
+    let is_attribute = |(name, value): (&str, &str)| {
+        name.chars().all(|c| c.is_ascii_uppercase()) && is_single_word(value)
+    };
+    let is_name = |name: &str| {
+        is_single_word(name)
+            || name.split(',').all(|part| part.split_once('=').is_some_and(is_attribute))
+    };
     text.split_once(':').is_some_and(|(kind, name)| is_single_word(kind) && is_name(name))
 }
 
@@ -134,7 +153,10 @@ mod tests {
             }
         }
         assert_eq!(mask_property("listeners", "A://:1,B://:2 # x9").unwrap(), "A://:1,B://:2 #");
-        assert_eq!(mask_property("log.dirs", "/a,/my disk,/c").unwrap(), "/a,[redacted],[redacted]");
+        assert_eq!(
+            mask_property("log.dirs", "/a,/my disk,/c").unwrap(),
+            "/a,[redacted],[redacted]"
+        );
         assert_eq!(mask_property("ssl.key.pasword", "123456").unwrap(), REDACTED);
         assert_eq!(mask_property("zookeeper.connect", "u:x9@host").unwrap(), REDACTED);
         assert_eq!(mask_property("Summer.leak", "2024"), None);
@@ -143,22 +165,29 @@ mod tests {
 
     #[test]
     fn unknown_word_is_kept_only_as_a_name_that_the_metadata_has_too() {
-        let keys =
-            configs::all().iter().filter(|config| config.scope == configs::Scope::Broker).map(|config| config.name);
+        let keys = configs::all()
+            .iter()
+            .filter(|config| config.scope == configs::Scope::Broker)
+            .map(|config| config.name);
         let keeps = |key: &&str| mask_property(key, "Hunter2").unwrap().contains("Hunter2");
         assert_eq!(
             keys.filter(keeps).join(" "),
-            "advertised.listeners broker.rack control.plane.listener.name controller.listener.names \
-             controller.quorum.bootstrap.servers controller.quorum.voters cordoned.log.dirs early.start.listeners \
-             inter.broker.listener.name listener.security.protocol.map listeners log.dir log.dirs metadata.log.dir \
-             remote.log.metadata.manager.listener.name zookeeper.connect"
+            "advertised.listeners broker.rack control.plane.listener.name \
+             controller.listener.names controller.quorum.bootstrap.servers \
+             controller.quorum.voters cordoned.log.dirs early.start.listeners \
+             inter.broker.listener.name listener.security.protocol.map listeners log.dir log.dirs \
+             metadata.log.dir remote.log.metadata.manager.listener.name zookeeper.connect"
         );
-        assert_eq!(mask_property("process.roles", "controller,Hunter2").unwrap(), "controller,[redacted]");
+        assert_eq!(
+            mask_property("process.roles", "controller,Hunter2").unwrap(),
+            "controller,[redacted]"
+        );
     }
 
     #[test]
     fn valid_values_are_kept() {
-        let defaults = configs::all().iter().filter(|config| config.scope == configs::Scope::Broker);
+        let defaults =
+            configs::all().iter().filter(|config| config.scope == configs::Scope::Broker);
         let defaults = defaults.filter_map(|config| Some((config.name, config.default_value()?)));
         let others = [
             ("password.encoder.iterations", "4096"),

@@ -2,7 +2,8 @@
 
 use super::name_heuristics;
 
-/// Well-known prefixes of keys and tokens: PEM, JSON web tokens, and keys of cloud and code hosting providers.
+/// Well-known prefixes of keys and tokens: PEM, JSON web tokens, and keys of cloud and code hosting
+/// providers.
 const SECRET_PREFIXES: [&str; 6] = ["-----BEGIN ", "eyJ", "AKIA", "ASIA", "ghp_", "glpat-"];
 
 /// Whether a value looks like it contains a secret.
@@ -18,20 +19,25 @@ pub(super) fn has_secret(value: &str) -> bool {
 fn has_url_userinfo(value: &str) -> bool {
     value.split("://").skip(1).any(|rest| {
         let (word, after) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
-        // A password with a space begins like a port, but a port is followed by a path, a list or a remark.
-        let is_password = |(_, port): (&str, &str)| match port.trim_start_matches(|c: char| c.is_ascii_digit()) {
-            "" => !after.trim_start().starts_with(['#', '!', '/', ',']),
-            tail => !tail.starts_with(['/', ',', ';']),
-        };
+        // A password with a space begins like a port, but a port is followed by a path, a list or a
+        // remark.
+        let is_password =
+            |(_, port): (&str, &str)| match port.trim_start_matches(|c: char| c.is_ascii_digit()) {
+                "" => !after.trim_start().starts_with(['#', '!', '/', ',']),
+                tail => !tail.starts_with(['/', ',', ';']),
+            };
         word.contains('@') || after.contains('@') && word.rsplit_once(':').is_some_and(is_password)
     })
 }
 
-/// `user:password@host:2181`. A voter (`1@host:9093`) has no password, and a principal (`User:a@REALM`) no port.
+/// `user:password@host:2181`. A voter (`1@host:9093`) has no password, and a principal
+/// (`User:a@REALM`) no port.
 fn has_address_userinfo(value: &str) -> bool {
     value.split([',', ';']).filter_map(|address| address.rsplit_once('@')).any(|(user, host)| {
         user.split_once(':').is_some_and(|(name, rest)| !name.contains('@') || !rest.contains(' '))
-            && host.split_once(':').is_some_and(|(_, port)| port.starts_with(|c: char| c.is_ascii_digit()))
+            && host
+                .split_once(':')
+                .is_some_and(|(_, port)| port.starts_with(|c: char| c.is_ascii_digit()))
     })
 }
 
@@ -42,8 +48,8 @@ fn has_authorization(value: &str) -> bool {
     tokens.any(scheme) && tokens.any(|token| !token.is_empty())
 }
 
-/// `password=...` as in options of a JVM, a login module or an address; `"password": ...` as in JSON and
-/// headers; `--password ...`.
+/// `password=...` as in options of a JVM, a login module or an address; `"password": ...` as in
+/// JSON and headers; `--password ...`.
 fn has_secret_assignment(value: &str) -> bool {
     let is_name_char = |c: char| c.is_alphanumeric() || "._-".contains(c);
     value.match_indices(['=', ':', ' ']).any(|(index, separator)| {
@@ -67,7 +73,8 @@ fn has_secret_assignment(value: &str) -> bool {
             && (name_heuristics::is_sensitive_name(name)
                 || name_heuristics::last_word_is_key(name)
                 || ["authorization", "auth"].iter().any(|header| name.eq_ignore_ascii_case(header))
-                || prefix.ends_with(['?', '&']) && ["sig", "signature", "key", "code"].contains(&name))
+                || prefix.ends_with(['?', '&'])
+                    && ["sig", "signature", "key", "code"].contains(&name))
     })
 }
 

@@ -3,8 +3,8 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Items in immutable chunks. Each chunk is at least twice as long as the next, so there are few chunks and appending copies
-/// little.
+/// Items in immutable chunks. Each chunk is at least twice as long as the next, so there are few
+/// chunks and appending copies little.
 #[derive(Clone, Debug)]
 pub(crate) struct ChunkedList<T>(Vec<Chunk<T>>);
 
@@ -42,7 +42,11 @@ impl<T: Clone> ChunkedList<T> {
 
     /// Like `slice::partition_point` over `range`, but returns an index into the whole list.
     #[inline]
-    pub(crate) fn partition_point(&self, range: Range<usize>, mut is_before: impl FnMut(&T) -> bool) -> usize {
+    pub(crate) fn partition_point(
+        &self,
+        range: Range<usize>,
+        mut is_before: impl FnMut(&T) -> bool,
+    ) -> usize {
         let end = range.end;
         for (start, items) in self.slices(range) {
             if items.last().is_some_and(|last| !is_before(last)) {
@@ -68,7 +72,9 @@ impl<T: Clone> ChunkedList<T> {
         if items.is_empty() {
             return;
         }
-        while let Some(last) = self.0.pop_if(|last| last.items.len() < items.len().saturating_mul(2)) {
+        while let Some(last) =
+            self.0.pop_if(|last| last.items.len() < items.len().saturating_mul(2))
+        {
             items = [last.items.as_slice(), &items].concat();
         }
         self.0.push(Chunk { start: self.len(), items: Arc::new(items) });

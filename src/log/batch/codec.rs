@@ -52,9 +52,12 @@ fn open_zstd_decoder(bytes: &[u8]) -> io::Result<zstd::stream::read::Decoder<'_,
 /// How many bytes to buffer before the total size is known. Few batches are larger.
 const MAX_SINGLE_PASS_BYTES: u64 = 1 << 20;
 
-/// Reads a restartable stream. A long stream is measured first and then read again, so an oversized one uses little
-/// memory and any other gets an exact allocation.
-fn read_limited<R: Read>(open: impl Fn() -> io::Result<R>, limit: u64) -> Result<Vec<u8>, DecompressError> {
+/// Reads a restartable stream. A long stream is measured first and then read again, so an oversized
+/// one uses little memory and any other gets an exact allocation.
+fn read_limited<R: Read>(
+    open: impl Fn() -> io::Result<R>,
+    limit: u64,
+) -> Result<Vec<u8>, DecompressError> {
     let over_limit = limit.saturating_add(1);
     let mut stream = open().map_err(corrupt)?.take(over_limit);
     let mut out = Vec::new();
@@ -79,7 +82,8 @@ const XERIAL_MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
 /// The magic, the version and the oldest version that can read it.
 const XERIAL_HEADER_SIZE: usize = 16;
 
-// Kafka: SnappyInputStream of snappy-java treats unframed input as one raw block, and concatenated streams as one.
+// Kafka: SnappyInputStream of snappy-java treats unframed input as one raw block, and concatenated
+// streams as one.
 fn decompress_snappy(bytes: &[u8], limit: u64) -> Result<Vec<u8>, DecompressError> {
     let mut out = Vec::new();
     if !bytes.starts_with(&XERIAL_MAGIC) {
@@ -98,14 +102,21 @@ fn decompress_snappy(bytes: &[u8], limit: u64) -> Result<Vec<u8>, DecompressErro
     Ok(out)
 }
 
-fn decompress_snappy_block(block: &[u8], limit: u64, out: &mut Vec<u8>) -> Result<(), DecompressError> {
+fn decompress_snappy_block(
+    block: &[u8],
+    limit: u64,
+    out: &mut Vec<u8>,
+) -> Result<(), DecompressError> {
     let length = snap::raw::decompress_len(block).map_err(corrupt)?;
     if (out.len() as u64).saturating_add(length as u64) > limit {
         return Err(DecompressError::TooLarge(limit));
     }
     // Three bytes expand to at most 64, so reject a larger declared length before allocating.
     if length > block.len().saturating_mul(32) {
-        return Err(DecompressError::Corrupt(format!("{length} bytes declared by {}", block.len())));
+        return Err(DecompressError::Corrupt(format!(
+            "{length} bytes declared by {}",
+            block.len()
+        )));
     }
     let start = out.len();
     out.resize(start.saturating_add(length), 0);
@@ -176,7 +187,9 @@ mod tests {
         assert!(plain.len() as u64 > 2 * MAX_SINGLE_PASS_BYTES);
         let zstd = zstd::encode_all(&plain[..], 3).unwrap();
         let size = plain.len() as u64;
-        for (codec, bytes) in [(Codec::Gzip, gzip(&plain)), (Codec::Lz4, lz4(&plain)), (Codec::Zstd, zstd)] {
+        for (codec, bytes) in
+            [(Codec::Gzip, gzip(&plain)), (Codec::Lz4, lz4(&plain)), (Codec::Zstd, zstd)]
+        {
             let all = decompress(codec, &bytes, size).unwrap();
             assert!(all == plain, "{codec}");
             assert_eq!(all.capacity(), plain.len(), "{codec}");
@@ -190,7 +203,10 @@ mod tests {
     fn snappy_block_with_impossible_length_is_rejected() {
         // 2^31-1 bytes as an unsigned varint, and no data.
         let block = [0xff, 0xff, 0xff, 0xff, 0x07];
-        assert!(matches!(decompress(Codec::Snappy, &block, 1 << 40), Err(DecompressError::Corrupt(_))));
+        assert!(matches!(
+            decompress(Codec::Snappy, &block, 1 << 40),
+            Err(DecompressError::Corrupt(_))
+        ));
     }
 
     #[test]
@@ -199,6 +215,9 @@ mod tests {
         e.window_log(25).unwrap();
         e.write_all(&vec![7; 1 << 20]).unwrap();
         let bytes = e.finish().unwrap();
-        assert!(matches!(decompress(Codec::Zstd, &bytes, 1 << 26), Err(DecompressError::Corrupt(_))));
+        assert!(matches!(
+            decompress(Codec::Zstd, &bytes, 1 << 26),
+            Err(DecompressError::Corrupt(_))
+        ));
     }
 }

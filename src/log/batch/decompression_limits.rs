@@ -1,5 +1,5 @@
-//! Decompression limits, per batch and in total. The total scales with the size on disk, so a small file cannot exhaust
-//! memory.
+//! Decompression limits, per batch and in total. The total scales with the size on disk, so a small
+//! file cannot exhaust memory.
 
 use super::codec::{DecompressError, decompress};
 use super::entry::BatchEntry;
@@ -18,7 +18,8 @@ pub(crate) struct DecompressionLimits {
     pub(crate) lease: Arc<BudgetLease>,
     /// Whether the budget was derived from an archive's size and must not grow.
     is_budget_fixed: bool,
-    /// Whether the file itself was decompressed, so that all its contents are charged to the budget.
+    /// Whether the file itself was decompressed, so that all its contents are charged to the
+    /// budget.
     pub(crate) is_file_compressed: bool,
     /// On-disk bytes of the compressed batches seen so far.
     compressed_bytes_seen: u64,
@@ -26,8 +27,9 @@ pub(crate) struct DecompressionLimits {
     rejected_batch_count: u32,
 }
 
-/// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can need. Longer records
-/// cost more because their names are copied into the image and again into listings.
+/// Minimum cost of a record beyond its bytes: the most image memory that the smallest record can
+/// need. Longer records cost more because their names are copied into the image and again into
+/// listings.
 const MIN_RECORD_COST: u64 = 1000;
 /// What a batch costs in the table of all batches.
 const BATCH_COST: u64 = size_of::<BatchEntry>() as u64 * 2;
@@ -55,14 +57,18 @@ impl DecompressionLimits {
         Self { max_batch_bytes, ..Self::new(&Storage::Disk, &LogOptions::default()) }
     }
 
-    /// Charges the fixed cost of the next file if it was decompressed. Returns false if over budget.
+    /// Charges the fixed cost of the next file if it was decompressed. Returns false if over
+    /// budget.
     pub(crate) fn try_charge_file(&self) -> bool {
         !self.is_file_compressed || self.lease.try_take(FILE_COST)
     }
 
-    /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget. `records` gives the
-    /// count and bytes of the records that add to the image.
-    pub(crate) fn try_charge_uncompressed_batch(&self, records: impl FnOnce() -> (u64, u64)) -> bool {
+    /// Charges for an uncompressed batch in a decompressed file. Returns false if over budget.
+    /// `records` gives the count and bytes of the records that add to the image.
+    pub(crate) fn try_charge_uncompressed_batch(
+        &self,
+        records: impl FnOnce() -> (u64, u64),
+    ) -> bool {
         if !self.is_file_compressed {
             return true;
         }
@@ -74,7 +80,8 @@ impl DecompressionLimits {
     fn next_batch_limit(&mut self, compressed_bytes: u64) -> u64 {
         let before = self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET);
         self.compressed_bytes_seen = self.compressed_bytes_seen.saturating_add(compressed_bytes);
-        let more = self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET).saturating_sub(before);
+        let more =
+            self.compressed_bytes_seen.max(INPUT_BYTES_IN_INITIAL_BUDGET).saturating_sub(before);
         if !self.is_budget_fixed {
             self.lease.budget().add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         }
@@ -85,12 +92,22 @@ impl DecompressionLimits {
         limit.min(compressed_bytes.saturating_mul(MAX_RATIO_AFTER_REJECTIONS))
     }
 
-    /// Decompresses the records of a batch and charges for them. The error is the code and reason of a defect.
-    pub(crate) fn decompress(&mut self, header: &BatchHeader, records: &[u8]) -> Result<Vec<u8>, (Code, String)> {
-        let error = match decompress(header.codec(), records, self.next_batch_limit(records.len() as u64)) {
+    /// Decompresses the records of a batch and charges for them. The error is the code and reason
+    /// of a defect.
+    pub(crate) fn decompress(
+        &mut self,
+        header: &BatchHeader,
+        records: &[u8],
+    ) -> Result<Vec<u8>, (Code, String)> {
+        let error = match decompress(
+            header.codec(),
+            records,
+            self.next_batch_limit(records.len() as u64),
+        ) {
             Ok(bytes) => {
                 let size = bytes.len() as u64;
-                let count = u64::try_from(header.record_count).unwrap_or(0).min(size / MIN_RECORD_SIZE);
+                let count =
+                    u64::try_from(header.record_count).unwrap_or(0).min(size / MIN_RECORD_SIZE);
                 if self.lease.try_take(size.saturating_add(estimate_image_bytes(count, size))) {
                     return Ok(bytes);
                 }
@@ -99,7 +116,9 @@ impl DecompressionLimits {
             Err(error @ DecompressError::TooLarge(limit)) if limit == self.max_batch_bytes => {
                 (Code::BatchTooLarge, format!("{error}; --max-batch SIZE allows more"))
             }
-            Err(DecompressError::TooLarge(_)) => (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned()),
+            Err(DecompressError::TooLarge(_)) => {
+                (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned())
+            }
             Err(error) => (Code::BadCompression, error.to_string()),
         };
         self.rejected_batch_count = self.rejected_batch_count.saturating_add(1);
@@ -113,5 +132,5 @@ fn estimate_image_bytes(records: u64, bytes: u64) -> u64 {
     records.saturating_mul(MIN_RECORD_COST).max(copied)
 }
 
-const OVER_BUDGET_MESSAGE: &str =
-    "together with earlier batches they exceed the decompression limit; raise it with --max-batch SIZE";
+const OVER_BUDGET_MESSAGE: &str = "together with earlier batches they exceed the decompression limit; raise it with \
+     --max-batch SIZE";

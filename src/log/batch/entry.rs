@@ -10,7 +10,8 @@ use crate::source::BufferId;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Just enough to find a record's batch and know whether it is trusted. The rest is reparsed from the bytes.
+/// Just enough to find a record's batch and know whether it is trusted. The rest is reparsed from
+/// the bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BatchEntry {
     pub(crate) base_offset: Offset,
@@ -40,11 +41,21 @@ impl BatchEntry {
     /// Truncated.
     pub(crate) const TRUNCATED: u8 = 128;
 
-    /// Creates the entry for a batch at `position` of a file's buffer. Only the flags that the header implies are set.
+    /// Creates the entry for a batch at `position` of a file's buffer. Only the flags that the
+    /// header implies are set.
     pub(crate) fn new(header: &BatchHeader, record_buffer: BufferId, position: Position) -> Self {
         let &BatchHeader { base_offset, length, last_offset_delta, epoch, .. } = header;
         let flags = if header.is_control() { Self::CONTROL } else { 0 };
-        Self { base_offset, position, file_index: 0, length, last_offset_delta, epoch, record_buffer, flags }
+        Self {
+            base_offset,
+            position,
+            file_index: 0,
+            length,
+            last_offset_delta,
+            epoch,
+            record_buffer,
+            flags,
+        }
     }
 
     /// Whether any of these flags is set.
@@ -56,7 +67,8 @@ impl BatchEntry {
         self.has_flag(Self::VALID_CRC) && !self.has_flag(Self::UNSUPPORTED_MAGIC)
     }
 
-    /// Whether Kafka's Raft reader accepts it. Other magics and bad compression pass recovery, but stop the reader.
+    /// Whether Kafka's Raft reader accepts it. Other magics and bad compression pass recovery, but
+    /// stop the reader.
     pub(crate) fn is_readable_by_kafka(&self) -> bool {
         self.is_valid_v2() && !self.has_flag(Self::DECOMPRESSION_FAILED)
     }
@@ -79,16 +91,21 @@ impl BatchEntry {
     }
 
     pub(crate) fn header(&self, file: &[u8]) -> Option<BatchHeader> {
-        BatchHeader::parse_any_magic(slice_or_empty(file, self.position.0, self.end_position().0)).ok()
+        BatchHeader::parse_any_magic(slice_or_empty(file, self.position.0, self.end_position().0))
+            .ok()
     }
 
-    /// Returns the `bytes` of the record buffer up to the end of the batch, and the position of the first record.
+    /// Returns the `bytes` of the record buffer up to the end of the batch, and the position of the
+    /// first record.
     pub(crate) fn record_buffer_and_start<'a>(&self, bytes: &'a [u8]) -> (&'a [u8], usize) {
         if self.has_flag(Self::DECOMPRESSED) {
             return (bytes, 0);
         }
         let start = self.position.0.saturating_add(HEADER_SIZE as u64);
-        (slice_or_empty(bytes, 0, self.end_position().0), usize::try_from(start).unwrap_or(usize::MAX))
+        (
+            slice_or_empty(bytes, 0, self.end_position().0),
+            usize::try_from(start).unwrap_or(usize::MAX),
+        )
     }
 
     /// Iterates over the records of the batch that has this header.
@@ -104,7 +121,11 @@ impl BatchEntry {
 
 /// The bytes `from..to`; empty if they are out of bounds.
 pub(crate) fn slice_or_empty(bytes: &[u8], from: u64, to: u64) -> &[u8] {
-    if from.max(to) <= bytes.len() as u64 { bytes.get(from as usize..to as usize).unwrap_or_default() } else { &[] }
+    if from.max(to) <= bytes.len() as u64 {
+        bytes.get(from as usize..to as usize).unwrap_or_default()
+    } else {
+        &[]
+    }
 }
 
 /// A record batch of a segment or snapshot.
@@ -161,10 +182,12 @@ impl<'a> Batch<'a> {
         self.file.kind.is_snapshot()
     }
 
-    /// Whether its records are applied: those of the snapshot, and those of the log from [`Log::first_applied_offset`]
-    /// on. Also true for a batch that straddles that offset, so callers must check record offsets.
+    /// Whether its records are applied: those of the snapshot, and those of the log from
+    /// [`Log::first_applied_offset`] on. Also true for a batch that straddles that offset, so
+    /// callers must check record offsets.
     pub(crate) fn is_applied(&self) -> bool {
-        self.may_be_applied() && (self.in_snapshot() || self.header.last_offset() >= self.log.first_applied_offset)
+        self.may_be_applied()
+            && (self.in_snapshot() || self.header.last_offset() >= self.log.first_applied_offset)
     }
 
     /// The buffer that its records are in: the file's, or one of its own when it is compressed.
@@ -173,7 +196,11 @@ impl<'a> Batch<'a> {
     }
 
     pub(crate) fn record_buffer_bytes(&self) -> &'a [u8] {
-        if self.is_decompressed() { self.log.buffers.bytes(self.entry.record_buffer) } else { &self.file.bytes }
+        if self.is_decompressed() {
+            self.log.buffers.bytes(self.entry.record_buffer)
+        } else {
+            &self.file.bytes
+        }
     }
 
     /// Whether it is compressed and could be decompressed.
@@ -202,7 +229,8 @@ impl<'a> Batch<'a> {
     }
 
     pub(crate) fn origin_offset(&self, record: &Record<'_>) -> Offset {
-        let last_contained = || self.file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
+        let last_contained =
+            || self.file.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
         if self.in_snapshot() { last_contained() } else { record.offset }
     }
 
@@ -216,9 +244,18 @@ impl<'a> Batch<'a> {
 
     /// The origin of one of its records.
     pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
-        let position = if self.is_decompressed() { self.entry.position } else { record.reference.position() };
-        let (offset, epoch, time) = (self.origin_offset(record), self.origin_epoch(), self.origin_time(record));
-        Origin { file: Arc::clone(&self.file.path), position, offset, epoch, time, in_snapshot: self.in_snapshot() }
+        let position =
+            if self.is_decompressed() { self.entry.position } else { record.reference.position() };
+        let (offset, epoch, time) =
+            (self.origin_offset(record), self.origin_epoch(), self.origin_time(record));
+        Origin {
+            file: Arc::clone(&self.file.path),
+            position,
+            offset,
+            epoch,
+            time,
+            in_snapshot: self.in_snapshot(),
+        }
     }
 
     pub(crate) fn record_location(&self, record: &Record<'_>) -> Location {
@@ -233,8 +270,8 @@ pub struct Origin {
     pub file: Arc<Path>,
     /// The record's position in the file, or the batch's if it is compressed.
     pub position: Position,
-    /// The log offset. For a snapshot record, the snapshot's last contained offset, or -1 if `format` wrote it or its
-    /// end is unknown.
+    /// The log offset. For a snapshot record, the snapshot's last contained offset, or -1 if
+    /// `format` wrote it or its end is unknown.
     pub offset: Offset,
     /// The epoch of the batch, or of the snapshot.
     pub epoch: Epoch,

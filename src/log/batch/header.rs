@@ -1,5 +1,5 @@
-//! The header of a record batch (magic 2). Messages of magic 0 and 1 never occur in metadata logs, so only
-//! enough of them is parsed to report them.
+//! The header of a record batch (magic 2). Messages of magic 0 and 1 never occur in metadata logs,
+//! so only enough of them is parsed to report them.
 
 use crate::base::bytes::{Cursor, CursorError, crc32c};
 use crate::base::ids::{Epoch, Offset, Timestamp};
@@ -21,7 +21,8 @@ pub(crate) const MIN_SIZE_FIELD_V2: i32 = 49;
 /// Minimum record size: one byte each for the length, five fields and the header count.
 pub(crate) const MIN_RECORD_SIZE: u64 = 7;
 
-/// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the lower byte.
+/// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the
+/// lower byte.
 pub(crate) const MASKED_SECRETS_FLAG: i16 = 0x4000;
 
 /// How the records of a batch are compressed.
@@ -113,8 +114,8 @@ pub struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// Parses the first 61 bytes, regardless of magic. `length` is the size field plus 12, and is not checked against
-    /// the slice.
+    /// Parses the first 61 bytes, regardless of magic. `length` is the size field plus 12, and is
+    /// not checked against the slice.
     ///
     /// # Errors
     /// When there are fewer than 61 bytes.
@@ -122,7 +123,8 @@ impl BatchHeader {
         let Some(header) = bytes.first_chunk::<HEADER_SIZE>() else {
             return Err(Cursor::new(bytes).unexpected_end(HEADER_SIZE as u64));
         };
-        // Every visit of a batch comes here, and in a debug build a cursor takes four times as long.
+        // Every visit of a batch comes here, and in a debug build a cursor takes four times as
+        // long.
         macro_rules! read {
             ($number:ty: $($position:literal)+) => { <$number>::from_be_bytes([$(header[$position]),+]) };
         }
@@ -143,8 +145,8 @@ impl BatchHeader {
         })
     }
 
-    /// Like [`Self::parse`], but also for a message of magic 0 or 1. Fields that such a message lacks default as in
-    /// Kafka's dump tool: one record, no producer, no epoch.
+    /// Like [`Self::parse`], but also for a message of magic 0 or 1. Fields that such a message
+    /// lacks default as in Kafka's dump tool: one record, no producer, no epoch.
     // Kafka: LegacyRecord.
     pub(crate) fn parse_any_magic(bytes: &[u8]) -> Result<Self, CursorError> {
         if bytes.get(MAGIC_POSITION).is_none_or(|magic| *magic as i8 >= 2) {
@@ -154,7 +156,11 @@ impl BatchHeader {
         let (base_offset, size, crc) = (Offset(cursor.i64()?), cursor.i32()?, cursor.u32()?);
         let (magic, attributes) = (cursor.i8()?, cursor.i8()?);
         // If the magic is what is damaged, the CRC of magic 2 is in the place of the time.
-        let time = Timestamp(if magic == 1 && crc == compute_legacy_crc(bytes) { cursor.i64()? } else { -1 });
+        let time = Timestamp(if magic == 1 && crc == compute_legacy_crc(bytes) {
+            cursor.i64()?
+        } else {
+            -1
+        });
         Ok(Self {
             base_offset,
             length: total_length(size),
@@ -174,7 +180,11 @@ impl BatchHeader {
 
     /// Computes the CRC of this header's batch, as its magic defines it.
     pub(crate) fn compute_crc(&self, batch: &[u8]) -> u32 {
-        if self.magic >= 2 { crc32c(batch.get(CRC_START..).unwrap_or_default()) } else { compute_legacy_crc(batch) }
+        if self.magic >= 2 {
+            crc32c(batch.get(CRC_START..).unwrap_or_default())
+        } else {
+            compute_legacy_crc(batch)
+        }
     }
 
     /// Offset of the last record.
@@ -209,7 +219,11 @@ impl BatchHeader {
 
     /// What its timestamps mean.
     pub(crate) fn timestamp_type(&self) -> TimestampType {
-        if self.attributes & 8 == 0 { TimestampType::CreateTime } else { TimestampType::LogAppendTime }
+        if self.attributes & 8 == 0 {
+            TimestampType::CreateTime
+        } else {
+            TimestampType::LogAppendTime
+        }
     }
 
     /// The time from which a compaction may drop its tombstones; never set in metadata logs.
@@ -236,9 +250,9 @@ impl BatchHeader {
 
     // Kafka: DefaultRecordBatch.incrementSequence.
     fn sequence_after(&self, delta: i32) -> i32 {
-        self.base_sequence
-            .checked_add(delta)
-            .unwrap_or_else(|| delta.wrapping_sub(i32::MAX.wrapping_sub(self.base_sequence)).wrapping_sub(1))
+        self.base_sequence.checked_add(delta).unwrap_or_else(|| {
+            delta.wrapping_sub(i32::MAX.wrapping_sub(self.base_sequence)).wrapping_sub(1)
+        })
     }
 }
 

@@ -1,7 +1,7 @@
 //! LZ4 frames as Kafka reads them: independent blocks, one frame per batch.
 //!
-//! The frame reader of `lz4_flex` fills a buffer of the declared block size for every frame, so a file of small batches
-//! that each declare 4 MiB would take half a minute.
+//! The frame reader of `lz4_flex` fills a buffer of the declared block size for every frame, so a
+//! file of small batches that each declare 4 MiB would take half a minute.
 
 use crate::base::bytes::Cursor;
 use std::io::{self, Read};
@@ -46,7 +46,8 @@ impl<'a> Lz4FrameReader<'a> {
             return Err(invalid_data("no LZ4 frame"));
         }
         let start = cursor.position();
-        let (flags, size) = (cursor.u8().map_err(invalid_data)?, cursor.u8().map_err(invalid_data)?);
+        let (flags, size) =
+            (cursor.u8().map_err(invalid_data)?, cursor.u8().map_err(invalid_data)?);
         if flags & VERSION_MASK != VERSION_1 || flags & UNSUPPORTED_FLAGS != 0 {
             return Err(invalid_data(format!("an LZ4 frame with the flags {flags:#04x}")));
         }
@@ -90,7 +91,9 @@ impl<'a> Lz4FrameReader<'a> {
         }
         if length > self.max_block_size {
             let max_block_size = self.max_block_size;
-            return Err(invalid_data(format!("an LZ4 block of {length} bytes exceeds the limit of {max_block_size}")));
+            return Err(invalid_data(format!(
+                "an LZ4 block of {length} bytes exceeds the limit of {max_block_size}"
+            )));
         }
         let bytes = self.input.take(length).map_err(invalid_data)?;
         if self.has_checksums && read_u32_le(&mut self.input)? != XxHash32::oneshot(0, bytes) {
@@ -104,7 +107,8 @@ impl<'a> Lz4FrameReader<'a> {
         // The declared size is untrusted, so allocate no more than the block can expand to.
         let capacity = self.max_block_size.min(length.saturating_mul(MAX_EXPANSION_RATIO));
         self.block.resize(capacity, 0);
-        let decompressed = lz4_flex::block::decompress_into(bytes, &mut self.block).map_err(invalid_data)?;
+        let decompressed =
+            lz4_flex::block::decompress_into(bytes, &mut self.block).map_err(invalid_data)?;
         self.block.truncate(decompressed);
         Ok(())
     }

@@ -8,7 +8,8 @@ use crate::log::batch::records::{Record, Records};
 use crate::source::RecordRef;
 use std::sync::PoisonError;
 
-/// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch serves them all.
+/// Caches the last lookup in a compressed batch. Defects are in log order, so one pass over a batch
+/// serves them all.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LastLookup {
     /// Index in the batch table.
@@ -31,7 +32,9 @@ impl Log {
         let batch = self.batch(self.batch_index_at(file, position)?)?;
         let is_batch_start = position == batch.position();
         let record = match (batch.is_decompressed(), is_batch_start) {
-            (true, true) => location.offset.and_then(|offset| self.find_decompressed_record(&batch, offset)),
+            (true, true) => {
+                location.offset.and_then(|offset| self.find_decompressed_record(&batch, offset))
+            }
             (false, false) => {
                 let record = RecordRef::new(file.buffer, position);
                 record.and_then(|record| self.record(record))
@@ -42,7 +45,11 @@ impl Log {
     }
 
     /// Finds a record by offset in a compressed batch.
-    fn find_decompressed_record<'a>(&'a self, batch: &Batch<'a>, offset: Offset) -> Option<Record<'a>> {
+    fn find_decompressed_record<'a>(
+        &'a self,
+        batch: &Batch<'a>,
+        offset: Offset,
+    ) -> Option<Record<'a>> {
         let mut last = self.last_record_lookup.lock().unwrap_or_else(PoisonError::into_inner);
         let mut records: Records<'a> = batch.records();
         if last.batch_index == Some(batch.index) && last.offset <= offset {
@@ -53,7 +60,13 @@ impl Log {
             let (position, record_index) = records.resume_point();
             let record = records.next()?.ok()?;
             if record.offset == offset {
-                *last = LastLookup { batch_index: Some(batch.index), offset, position, record_index, ..*last };
+                *last = LastLookup {
+                    batch_index: Some(batch.index),
+                    offset,
+                    position,
+                    record_index,
+                    ..*last
+                };
                 return Some(record);
             }
         }

@@ -35,13 +35,15 @@ pub struct Record<'a> {
 }
 
 impl<'a> Record<'a> {
-    /// The type of a metadata record; `None` if its value has no frame. Only meaningful outside control batches.
+    /// The type of a metadata record; `None` if its value has no frame. Only meaningful outside
+    /// control batches.
     #[inline]
     pub(crate) fn api_key(&self) -> Option<i16> {
         Frame::parse(self.value?).ok().map(|frame| frame.api_key)
     }
 
-    /// The type of a control record; `None` if its key is invalid. Only meaningful in control batches.
+    /// The type of a control record; `None` if its key is invalid. Only meaningful in control
+    /// batches.
     pub(crate) fn control_type(&self) -> Option<i16> {
         crate::record::control_type(self.key?).ok()
     }
@@ -117,7 +119,9 @@ impl fmt::Display for RecordError {
         let index = self.index;
         match self.kind {
             RecordErrorKind::BadLength(error) => write!(f, "length of record {index}: {error}"),
-            RecordErrorKind::BadFields(error) => write!(f, "record {index}, byte {}: {error}", error.position),
+            RecordErrorKind::BadFields(error) => {
+                write!(f, "record {index}, byte {}: {error}", error.position)
+            }
             RecordErrorKind::BytesAfterFields(n) => {
                 let n = counted(n, "byte", "bytes");
                 write!(f, "record {index} has {n} beyond its last field")
@@ -127,7 +131,10 @@ impl fmt::Display for RecordError {
                 write!(f, "{declared} announced, {index} found")
             }
             RecordErrorKind::BytesAfterRecords(n) => {
-                let (n, all) = (counted(n, "byte", "bytes"), counted(index, "announced record", "announced records"));
+                let (n, all) = (
+                    counted(n, "byte", "bytes"),
+                    counted(index, "announced record", "announced records"),
+                );
                 write!(f, "{n} after the last of {all}")
             }
             RecordErrorKind::NegativeCount(n) => write!(f, "record count {n}"),
@@ -138,7 +145,8 @@ impl fmt::Display for RecordError {
 
 impl std::error::Error for RecordError {}
 
-/// Parses a non-negative zigzag varint of at most three bytes, and returns it with the remaining input.
+/// Parses a non-negative zigzag varint of at most three bytes, and returns it with the remaining
+/// input.
 #[inline(always)]
 fn read_short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (raw, rest) = match bytes {
@@ -152,8 +160,8 @@ fn read_short_varint(bytes: &[u8]) -> Option<(u32, &[u8])> {
     (raw & 1 == 0).then_some((raw >> 1, rest))
 }
 
-/// Fast path for the value of a typical metadata record. It runs millions of times, so it touches only the start of the
-/// frame; the rest was validated when the handle was created.
+/// Fast path for the value of a typical metadata record. It runs millions of times, so it touches
+/// only the start of the frame; the rest was validated when the handle was created.
 #[inline]
 pub(crate) fn read_value_fast(bytes: &[u8], position: usize) -> Option<&[u8]> {
     let (body_size, rest) = read_short_varint(bytes.get(position..)?)?;
@@ -193,14 +201,15 @@ impl RecordParser {
         Self { buffer, base_offset: Offset(0), base_timestamp: Timestamp(-1), append_time: None }
     }
 
-    /// Reads the record at `position`; `None` if it is unreadable. `bytes` must end where the batch ends.
+    /// Reads the record at `position`; `None` if it is unreadable. `bytes` must end where the batch
+    /// ends.
     #[inline]
     pub(crate) fn read<'a>(&self, bytes: &'a [u8], position: usize) -> Option<Record<'a>> {
         self.read_fast(bytes, position).or_else(|| self.read_general(bytes, position, 0).ok())
     }
 
-    /// Fast path for a typical metadata record: a value, short varints, and no timestamp delta, key or headers.
-    /// [`Self::read_general`] handles everything else, including errors.
+    /// Fast path for a typical metadata record: a value, short varints, and no timestamp delta, key
+    /// or headers. [`Self::read_general`] handles everything else, including errors.
     // Always inlined: callers use only a few fields of each of millions of records.
     #[inline(always)]
     fn read_fast<'a>(&self, bytes: &'a [u8], position: usize) -> Option<Record<'a>> {
@@ -232,11 +241,17 @@ impl RecordParser {
         })
     }
 
-    fn read_general<'a>(&self, bytes: &'a [u8], position: usize, index: u32) -> Result<Record<'a>, RecordError> {
+    fn read_general<'a>(
+        &self,
+        bytes: &'a [u8],
+        position: usize,
+        index: u32,
+    ) -> Result<Record<'a>, RecordError> {
         let start = Position(position as u64);
         let error = |kind, length| RecordError { position: start, index, length, kind };
         let mut cursor = Cursor::at(bytes, position);
-        let size = cursor.varint().map_err(|cause| error(RecordErrorKind::BadLength(cause), None))?;
+        let size =
+            cursor.varint().map_err(|cause| error(RecordErrorKind::BadLength(cause), None))?;
         let body = usize::try_from(size)
             .map_err(|_| cursor.error(CursorErrorKind::BadLength))
             .and_then(|n| cursor.take(n))
@@ -244,7 +259,8 @@ impl RecordParser {
         let end = cursor.position();
         let length = u32::try_from(end.saturating_sub(position)).unwrap_or(u32::MAX);
         // Keep positions relative to the whole buffer.
-        let mut cursor = Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
+        let mut cursor =
+            Cursor::at(bytes.get(..end).unwrap_or_default(), end.saturating_sub(body.len()));
         self.read_body(&mut cursor, start, length)
             .map_err(|cause| error(RecordErrorKind::BadFields(cause), Some(length)))
             .and_then(|record| match cursor.remaining() {
@@ -253,7 +269,12 @@ impl RecordParser {
             })
     }
 
-    fn read_body<'a>(&self, cursor: &mut Cursor<'a>, start: Position, length: u32) -> Result<Record<'a>, CursorError> {
+    fn read_body<'a>(
+        &self,
+        cursor: &mut Cursor<'a>,
+        start: Position,
+        length: u32,
+    ) -> Result<Record<'a>, CursorError> {
         let attributes = cursor.i8()?;
         let timestamp_delta = cursor.varlong()?;
         let offset_delta = cursor.varint()?;
@@ -261,18 +282,22 @@ impl RecordParser {
         let value = read_nullable_bytes(cursor)?;
 
         let header_count = cursor.varint()?;
-        let header_count = u32::try_from(header_count).map_err(|_| cursor.error(CursorErrorKind::BadLength))?;
+        let header_count =
+            u32::try_from(header_count).map_err(|_| cursor.error(CursorErrorKind::BadLength))?;
         let headers = cursor.rest();
         // A header takes two bytes at least.
         cursor.require_remaining(u64::from(header_count).saturating_mul(2), cursor.position())?;
         for _ in 0..header_count {
             read_header(cursor)?;
         }
-        let reference = RecordRef::new(self.buffer, start).ok_or(cursor.error(CursorErrorKind::BadLength))?;
+        let reference =
+            RecordRef::new(self.buffer, start).ok_or(cursor.error(CursorErrorKind::BadLength))?;
         Ok(Record {
             reference,
             offset: self.base_offset.plus(i64::from(offset_delta)),
-            timestamp: self.append_time.unwrap_or(Timestamp(self.base_timestamp.0.wrapping_add(timestamp_delta))),
+            timestamp: self
+                .append_time
+                .unwrap_or(Timestamp(self.base_timestamp.0.wrapping_add(timestamp_delta))),
             attributes,
             offset_delta,
             timestamp_delta,
@@ -287,8 +312,8 @@ impl RecordParser {
 
 /// The records of a batch, in order.
 ///
-/// Iteration continues after a malformed record with a valid length. After an invalid length or a record count
-/// mismatch, it yields one error and ends.
+/// Iteration continues after a malformed record with a valid length. After an invalid length or a
+/// record count mismatch, it yields one error and ends.
 #[derive(Clone, Debug)]
 pub struct Records<'a> {
     parser: RecordParser,
@@ -303,13 +328,34 @@ pub struct Records<'a> {
 
 impl<'a> Records<'a> {
     /// The records in `bytes` from `position` to their end.
-    pub(crate) fn new(parser: RecordParser, bytes: &'a [u8], position: usize, declared_count: i32) -> Self {
-        Self { parser, bytes, position, index: 0, declared_count, is_done: false, is_not_decompressed: false }
+    pub(crate) fn new(
+        parser: RecordParser,
+        bytes: &'a [u8],
+        position: usize,
+        declared_count: i32,
+    ) -> Self {
+        Self {
+            parser,
+            bytes,
+            position,
+            index: 0,
+            declared_count,
+            is_done: false,
+            is_not_decompressed: false,
+        }
     }
 
     /// Yields one error and no records.
     pub(crate) fn not_decompressed(parser: RecordParser, position: usize) -> Self {
-        Self { parser, bytes: &[], position, index: 0, declared_count: 0, is_done: false, is_not_decompressed: true }
+        Self {
+            parser,
+            bytes: &[],
+            position,
+            index: 0,
+            declared_count: 0,
+            is_done: false,
+            is_not_decompressed: true,
+        }
     }
 
     /// Resumes at record number `index`, which starts at position `position`.
@@ -365,7 +411,9 @@ impl<'a> Records<'a> {
         if self.is_done {
             return None;
         }
-        if i64::from(self.index) >= i64::from(self.declared_count) || self.position >= self.bytes.len() {
+        if i64::from(self.index) >= i64::from(self.declared_count)
+            || self.position >= self.bytes.len()
+        {
             return self.finish().map(Err);
         }
         let read = self.parser.read_general(self.bytes, self.position, self.index);

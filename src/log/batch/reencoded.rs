@@ -1,5 +1,5 @@
-//! Substitute record values, re-encoded in a layout that the typed readers support. They are opaque here, and the
-//! record keeps its position and origin.
+//! Substitute record values, re-encoded in a layout that the typed readers support. They are opaque
+//! here, and the record keeps its position and origin.
 
 use crate::log::Log;
 use crate::source::{BufferId, RecordRef};

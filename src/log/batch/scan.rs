@@ -3,7 +3,8 @@
 use super::decompression_limits::DecompressionLimits;
 use super::entry::{BatchEntry, slice_or_empty};
 use super::header::{
-    BatchHeader, Codec, HEADER_SIZE, MIN_SIZE_FIELD_V2, has_valid_crc, parse_offset_size_magic, total_length,
+    BatchHeader, Codec, HEADER_SIZE, MIN_SIZE_FIELD_V2, has_valid_crc, parse_offset_size_magic,
+    total_length,
 };
 use super::records::Records;
 use super::torn_tail::{Tail, next_batch, uncompressed_records};
@@ -74,28 +75,31 @@ impl ScannedFile {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.try_charge_uncompressed_batch(|| image_record_count_and_bytes(batch, buffer)) {
+            if !limits.try_charge_uncompressed_batch(|| image_record_count_and_bytes(batch, buffer))
+            {
                 file.report_over_budget(header.base_offset, rest.len() as u64);
                 break Tail::None;
             }
             file.tail_start = file.add_batch(&header, batch, file.tail_start, 0, limits);
         };
         let base_offset = file.entries.first().map_or(Offset(0), |first| first.base_offset);
-        file.kind = FileKind::from_name(&file_name(path)).unwrap_or(FileKind::Segment { base_offset });
+        file.kind =
+            FileKind::from_name(&file_name(path)).unwrap_or(FileKind::Segment { base_offset });
         file.last_contained_time = file.read_snapshot_time();
         file.has_footer = file.ends_with_footer();
         file
     }
 
-    /// Scans bytes that are not part of a log, such as the start of a file. No batch may expand beyond
-    /// `max_batch_bytes`.
+    /// Scans bytes that are not part of a log, such as the start of a file. No batch may expand
+    /// beyond `max_batch_bytes`.
     pub(crate) fn probe(path: &Path, bytes: Vec<u8>, max_batch_bytes: u64) -> Self {
         let source = Arc::<SourceBuffers>::default();
         let limits = &mut DecompressionLimits::for_probe(max_batch_bytes);
         Self::scan(&source, source.add(bytes), path, limits, (Position(0), None))
     }
 
-    /// Checks and decompresses a batch, adds its entry with these extra flags, and returns where it ends.
+    /// Checks and decompresses a batch, adds its entry with these extra flags, and returns where it
+    /// ends.
     pub(crate) fn add_batch(
         &mut self,
         header: &BatchHeader,
@@ -108,8 +112,11 @@ impl ScannedFile {
         let (first, last, magic) = (header.base_offset, header.last_offset(), header.magic);
         let defect = |code, message: String, bytes: &[u8]| {
             let record_count = u64::try_from(header.record_count).ok();
-            let lost =
-                DataLoss { record_count, first_and_last_offset: Some((first, last)), bytes: Some(bytes.len() as u64) };
+            let lost = DataLoss {
+                record_count,
+                first_and_last_offset: Some((first, last)),
+                bytes: Some(bytes.len() as u64),
+            };
             Defect::new(code, Location::new(&self.path, position, first), message).lost(lost)
         };
         let computed = header.compute_crc(batch);
@@ -117,9 +124,13 @@ impl ScannedFile {
         entry.flags |= flags | if is_valid { BatchEntry::VALID_CRC } else { 0 };
         if magic != 2 {
             entry.flags |= BatchEntry::UNSUPPORTED_MAGIC;
-            let defect =
-                defect(Code::UnsupportedMagic, format!("a batch of magic {magic}; metadata logs have 2"), batch);
-            let kafka = if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATION_BEHAVIOR };
+            let defect = defect(
+                Code::UnsupportedMagic,
+                format!("a batch of magic {magic}; metadata logs have 2"),
+                batch,
+            );
+            let kafka =
+                if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATION_BEHAVIOR };
             self.batch_defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
         } else if !is_valid {
             let subject = if first == last {
@@ -130,9 +141,16 @@ impl ScannedFile {
                 // The header itself may be what is damaged.
                 format!("at offset {first}")
             };
-            let defect = defect(Code::CrcMismatch, format!("the batch {subject} is damaged: its CRC is wrong"), batch);
-            self.batch_defects
-                .push(defect.expected_found(computed, header.crc).kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
+            let defect = defect(
+                Code::CrcMismatch,
+                format!("the batch {subject} is damaged: its CRC is wrong"),
+                batch,
+            );
+            self.batch_defects.push(
+                defect
+                    .expected_found(computed, header.crc)
+                    .kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR),
+            );
         }
         if magic == 2 && header.codec() != Codec::None {
             let records = batch.get(HEADER_SIZE..).unwrap_or_default();
@@ -143,12 +161,18 @@ impl ScannedFile {
                 }
                 Err((code, reason)) => {
                     entry.flags |= BatchEntry::DECOMPRESSION_FAILED;
-                    let message = format!("the records of the batch ({}): {reason}", header.codec());
+                    let message =
+                        format!("the records of the batch ({}): {reason}", header.codec());
                     let is_our_limit = code == Code::BatchTooLarge;
-                    let kafka = if is_our_limit { "has no such limit" } else { "its Raft reader stops at this batch" };
+                    let kafka = if is_our_limit {
+                        "has no such limit"
+                    } else {
+                        "its Raft reader stops at this batch"
+                    };
                     // A bad CRC is already reported.
                     if is_valid {
-                        self.batch_defects.push(defect(code, message, records).kafka_behavior(kafka));
+                        self.batch_defects
+                            .push(defect(code, message, records).kafka_behavior(kafka));
                     }
                 }
             }
@@ -159,16 +183,23 @@ impl ScannedFile {
 
     fn report_over_budget(&mut self, offset: Offset, bytes: u64) {
         let message = format!(
-            "the last {bytes} bytes are not read: the archive exceeds the memory limit; unpack it and open the directory"
+            "the last {bytes} bytes are not read: the archive exceeds the memory limit; unpack \
+             it and open the directory"
         );
-        let defect = Defect::new(Code::BatchTooLarge, Location::new(&self.path, self.tail_start, offset), message);
-        self.batch_defects.push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
+        let defect = Defect::new(
+            Code::BatchTooLarge,
+            Location::new(&self.path, self.tail_start, offset),
+            message,
+        );
+        self.batch_defects
+            .push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
     }
 
     fn read_snapshot_time(&self) -> Option<Timestamp> {
         let first = self.entries.first().filter(|entry| entry.has_flag(BatchEntry::CONTROL))?;
         let record = self.records(first)?.next()?.ok()?;
-        let value = record.value.filter(|_| record.control_type() == Some(SnapshotHeaderRecord::TYPE))?;
+        let value =
+            record.value.filter(|_| record.control_type() == Some(SnapshotHeaderRecord::TYPE))?;
         Cursor::at(value, 2).i64().ok().map(Timestamp)
     }
 
@@ -196,8 +227,12 @@ impl ScannedFile {
     }
 
     /// The headers of the applicable batches of several files.
-    pub(crate) fn applicable_headers(files: &[Self]) -> impl DoubleEndedIterator<Item = BatchHeader> {
-        files.iter().flat_map(|file| file.applicable_entries().filter_map(|entry| entry.header(file.bytes())))
+    pub(crate) fn applicable_headers(
+        files: &[Self],
+    ) -> impl DoubleEndedIterator<Item = BatchHeader> {
+        files.iter().flat_map(|file| {
+            file.applicable_entries().filter_map(|entry| entry.header(file.bytes()))
+        })
     }
 
     /// Whether it has a metadata batch that may be applied.
@@ -220,11 +255,12 @@ impl ScannedFile {
     }
 }
 
-/// The count and bytes of the uncompressed records that can add to the image. Five records about partitions count as
-/// one, since they have no name and need a fifth of the memory at most.
+/// The count and bytes of the uncompressed records that can add to the image. Five records about
+/// partitions count as one, since they have no name and need a fifth of the memory at most.
 fn image_record_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
-    let records =
-        uncompressed_records(batch, buffer).into_iter().flat_map(|(_, records)| records.map_while(Result::ok));
+    let records = uncompressed_records(batch, buffer)
+        .into_iter()
+        .flat_map(|(_, records)| records.map_while(Result::ok));
     let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {
         let weight = match record.value {
             // Frame version 1, and the key of NoOpRecord. Most records of an idle log are no-ops.
@@ -238,11 +274,17 @@ fn image_record_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
     (fifths.div_ceil(5), bytes)
 }
 
-/// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position `from`.
+/// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position
+/// `from`.
 ///
-/// A partial last batch is held back; bytes that cannot be a batch are damage and are not. A complete last batch with a
-/// bad CRC may still be in flight, so it is held back once, which `bad_crc_position` tracks.
-pub(crate) fn scannable_length(bytes: &[u8], from: Position, bad_crc_position: &mut Option<Position>) -> usize {
+/// A partial last batch is held back; bytes that cannot be a batch are damage and are not. A
+/// complete last batch with a bad CRC may still be in flight, so it is held back once, which
+/// `bad_crc_position` tracks.
+pub(crate) fn scannable_length(
+    bytes: &[u8],
+    from: Position,
+    bad_crc_position: &mut Option<Position>,
+) -> usize {
     let mut rest = bytes;
     let ready = |rest: &[u8]| bytes.len().saturating_sub(rest.len());
     while let Some((offset, size, magic)) = parse_offset_size_magic(rest) {
@@ -252,9 +294,14 @@ pub(crate) fn scannable_length(bytes: &[u8], from: Position, bad_crc_position: &
             }
             return bytes.len();
         }
-        let Some((batch, after)) = rest.split_at_checked(total_length(size) as usize) else { break };
+        let Some((batch, after)) = rest.split_at_checked(total_length(size) as usize) else {
+            break;
+        };
         let position = Position(from.0.saturating_add(ready(rest) as u64));
-        if after.is_empty() && !has_valid_crc(batch) && bad_crc_position.replace(position) != Some(position) {
+        if after.is_empty()
+            && !has_valid_crc(batch)
+            && bad_crc_position.replace(position) != Some(position)
+        {
             return ready(rest);
         }
         rest = after;

@@ -1,7 +1,8 @@
 //! Checks that offsets are contiguous and epochs never decrease across the files of a log.
 //!
-//! The CRC does not cover a batch's base offset, epoch, length or magic, and a bad CRC makes the other fields
-//! unreliable. Neighboring batches are therefore used to infer what a batch contained and which one is wrong.
+//! The CRC does not cover a batch's base offset, epoch, length or magic, and a bad CRC makes the
+//! other fields unreliable. Neighboring batches are therefore used to infer what a batch contained
+//! and which one is wrong.
 
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity, StartupEffect};
@@ -69,19 +70,26 @@ pub(crate) fn check_continuity<'a>(
             checker.check_batch((file, entry), defects);
         }
         let has_no_gap = checker.pending_tail_defect.is_none();
-        let is_contiguous =
-            has_no_gap && checker.next_offset.is_some() && checker.next_offset == file.kind.base_offset();
+        let is_contiguous = has_no_gap
+            && checker.next_offset.is_some()
+            && checker.next_offset == file.kind.base_offset();
         if has_no_gap && file.entries.is_empty() {
             checker.next_offset = checker.next_offset.or(file.kind.base_offset());
         }
         let is_last = index + 1 == files.len();
         match tail_defect(file, is_last, checker.next_offset) {
-            // The first write after a roll never reached the disk, so the node never acknowledged it.
+            // The first write after a roll never reached the disk, so the node never acknowledged
+            // it.
             Some(mut defect)
-                if file.tail == Tail::Zeros && is_last && is_contiguous && file.size <= DISK_BLOCK_SIZE =>
+                if file.tail == Tail::Zeros
+                    && is_last
+                    && is_contiguous
+                    && file.size <= DISK_BLOCK_SIZE =>
             {
-                defect.summary =
-                    format!("the newest segment has only {} zero bytes, from one unfinished write", file.size);
+                defect.summary = format!(
+                    "the newest segment has only {} zero bytes, from one unfinished write",
+                    file.size
+                );
                 defects.push(defect.severity(Severity::Info));
             }
             // Zero bytes represent no offsets.
@@ -90,7 +98,8 @@ pub(crate) fn check_continuity<'a>(
             None => {}
         }
     }
-    defects.push_all(checker.pending_unexpected_offset.take().and_then(|misplaced| misplaced.defect));
+    defects
+        .push_all(checker.pending_unexpected_offset.take().and_then(|misplaced| misplaced.defect));
     defects.push_all(checker.pending_tail_defect.take());
     if !checker.damaged_batch_offsets.is_empty() {
         defects.update_each(|defect| checker.set_inferred_loss(defect));
@@ -99,8 +108,10 @@ pub(crate) fn check_continuity<'a>(
 }
 
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
-// Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset is too great.
-pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str = "refuses to start: the offset is too far from those of its segment";
+// Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset
+// is too great.
+pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str =
+    "refuses to start: the offset is too far from those of its segment";
 
 impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `damaged_batch_offsets`.
@@ -112,7 +123,8 @@ impl<'a> ContinuityChecker<'a> {
         let misplaced = self.detect_unexpected_offset((file, entry));
         defects.push_all(self.pending_tail_defect.take());
         if !entry.is_valid_v2() {
-            self.pending_damaged_batch = (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
+            self.pending_damaged_batch =
+                (misplaced.is_none() && self.next_offset.is_some()).then_some((file, entry));
             defects.push_all(misplaced.and_then(|misplaced| misplaced.defect));
             // Its own last offset is as doubtful as the rest of it.
             self.next_offset = None;
@@ -123,9 +135,11 @@ impl<'a> ContinuityChecker<'a> {
         self.check_epoch((file, entry), defects);
     }
 
-    /// Resolves a pending misplaced batch: only its base offset is wrong if `entry` starts where it should have ended.
+    /// Resolves a pending misplaced batch: only its base offset is wrong if `entry` starts where it
+    /// should have ended.
     fn resolve_unexpected_offset(&mut self, entry: &BatchEntry, defects: &mut Defects) {
-        let Some(UnexpectedOffsetBatch { batch, expected_offset, defect }) = self.pending_unexpected_offset.take()
+        let Some(UnexpectedOffsetBatch { batch, expected_offset, defect }) =
+            self.pending_unexpected_offset.take()
         else {
             return;
         };
@@ -140,11 +154,14 @@ impl<'a> ContinuityChecker<'a> {
             self.bad_first_offset_files.insert(&file.path);
         }
         let found = before.base_offset;
-        let summary = format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
+        let summary =
+            format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
         let defect = Defect::new(Code::MisnumberedBatch, file.batch_location(before), summary)
             .expected_found(expected_offset, found);
         defects.push(if file.kind.can_index_offset(before.last_offset()) {
-            defect.kafka_behavior("opens the log without an error, and reads these records at the wrong offsets")
+            defect.kafka_behavior(
+                "opens the log without an error, and reads these records at the wrong offsets",
+            )
         } else {
             defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
         });
@@ -156,7 +173,10 @@ impl<'a> ContinuityChecker<'a> {
             return;
         };
         let (first, end) = (untrusted.base_offset, entry.base_offset);
-        if entry.is_valid_v2() && end > first && self.damaged_batch_offsets.len() < Self::MAX_INFERRED_RANGES {
+        if entry.is_valid_v2()
+            && end > first
+            && self.damaged_batch_offsets.len() < Self::MAX_INFERRED_RANGES
+        {
             let key = (&*file.path, untrusted.position);
             self.damaged_batch_offsets.insert(key, (first, end));
         }
@@ -174,14 +194,20 @@ impl<'a> ContinuityChecker<'a> {
         }
     }
 
-    /// Detects a batch at an unexpected offset. Missing offsets are attributed to preceding damage, if any.
-    fn detect_unexpected_offset(&mut self, batch: FileBatch<'a>) -> Option<UnexpectedOffsetBatch<'a>> {
+    /// Detects a batch at an unexpected offset. Missing offsets are attributed to preceding damage,
+    /// if any.
+    fn detect_unexpected_offset(
+        &mut self,
+        batch: FileBatch<'a>,
+    ) -> Option<UnexpectedOffsetBatch<'a>> {
         let (file, entry) = batch;
         let base = entry.base_offset;
         let Some(next) = self.next_offset else {
-            // Only the file name gives an expected offset, and a name mismatch is reported separately.
+            // Only the file name gives an expected offset, and a name mismatch is reported
+            // separately.
             let is_first = entry.position == Position(0) && self.pending_tail_defect.is_none();
-            let expected_offset = file.kind.base_offset().filter(|named| is_first && *named != base)?;
+            let expected_offset =
+                file.kind.base_offset().filter(|named| is_first && *named != base)?;
             return Some(UnexpectedOffsetBatch { batch, expected_offset, defect: None });
         };
         if let Some(gap) = &mut self.pending_tail_defect {
@@ -201,7 +227,11 @@ impl<'a> ContinuityChecker<'a> {
                 } else {
                     format!("offsets {next} to {last} are missing")
                 };
-                let action = if fits_segment { "opens the log without an error" } else { "begins a new segment here" };
+                let action = if fits_segment {
+                    "opens the log without an error"
+                } else {
+                    "begins a new segment here"
+                };
                 Defect::new(Code::OffsetGap, file.batch_location(entry), missing)
                     .lost(DataLoss::from_offsets(next..base))
                     .kafka_behavior(format!("{action} and continues after the missing records"))
@@ -210,13 +240,19 @@ impl<'a> ContinuityChecker<'a> {
                 let message = format!("the batch begins at offset {base}, but {next} was expected");
                 let defect = Defect::new(Code::OffsetOverlap, file.batch_location(entry), message);
                 if fits_segment {
-                    defect.kafka_behavior("opens the log without an error and reads these offsets again")
+                    defect.kafka_behavior(
+                        "opens the log without an error and reads these offsets again",
+                    )
                 } else {
                     defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
                 }
             }
         };
-        Some(UnexpectedOffsetBatch { batch, expected_offset: next, defect: Some(defect.expected_found(next, base)) })
+        Some(UnexpectedOffsetBatch {
+            batch,
+            expected_offset: next,
+            defect: Some(defect.expected_found(next, base)),
+        })
     }
 
     /// Reports a decreasing epoch. If it rose for just one batch, that batch is blamed.
@@ -234,12 +270,15 @@ impl<'a> ContinuityChecker<'a> {
         }
         // An epoch begins with its leader's control batch.
         let outlier = self.last_epoch_increase.take().filter(|((_, raised), before)| {
-            *before == epoch && !raised.has_flag(BatchEntry::CONTROL) && raised.next_offset() == entry.base_offset
+            *before == epoch
+                && !raised.has_flag(BatchEntry::CONTROL)
+                && raised.next_offset() == entry.base_offset
         });
         let defect = match outlier {
             Some(((file, outlier), _)) => {
                 let message = format!("a batch of epoch {last} between others of epoch {epoch}");
-                let kafka_behavior = format!("opens the log without an error, and treats {last} as its last epoch");
+                let kafka_behavior =
+                    format!("opens the log without an error, and treats {last} as its last epoch");
                 Defect::new(Code::EpochDecreases, file.batch_location(outlier), message)
                     .expected_found(epoch, last)
                     .kafka_behavior(kafka_behavior)

@@ -7,8 +7,8 @@ use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use crate::log::discovery::file_type::{FileContent, sniff_content};
 use crate::log::discovery::search::{BUNDLED_PARTITIONS_DIR, contains_metadata};
 use crate::log::file::{
-    METADATA_DIR, file_name, has_partition_dir_name, parse_log_file_offset, parse_snapshot_id, segment_name,
-    snapshot_name,
+    METADATA_DIR, file_name, has_partition_dir_name, parse_log_file_offset, parse_snapshot_id,
+    segment_name, snapshot_name,
 };
 use crate::log::kafka_recovery::log_loader::read_segment_end;
 use crate::source::Storage;
@@ -40,21 +40,25 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
     };
     let Some(correct_name) = correct_name else {
         let message = format!("{name} is not named after its offset, as Kafka requires");
-        let segment = name.ends_with(".log").then(|| read_base_and_correct_name(storage, path)).flatten();
-        let defect = Defect::new(Code::MisnamedFile, Location::file(path), message).kafka_behavior("refuses to start");
+        let segment =
+            name.ends_with(".log").then(|| read_base_and_correct_name(storage, path)).flatten();
+        let defect = Defect::new(Code::MisnamedFile, Location::file(path), message)
+            .kafka_behavior("refuses to start");
         return Some(match segment {
             Some((_, correct_name)) => defect.suggest_rename(path, &correct_name),
             None => defect,
         });
     };
     let is_live_file = name.ends_with(".log") || name.ends_with(".checkpoint");
-    (is_live_file && name != correct_name && !storage.is_file(&path.with_file_name(&correct_name))).then(|| {
-        let message = format!("{name} should be named {correct_name}, so Kafka does not find it");
-        Defect::new(Code::MisnamedFile, Location::file(path), message)
-            .severity(Severity::Warning)
-            .kafka_behavior("starts without its records")
-            .suggest_rename(path, &correct_name)
-    })
+    (is_live_file && name != correct_name && !storage.is_file(&path.with_file_name(&correct_name)))
+        .then(|| {
+            let message =
+                format!("{name} should be named {correct_name}, so Kafka does not find it");
+            Defect::new(Code::MisnamedFile, Location::file(path), message)
+                .severity(Severity::Warning)
+                .kafka_behavior("starts without its records")
+                .suggest_rename(path, &correct_name)
+        })
 }
 
 /// Returns the base offset and correct name of a misnamed segment; `None` if that name is taken.
@@ -75,7 +79,8 @@ pub(super) fn find_misnamed_next_segment<'a>(
     end: Offset,
 ) -> Option<(&'a PathBuf, String)> {
     let ends = paths.iter().filter_map(|path| {
-        let (base, correct_name) = read_base_and_correct_name(storage, path).filter(|(base, _)| *base <= end)?;
+        let (base, correct_name) =
+            read_base_and_correct_name(storage, path).filter(|(base, _)| *base <= end)?;
         let next = read_segment_end(storage, path, base)?;
         (next > end).then_some((next, path, correct_name))
     });
@@ -83,13 +88,19 @@ pub(super) fn find_misnamed_next_segment<'a>(
 }
 
 /// Reports a metadata directory that does not have the name Kafka expects.
-// Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a partition.
+// Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a
+// partition.
 fn check_dir_name(storage: &Storage, dir: &Path) -> Option<Defect> {
     let (name, log_dir) = (dir.file_name()?, dir.parent()?);
-    if !storage.is_file(&log_dir.join("meta.properties")) || storage.is_dir(&log_dir.join(METADATA_DIR)) {
+    if !storage.is_file(&log_dir.join("meta.properties"))
+        || storage.is_dir(&log_dir.join(METADATA_DIR))
+    {
         return None;
     }
-    let message = format!("the metadata directory is named {}, but Kafka looks for {METADATA_DIR}", name.display());
+    let message = format!(
+        "the metadata directory is named {}, but Kafka looks for {METADATA_DIR}",
+        name.display()
+    );
     let kafka = "refuses to start as a broker, and as a controller begins an empty log";
     Some(
         Defect::new(Code::MisnamedFile, Location::file(dir), message)
@@ -103,24 +114,35 @@ fn check_dir_name(storage: &Storage, dir: &Path) -> Option<Defect> {
 fn check_swap_files(paths: &[PathBuf], defects: &mut Defects) {
     let with_suffix = |suffix: &'static str| {
         let segments = paths.iter().filter(|path| file_name(path).contains(".log"));
-        segments
-            .filter_map(move |path| Some((parse_log_file_offset(file_name(path).strip_suffix(suffix)?)?.ok()?, path)))
+        segments.filter_map(move |path| {
+            Some((parse_log_file_offset(file_name(path).strip_suffix(suffix)?)?.ok()?, path))
+        })
     };
     let cleaned = with_suffix(".cleaned").min();
-    for (base, path) in with_suffix(".swap").filter(|(base, _)| cleaned.is_none_or(|(cleaned, _)| *base < cleaned)) {
-        let message = format!("a swap segment from offset {base} is pending, which only happens in data topics");
+    for (base, path) in
+        with_suffix(".swap").filter(|(base, _)| cleaned.is_none_or(|(cleaned, _)| *base < cleaned))
+    {
+        let message = format!(
+            "a swap segment from offset {base} is pending, which only happens in data topics"
+        );
         let kafka = "swaps it in at start, and deletes the segments that it covers";
-        let defect = Defect::new(Code::MisnamedFile, Location::file(&**path), message).severity(Severity::Warning);
+        let defect = Defect::new(Code::MisnamedFile, Location::file(&**path), message)
+            .severity(Severity::Warning);
         defects.push(defect.startup_effect(StartupEffect::SwapsSegment, kafka));
     }
 }
 
-/// Reports a missing `meta.properties` if other files show that a metadata directory is in a complete log directory.
+/// Reports a missing `meta.properties` if other files show that a metadata directory is in a
+/// complete log directory.
 // Kafka: KafkaRaftServer.initializeLogDirs: "No readable meta.properties files found".
 pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Option<Defect> {
     /// Files that a log directory has but a metadata-only copy would not.
-    const LOG_DIR_MARKER_FILES: [&str; 4] =
-        [".lock", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "bootstrap.checkpoint"];
+    const LOG_DIR_MARKER_FILES: [&str; 4] = [
+        ".lock",
+        "recovery-point-offset-checkpoint",
+        "log-start-offset-checkpoint",
+        "bootstrap.checkpoint",
+    ];
     let log_dir = storage.parent(dir)?;
     let has = |dir: &Path, name: &str| storage.is_file(&dir.join(name));
     if has(&log_dir, "meta.properties") || has(dir, "meta.properties") {
@@ -134,12 +156,20 @@ pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Op
             && (has(sibling, "partition.metadata")
                 || has(sibling, &segment_name(Offset(0))) && !contains_metadata(storage, sibling))
     };
-    let shows_partitions = |sibling: &PathBuf| sibling.ends_with(BUNDLED_PARTITIONS_DIR) || is_partition(sibling);
-    let partitions = || storage.list(&log_dir).ok()?.iter().any(shows_partitions).then_some("partitions of topics");
-    let found = LOG_DIR_MARKER_FILES.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
+    let shows_partitions =
+        |sibling: &PathBuf| sibling.ends_with(BUNDLED_PARTITIONS_DIR) || is_partition(sibling);
+    let partitions = || {
+        storage.list(&log_dir).ok()?.iter().any(shows_partitions).then_some("partitions of topics")
+    };
+    let found =
+        LOG_DIR_MARKER_FILES.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
     let message = format!("the log directory has no meta.properties, but it has {found}");
     Some(
-        Defect::new(Code::NoMetaProperties, Location::file(log_dir.join("meta.properties")), message)
-            .kafka_behavior("refuses to start"),
+        Defect::new(
+            Code::NoMetaProperties,
+            Location::file(log_dir.join("meta.properties")),
+            message,
+        )
+        .kafka_behavior("refuses to start"),
     )
 }

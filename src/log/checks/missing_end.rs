@@ -9,62 +9,86 @@ use crate::log::file::{file_name, split_digits};
 use std::path::{Path, PathBuf};
 
 /// The file with one of these extensions that has the greatest offset in its name.
-fn highest_offset_file<'a>(paths: &'a [PathBuf], extensions: &[&str]) -> Option<(Offset, &'a Path)> {
+fn highest_offset_file<'a>(
+    paths: &'a [PathBuf],
+    extensions: &[&str],
+) -> Option<(Offset, &'a Path)> {
     let parse = |path: &Path| {
         let name = file_name(path);
         let (offset, rest) = split_digits(&name, 20)?;
         extensions.contains(&rest.strip_prefix('.')?).then_some(offset)
     };
-    paths.iter().rev().filter_map(|path| Some((Offset(parse(path)?), &**path))).max_by_key(|(offset, _)| *offset)
+    paths
+        .iter()
+        .rev()
+        .filter_map(|path| Some((Offset(parse(path)?), &**path)))
+        .max_by_key(|(offset, _)| *offset)
 }
 
 /// Reports evidence that the log once extended further. `paths` are the files of its directory.
 pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let (dir, segments, side_files) = (log.dir()?, log.segments(), log.side_files());
     let bases = || segments.iter().filter_map(|file| file.kind.base_offset());
-    let batch_ends = segments
-        .iter()
-        .filter_map(|file| Some(log.batch_entries.range(file.batch_indexes.clone()).next_back()?.next_offset()));
-    let ends = bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
+    let batch_ends = segments.iter().filter_map(|file| {
+        Some(log.batch_entries.range(file.batch_indexes.clone()).next_back()?.next_offset())
+    });
+    let ends =
+        bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
     let end = ends.max().unwrap_or_default();
     let is_log_missing = end == Offset(0);
     let (missing, kafka) = if is_log_missing {
         let kafka = "silently starts an empty cluster, and treats all topic partitions as strays";
         ("the metadata log is gone".to_owned(), kafka.to_owned())
     } else if segments.is_empty() {
-        ("the segments of the log are gone".to_owned(), format!("silently begins an empty log at offset {end}"))
+        (
+            "the segments of the log are gone".to_owned(),
+            format!("silently begins an empty log at offset {end}"),
+        )
     } else {
         let kafka = "silently opens what is there, and forgets that there was more";
         (format!("the end of the log is missing: it ends before offset {end}"), kafka.to_owned())
     };
 
     // The leader of an epoch writes its first record where the epoch begins, as soon as it can.
-    let epoch = side_files.leader_epochs.as_ref().and_then(|file| Some((file.entries.last()?.1, &*file.path)));
+    let epoch = side_files
+        .leader_epochs
+        .as_ref()
+        .and_then(|file| Some((file.entries.last()?.1, &*file.path)));
     let epoch = epoch.filter(|(start, _)| *start > end).map(|(start, file)| (start.plus(1), file));
-    // Kafka: ProducerStateManager.takeSnapshot runs at a clean shutdown and when a segment is full, and names the file
-    // after the log end. Truncation deletes those past the new log end.
-    let former_end = highest_offset_file(paths, &["snapshot"]).max(epoch).filter(|(former_end, _)| *former_end > end);
+    // Kafka: ProducerStateManager.takeSnapshot runs at a clean shutdown and when a segment is full,
+    // and names the file after the log end. Truncation deletes those past the new log end.
+    let former_end = highest_offset_file(paths, &["snapshot"])
+        .max(epoch)
+        .filter(|(former_end, _)| *former_end > end);
     let index = highest_offset_file(paths, &["index", "timeindex"])
         .filter(|(base, _)| *base >= end && !bases().any(|b| b == *base));
     let quorum_state = side_files.quorum_state.as_ref().map(|file| &*file.path);
-    let startup_file = quorum_state.or(side_files.partition_metadata.as_ref().map(|file| &*file.path));
+    let startup_file =
+        quorum_state.or(side_files.partition_metadata.as_ref().map(|file| &*file.path));
     // A log directory that has nothing but meta.properties was formatted, and may have no log yet.
-    let is_log_dir = side_files.meta_properties.as_ref().is_some_and(|file| file.path.parent() == Some(dir));
+    let is_log_dir =
+        side_files.meta_properties.as_ref().is_some_and(|file| file.path.parent() == Some(dir));
     let (file, message) = match (former_end, index, startup_file) {
         (Some((former_end, file)), ..) => {
             (file, format!("{missing}, but it went up to offset {} at least", former_end.plus(-1)))
         }
-        (_, Some((base, file)), _) => {
-            (file, format!("the segment that begins at offset {base} is missing, but its index is there"))
-        }
+        (_, Some((base, file)), _) => (
+            file,
+            format!("the segment that begins at offset {base} is missing, but its index is there"),
+        ),
         _ if !segments.is_empty() => return None,
         (.., Some(file)) if is_log_missing => (file, missing),
-        (.., Some(file)) => (file, format!("{missing}: whether there was more after offset {end} is unknown")),
-        _ if log.snapshot().is_none() && !is_log_dir => (dir, "the metadata directory is empty".to_owned()),
+        (.., Some(file)) => {
+            (file, format!("{missing}: whether there was more after offset {end} is unknown"))
+        }
+        _ if log.snapshot().is_none() && !is_log_dir => {
+            (dir, "the metadata directory is empty".to_owned())
+        }
         _ => return None,
     };
 
-    let mut defect = Defect::new(Code::MissingLogEnd, Location::file(file), message).kafka_behavior(kafka);
+    let mut defect =
+        Defect::new(Code::MissingLogEnd, Location::file(file), message).kafka_behavior(kafka);
     defect.lost = former_end.map(|(former_end, _)| DataLoss::from_offsets(end..former_end));
     if defect.lost.is_none() && !is_log_missing {
         defect.severity = Severity::Warning;

@@ -1,4 +1,5 @@
-//! Checks the record frames of a batch against its header. This reads every byte, so it is not done at opening.
+//! Checks the record frames of a batch against its header. This reads every byte, so it is not done
+//! at opening.
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, DataLoss, Defect, Defects};
@@ -19,20 +20,29 @@ impl Batch<'_> {
     /// Converts an error of [`Batch::records`] to a defect.
     pub fn record_error_defect(&self, error: &RecordError) -> Defect {
         use RecordErrorKind::{
-            BadFields, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount, NotDecompressed, TooFewRecords,
+            BadFields, BadLength, BytesAfterFields, BytesAfterRecords, NegativeCount,
+            NotDecompressed, TooFewRecords,
         };
-        let unread = u64::try_from(i64::from(self.header.record_count) - i64::from(error.index)).ok();
+        let unread =
+            u64::try_from(i64::from(self.header.record_count) - i64::from(error.index)).ok();
         let (length, index) = (error.length.map(u64::from), error.index);
         let (code, index, record_count, bytes) = match error.kind {
             BadLength(_) => (Code::BadRecordFrame, index, unread, length),
             BadFields(_) | BytesAfterFields(_) => (Code::BadRecordFrame, index, Some(1), length),
-            TooFewRecords { .. } | NegativeCount(_) => (Code::RecordCountMismatch, index, unread, length),
+            TooFewRecords { .. } | NegativeCount(_) => {
+                (Code::RecordCountMismatch, index, unread, length)
+            }
             BytesAfterRecords(bytes) => (Code::RecordCountMismatch, 0, None, Some(bytes)),
             NotDecompressed => (Code::BadCompression, index, unread, length),
         };
         let position = if self.is_decompressed() { self.position() } else { error.position };
-        let location = Location::new(&self.file.path, position, self.header.base_offset.plus(index.into()));
-        let defect = Defect::new(code, location, format!("in the batch at byte {}: {error}", self.position()));
+        let location =
+            Location::new(&self.file.path, position, self.header.base_offset.plus(index.into()));
+        let defect = Defect::new(
+            code,
+            location,
+            format!("in the batch at byte {}: {error}", self.position()),
+        );
         // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
         if matches!(error.kind, BytesAfterRecords(_)) && error.index > 0 {
             return defect.kafka_behavior("reads only the declared number of records");
@@ -42,7 +52,8 @@ impl Batch<'_> {
             .kafka_behavior("its Raft reader stops at this batch")
     }
 
-    /// Checks each record's frame, and their count. Stops at one that does not parse: reading it reports that.
+    /// Checks each record's frame, and their count. Stops at one that does not parse: reading it
+    /// reports that.
     pub fn check_frames(&self, defects: &mut Defects) {
         for (index, record) in (0i64..).zip(self.records()) {
             let Ok(record) = record else { return };
@@ -57,8 +68,11 @@ impl Batch<'_> {
         if i64::from(delta) != index {
             let message = format!("record {index} of the batch has offset delta {delta}");
             let defect = Defect::new(Code::BadRecordFrame, self.record_location(record), message);
-            defects
-                .push(defect.expected_found(index, delta).kafka_behavior("counts the records and ignores the delta"));
+            defects.push(
+                defect
+                    .expected_found(index, delta)
+                    .kafka_behavior("counts the records and ignores the delta"),
+            );
         }
         // Kafka: RecordsIterator. The decoder reports a data record without a value.
         let form = match (self.header.is_control(), record.key, record.value) {
@@ -69,14 +83,19 @@ impl Batch<'_> {
             (false, Some(_), _) => "a key in a data batch",
             _ => return,
         };
-        let defect =
-            Defect::new(Code::UnexpectedRecordForm, self.record_location(record), format!("a record with {form}"));
+        let defect = Defect::new(
+            Code::UnexpectedRecordForm,
+            self.record_location(record),
+            format!("a record with {form}"),
+        );
         defects.push(defect.kafka_behavior("its Raft reader stops here"));
     }
 
-    /// Checks that the header's offset range matches its record count. They differ only in compacted topics.
+    /// Checks that the header's offset range matches its record count. They differ only in
+    /// compacted topics.
     fn check_offset_span(&self, defects: &mut Defects) {
-        let (count, span) = (self.header.record_count, i64::from(self.header.last_offset_delta) + 1);
+        let (count, span) =
+            (self.header.record_count, i64::from(self.header.last_offset_delta) + 1);
         if span != i64::from(count) {
             let message = format!("{count} records declared for {span} offsets");
             let defect = Defect::new(Code::RecordCountMismatch, self.location(), message);

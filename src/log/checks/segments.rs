@@ -1,4 +1,5 @@
-//! Checks the names of the segments: against their batches, and for missing offsets at both ends of the log.
+//! Checks the names of the segments: against their batches, and for missing offsets at both ends of
+//! the log.
 
 use super::continuity::{OFFSET_OVERFLOW_BEHAVIOR, check_continuity};
 use crate::base::error::Location;
@@ -12,44 +13,59 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
     let misnumbered = check_continuity(None, segments, defects);
     for file in segments.iter().filter(|file| !misnumbered.contains(&*file.path)) {
         let named = file.kind.base_offset().zip(file.entries.first());
-        let Some((base, first)) = named.filter(|(base, first)| first.base_offset != *base) else { continue };
-        let message = format!("the segment is named {base} but begins at offset {}", first.base_offset);
+        let Some((base, first)) = named.filter(|(base, first)| first.base_offset != *base) else {
+            continue;
+        };
+        let message =
+            format!("the segment is named {base} but begins at offset {}", first.base_offset);
         let defect = Defect::new(Code::SegmentNameMismatch, file.batch_location(first), message)
             .expected_found(base, first.base_offset);
         defects.push(if file.kind.can_index_offset(first.last_offset()) {
             defect.kafka_behavior("opens the log without an error, and uses the name")
         } else {
             // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
-            let is_taken = segments.iter().any(|other| other.kind.base_offset() == Some(first.base_offset));
+            let is_taken =
+                segments.iter().any(|other| other.kind.base_offset() == Some(first.base_offset));
             let defect = defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR);
-            if is_taken { defect } else { defect.suggest_rename(&file.path, &segment_name(first.base_offset)) }
+            if is_taken {
+                defect
+            } else {
+                defect.suggest_rename(&file.path, &segment_name(first.base_offset))
+            }
         });
     }
 }
 
-/// Reports a trailing empty segment whose name disagrees with the records. Kafka takes the log end from that name.
+/// Reports a trailing empty segment whose name disagrees with the records. Kafka takes the log end
+/// from that name.
 // Kafka: LocalLog.logEndOffset is that of the newest segment.
-pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &[ScannedFile]) -> Option<Defect> {
+pub(crate) fn check_empty_last_segment(
+    snapshot_end: Option<Offset>,
+    segments: &[ScannedFile],
+) -> Option<Defect> {
     let file = segments.last().filter(|file| file.entries.is_empty())?;
-    let (last_file, last) = segments.iter().rev().find_map(|file| Some((file, file.entries.last()?)))?;
+    let (last_file, last) =
+        segments.iter().rev().find_map(|file| Some((file, file.entries.last()?)))?;
     let (name, base, end) = (file_name(&file.path), file.kind.base_offset()?, last.next_offset());
     let known_end = snapshot_end.map_or(end, |snapshot_end| snapshot_end.max(end));
     if base > known_end {
         let message = format!(
-            "records are missing (offsets {known_end} to {}): {name} is empty, but its name says that the log \
-             continues at {base}",
+            "records are missing (offsets {known_end} to {}): {name} is empty, but its name says \
+             that the log continues at {base}",
             base.plus(-1)
         );
-        let defect =
-            Defect::new(Code::OffsetGap, file.location(), message).lost(DataLoss::from_offsets(known_end..base));
-        return Some(
-            defect.startup_effect(StartupEffect::Hangs, "opens the log, then hangs waiting for the missing records"),
-        );
+        let defect = Defect::new(Code::OffsetGap, file.location(), message)
+            .lost(DataLoss::from_offsets(known_end..base));
+        return Some(defect.startup_effect(
+            StartupEffect::Hangs,
+            "opens the log, then hangs waiting for the missing records",
+        ));
     }
     (base < end && snapshot_end < Some(end)).then(|| {
         let offset = last.last_offset();
         let message = format!(
-            "{name} is empty and its name says that the log ends at {base}, but there are records up to {offset}"
+            "{name} is empty and its name says that the log ends at {base}, but there are \
+             records up to {offset}"
         );
         Defect::new(Code::OffsetOverlap, file.location(), message)
             .conflicts_with(last_file.batch_location(last), "last batch of the log")
@@ -57,9 +73,13 @@ pub(crate) fn check_empty_last_segment(snapshot_end: Option<Offset>, segments: &
     })
 }
 
-/// Reports the offsets before the first segment that no snapshot covers. Unless a whole directory was read, they may
-/// only have been left out.
-pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>, is_dir_input: bool) -> Option<Defect> {
+/// Reports the offsets before the first segment that no snapshot covers. Unless a whole directory
+/// was read, they may only have been left out.
+pub(crate) fn check_log_start(
+    first: &ScannedFile,
+    snapshot_end: Option<Offset>,
+    is_dir_input: bool,
+) -> Option<Defect> {
     let from = snapshot_end.unwrap_or_default();
     let start = first.kind.base_offset().filter(|start| *start > from)?;
     let defect = |code, message: String| {
@@ -67,13 +87,21 @@ pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>,
             .lost(DataLoss::from_offsets(from..start))
     };
     Some(if from > Offset(0) {
-        let message = format!("offsets {from} to {} are missing between the snapshot and the log", start.plus(-1));
-        defect(Code::NoBaseSnapshot, message)
-            .kafka_behavior("ignores this snapshot and refuses to start: no snapshot covers the log's start")
+        let message = format!(
+            "offsets {from} to {} are missing between the snapshot and the log",
+            start.plus(-1)
+        );
+        defect(Code::NoBaseSnapshot, message).kafka_behavior(
+            "ignores this snapshot and refuses to start: no snapshot covers the log's start",
+        )
     } else if is_dir_input {
-        let message = format!("state before offset {start} is unknown: no snapshot covers the log's start");
+        let message =
+            format!("state before offset {start} is unknown: no snapshot covers the log's start");
         defect(Code::NoBaseSnapshot, message).kafka_behavior("refuses to start")
     } else {
-        defect(Code::LoneSegment, format!("history before offset {start} is missing: this is one segment of a log"))
+        defect(
+            Code::LoneSegment,
+            format!("history before offset {start} is missing: this is one segment of a log"),
+        )
     })
 }

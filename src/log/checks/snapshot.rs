@@ -4,7 +4,9 @@ use super::continuity::check_continuity;
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Code, DataLoss, Defect, DefectSpecialCase, Defects, Severity, StartupEffect};
+use crate::base::problem::{
+    Code, DataLoss, Defect, DefectSpecialCase, Defects, Severity, StartupEffect,
+};
 use crate::base::text::Rfc3339;
 use crate::log::FileKind;
 use crate::log::batch::entry::BatchEntry;
@@ -18,10 +20,17 @@ use std::path::Path;
 /// Reports defects within a snapshot.
 pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     // A missing or untrusted first batch is reported separately.
-    if file.last_contained_time.is_none() && file.entries.first().is_some_and(BatchEntry::is_valid_v2) {
-        let (location, message) =
-            (file.location().with_position(Position(0)), "the snapshot does not begin with its header");
-        defects.push(Defect::new(Code::NoHeader, location, message).kafka_behavior(describe_kafka_loading(file)));
+    if file.last_contained_time.is_none()
+        && file.entries.first().is_some_and(BatchEntry::is_valid_v2)
+    {
+        let (location, message) = (
+            file.location().with_position(Position(0)),
+            "the snapshot does not begin with its header",
+        );
+        defects.push(
+            Defect::new(Code::NoHeader, location, message)
+                .kafka_behavior(describe_kafka_loading(file)),
+        );
     }
     // The footer is the last record, so it also counts as missing when the tail is unreadable.
     if !file.has_footer {
@@ -30,10 +39,14 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     check_offset_and_epochs(file, defects);
     let mut in_batches = Defects::default();
     check_continuity(None, std::slice::from_ref(file), &mut in_batches);
-    in_batches.update_each(|defect| adjust_for_snapshot(defect, kafka_reads_as_eof(file.tail_bytes())));
+    in_batches
+        .update_each(|defect| adjust_for_snapshot(defect, kafka_reads_as_eof(file.tail_bytes())));
     // Kafka: a snapshot of a non-empty log always contains at least the metadata.version.
     let covers_records = file.kind.snapshot_end() > Some(Offset(0));
-    if file.has_footer && covers_records && file.entries.iter().all(BatchEntry::is_valid_v2) && !file.has_data_batches()
+    if file.has_footer
+        && covers_records
+        && file.entries.iter().all(BatchEntry::is_valid_v2)
+        && !file.has_data_batches()
     {
         // This replaces the missing-offsets defect, which has the same cause.
         let gap = in_batches.stored().iter().find(|defect| defect.code == Code::OffsetGap);
@@ -59,21 +72,24 @@ pub(crate) fn no_footer_defect(file: &ScannedFile, summary_suffix: &str) -> Defe
 }
 
 /// Describes how Kafka handles a snapshot without a proper header or footer.
-// Kafka: FileLogInputStream treats a partial batch as EOF, and throws on other invalid bytes. RecordsSnapshotReader
-// requires a header if there is any batch. Without one it has no lastContainedLogTimestamp, which every loader asks
-// for: NoSuchElementException.
+// Kafka: FileLogInputStream treats a partial batch as EOF, and throws on other invalid bytes.
+// RecordsSnapshotReader requires a header if there is any batch. Without one it has no
+// lastContainedLogTimestamp, which every loader asks for: NoSuchElementException.
 fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
     match file.tail {
-        Tail::Zeros | Tail::Garbage(_) if !kafka_reads_as_eof(file.tail_bytes()) => "stops when it loads the snapshot",
+        Tail::Zeros | Tail::Garbage(_) if !kafka_reads_as_eof(file.tail_bytes()) => {
+            "stops when it loads the snapshot"
+        }
         _ if file.entries.is_empty() => "stops when it loads the snapshot: its header is missing",
         _ if file.last_contained_time.is_none() => "stops when it loads the snapshot",
         _ => "loads what is there, and reports no error",
     }
 }
 
-/// Whether Kafka treats these bytes as the end of a snapshot: they are too short for the offset and size fields, or for
-/// the declared size.
-// Kafka: ByteBufferLogInputStream.nextBatch, which throws at a size below that of any record and at an unknown magic.
+/// Whether Kafka treats these bytes as the end of a snapshot: they are too short for the offset and
+/// size fields, or for the declared size.
+// Kafka: ByteBufferLogInputStream.nextBatch, which throws at a size below that of any record and at
+// an unknown magic.
 fn kafka_reads_as_eof(tail: &[u8]) -> bool {
     let mut cursor = Cursor::at(tail, 8);
     let Ok(size) = cursor.i32() else { return true };
@@ -94,14 +110,17 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
                 .kafka_behavior("does not look at offsets in a snapshot"),
         );
     }
-    let (FileKind::Snapshot { .. } | FileKind::Bootstrap, Some(named_epoch)) = (file.kind, file.kind.epoch()) else {
+    let (FileKind::Snapshot { .. } | FileKind::Bootstrap, Some(named_epoch)) =
+        (file.kind, file.kind.epoch())
+    else {
         return;
     };
     let other = |e: &&BatchEntry| e.is_valid_v2() && e.epoch != named_epoch;
     let mut others = file.entries.iter().filter(other);
     if let Some(first) = others.next() {
         let epoch = first.epoch;
-        let mut message = format!("a batch of epoch {epoch} in a snapshot whose name has epoch {named_epoch}");
+        let mut message =
+            format!("a batch of epoch {epoch} in a snapshot whose name has epoch {named_epoch}");
         let more = others.count();
         if more > 0 {
             message.push_str(&format!(", and {more} more like it"));
@@ -114,7 +133,8 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
     }
 }
 
-/// Adjusts a defect for a snapshot, which Kafka never truncates: loading fails or ends at the damage.
+/// Adjusts a defect for a snapshot, which Kafka never truncates: loading fails or ends at the
+/// damage.
 // Kafka: RecordsIterator and FileLogInputStream.
 fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
     let ends_snapshot = defect.code == Code::TruncatedBatch
@@ -141,23 +161,42 @@ pub(crate) fn check_and_find_replay_start(
     segments: &[ScannedFile],
     defects: &mut Defects,
 ) -> Offset {
-    let (end, epoch) = (snapshot.kind.snapshot_end().unwrap_or_default(), snapshot.kind.epoch().unwrap_or(Epoch(-1)));
-    let batches = || segments.iter().flat_map(|file| file.applicable_entries().map(move |entry| (file, entry)));
+    let (end, epoch) = (
+        snapshot.kind.snapshot_end().unwrap_or_default(),
+        snapshot.kind.epoch().unwrap_or(Epoch(-1)),
+    );
+    let batches = || {
+        segments.iter().flat_map(|file| file.applicable_entries().map(move |entry| (file, entry)))
+    };
     let Some((last_file, last)) = batches().next_back() else { return end };
-    let conflict = |defect: Defect| defect.conflicts_with(last_file.batch_location(last), "last batch of the log");
+    let conflict = |defect: Defect| {
+        defect.conflicts_with(last_file.batch_location(last), "last batch of the log")
+    };
     // Kafka: the newest segment determines the log end, even if it is empty.
-    let named_end = segments.last().filter(|file| file.entries.is_empty()).and_then(|file| file.kind.base_offset());
+    let named_end = segments
+        .last()
+        .filter(|file| file.entries.is_empty())
+        .and_then(|file| file.kind.base_offset());
     let log_end = last.next_offset().max(named_end.unwrap_or_default());
-    // Kafka: LeaderEpochFileCache keeps the latest epoch, even if a batch of an earlier one follows.
+    // Kafka: LeaderEpochFileCache keeps the latest epoch, even if a batch of an earlier one
+    // follows.
     let log_epoch = batches().map(|(_, entry)| entry.epoch).fold(last.epoch, Epoch::max);
-    let compare =
-        |verb| format!("the snapshot (end {end}, epoch {epoch}) {verb} the log (end {log_end}, epoch {log_epoch})");
+    let compare = |verb| {
+        format!(
+            "the snapshot (end {end}, epoch {epoch}) {verb} the log (end {log_end}, epoch \
+             {log_epoch})"
+        )
+    };
     // Kafka: KafkaRaftLog.createLog compares the epochs before the offsets.
     let is_ahead = !snapshot.kind.is_bootstrap() && (epoch, end) > (log_epoch, log_end);
     if is_ahead {
         let difference = match end.cmp(&log_end) {
-            Ordering::Greater => format!("; offsets {log_end} to {} are only in the snapshot", end.plus(-1)),
-            Ordering::Less => format!("; offsets {end} to {} of the log are not in the state", log_end.plus(-1)),
+            Ordering::Greater => {
+                format!("; offsets {log_end} to {} are only in the snapshot", end.plus(-1))
+            }
+            Ordering::Less => {
+                format!("; offsets {end} to {} of the log are not in the state", log_end.plus(-1))
+            }
             Ordering::Equal => String::new(),
         };
         defects.push(conflict(snapshot_ahead_defect(
@@ -166,7 +205,8 @@ pub(crate) fn check_and_find_replay_start(
             end..log_end,
         )));
     } else if !snapshot.kind.is_bootstrap() && end > log_end {
-        let message = compare("goes further than") + ", which has a later epoch: they have diverged";
+        let message =
+            compare("goes further than") + ", which has a later epoch: they have diverged";
         let kafka = "starts with both, and its controller resigns whenever it becomes active";
         let defect = conflict(Defect::new(Code::SnapshotIdMismatch, snapshot.location(), message));
         defects.push(defect.startup_effect(StartupEffect::FailsAfterLoading, kafka));
@@ -174,19 +214,29 @@ pub(crate) fn check_and_find_replay_start(
         batches().find(|(_, entry)| entry.base_offset < end && end < entry.next_offset())
     {
         let (first, last) = (entry.base_offset, entry.last_offset());
-        let message = format!("the snapshot ends at {end}, inside the batch of offsets {first} to {last}");
+        let message =
+            format!("the snapshot ends at {end}, inside the batch of offsets {first} to {last}");
         let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
-        defects.push(defect.kafka_behavior("replays whole batches, so it applies the first records twice"));
+        defects.push(
+            defect.kafka_behavior("replays whole batches, so it applies the first records twice"),
+        );
     }
     defects.push_all(check_renamed_snapshot(snapshot, segments).map(conflict));
     if is_ahead { end.max(log_end) } else { end }
 }
 
-/// The defect for a snapshot because of which Kafka drops the log. `dropped_offsets` runs from its end to that of the
-/// log.
-pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped_offsets: Range<Offset>) -> Defect {
-    let defect = Defect::new(Code::SnapshotAhead, Location::file(path), message)
-        .kafka_behavior(format!("drops the whole log at start and begins a new segment at {}", dropped_offsets.start));
+/// The defect for a snapshot because of which Kafka drops the log. `dropped_offsets` runs from its
+/// end to that of the log.
+pub(crate) fn snapshot_ahead_defect(
+    path: &Path,
+    message: String,
+    dropped_offsets: Range<Offset>,
+) -> Defect {
+    let defect =
+        Defect::new(Code::SnapshotAhead, Location::file(path), message).kafka_behavior(format!(
+            "drops the whole log at start and begins a new segment at {}",
+            dropped_offsets.start
+        ));
     // This is briefly normal on a follower that has just fetched a snapshot.
     if dropped_offsets.is_empty() {
         return defect;
@@ -197,18 +247,21 @@ pub(crate) fn snapshot_ahead_defect(path: &Path, message: String, dropped_offset
         .special_case(DefectSpecialCase::LogDroppedForSnapshot)
 }
 
-/// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was renamed.
+/// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was
+/// renamed.
 fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
-    let (end, time) = (snapshot.kind.snapshot_end()?, snapshot.last_contained_time.filter(|time| time.0 > 0)?);
+    let (end, time) =
+        (snapshot.kind.snapshot_end()?, snapshot.last_contained_time.filter(|time| time.0 > 0)?);
     // If the log contains the snapshot's last offset, the batch there is better evidence.
-    let mut later =
-        ScannedFile::applicable_headers(segments).rev().take_while(|h| h.max_timestamp > time && h.last_offset() < end);
+    let mut later = ScannedFile::applicable_headers(segments)
+        .rev()
+        .take_while(|h| h.max_timestamp > time && h.last_offset() < end);
     // Kafka keeps a log of a later epoch, and that mismatch is already reported.
     let last = later.next().filter(|last| Some(last.epoch) <= snapshot.kind.epoch())?;
     let first = later.last().unwrap_or(last);
     let summary = format!(
-        "the snapshot's name says that it ends at offset {}, but its last record is from {}, older than offset {} of \
-         the log ({})",
+        "the snapshot's name says that it ends at offset {}, but its last record is from {}, \
+         older than offset {} of the log ({})",
         end.plus(-1),
         Rfc3339(time),
         last.last_offset(),
@@ -216,7 +269,10 @@ fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> O
     );
     let defect = Defect::new(Code::SnapshotIdMismatch, snapshot.location(), summary)
         .severity(Severity::Warning)
-        .lost(DataLoss { first_and_last_offset: Some((first.base_offset, last.last_offset())), ..DataLoss::default() })
+        .lost(DataLoss {
+            first_and_last_offset: Some((first.base_offset, last.last_offset())),
+            ..DataLoss::default()
+        })
         .kafka_behavior("uses the name, and drops the whole log at start");
     Some(defect.special_case(DefectSpecialCase::RenamedSnapshot))
 }

@@ -1,6 +1,8 @@
 //! Classifies files by content first and name second.
 
-use super::search::{BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES};
+use super::search::{
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES,
+};
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
 use crate::log::batch::entry::BatchEntry;
@@ -62,26 +64,33 @@ pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
     }
     if file.entries.iter().any(BatchEntry::is_valid_v2) {
         return match has_metadata_records(file) {
-            Some(false) if !file.path.parent().is_some_and(has_metadata_dir_name) => FileContent::DataTopicLog,
-            None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => FileContent::DataTopicLog,
+            Some(false) if !file.path.parent().is_some_and(has_metadata_dir_name) => {
+                FileContent::DataTopicLog
+            }
+            None if file.path.parent().is_some_and(|dir| is_data_partition(storage, dir)) => {
+                FileContent::DataTopicLog
+            }
             _ => by_name,
         };
     }
-    // Indexes have no signature, so prefer anything that may be a batch, and trust the name of a file that is truncated
-    // inside its first header.
+    // Indexes have no signature, so prefer anything that may be a batch, and trust the name of a
+    // file that is truncated inside its first header.
     let may_be_batch = !file.entries.is_empty() || (is_named && bytes.len() < HEADER_SIZE);
     classify_by_signature(bytes)
         .or_else(|| classify_text(bytes))
         .or_else(|| if may_be_batch { Some(by_name) } else { classify_index(bytes) })
         .or(is_named.then_some(by_name))
-        .unwrap_or_else(|| describe_extension(&name).map_or(FileContent::Unknown, FileContent::OtherKnownType))
+        .unwrap_or_else(|| {
+            describe_extension(&name).map_or(FileContent::Unknown, FileContent::OtherKnownType)
+        })
 }
 
 /// Classifies a file by its first bytes.
 pub(crate) fn sniff_content(storage: &Storage, path: &Path) -> Result<FileContent> {
     /// Enough for the first batches of any log.
     const SNIFF_BYTES: u64 = 256 << 10;
-    let (bytes, _) = storage.head_and_size(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
+    let (bytes, _) =
+        storage.head_and_size(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
     Ok(classify(storage, &ScannedFile::probe(path, bytes, SNIFF_BYTES)))
 }
 
@@ -112,8 +121,8 @@ pub(crate) fn may_be_log_file(path: &Path) -> bool {
     [".log", ".checkpoint"].iter().any(|part| file_name(path).contains(part))
 }
 
-/// Whether the records indicate a metadata log (Raft control records, or values in the metadata frame). Returns `None`
-/// if there are no records to judge by.
+/// Whether the records indicate a metadata log (Raft control records, or values in the metadata
+/// frame). Returns `None` if there are no records to judge by.
 fn has_metadata_records(file: &ScannedFile) -> Option<bool> {
     const MAX_BATCHES: usize = 256;
     const MAX_RECORDS: usize = 64;
@@ -203,15 +212,21 @@ fn classify_index(bytes: &[u8]) -> Option<FileContent> {
     if has_increasing_entries(bytes, 12, |cursor| Some((cursor.i64().ok()?, cursor.i32().ok()?))) {
         return Some(FileContent::OtherKnownType("a time index"));
     }
-    if has_increasing_entries(bytes, 8, |cursor| Some((i64::from(cursor.i32().ok()?), cursor.i32().ok()?))) {
+    if has_increasing_entries(bytes, 8, |cursor| {
+        Some((i64::from(cursor.i32().ok()?), cursor.i32().ok()?))
+    }) {
         return Some(FileContent::OtherKnownType("an offset index"));
     }
     None
 }
 
-/// Whether the bytes are `size`-byte entries that increase in both fields, optionally followed by the zero padding of
-/// an active index.
-fn has_increasing_entries(bytes: &[u8], size: usize, read: impl Fn(&mut Cursor<'_>) -> Option<(i64, i32)>) -> bool {
+/// Whether the bytes are `size`-byte entries that increase in both fields, optionally followed by
+/// the zero padding of an active index.
+fn has_increasing_entries(
+    bytes: &[u8],
+    size: usize,
+    read: impl Fn(&mut Cursor<'_>) -> Option<(i64, i32)>,
+) -> bool {
     if bytes.len().checked_rem(size) != Some(0) {
         return false;
     }

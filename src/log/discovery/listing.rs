@@ -1,4 +1,5 @@
-//! The names in a metadata directory: which of them are segments and snapshots, and which are skipped.
+//! The names in a metadata directory: which of them are segments and snapshots, and which are
+//! skipped.
 
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset};
@@ -39,7 +40,8 @@ impl IgnoredFile {
         if self.reason == Self::REASON_AFTER_CUTOFF || self.reason == Self::REASON_REDUNDANT {
             let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = cutoff.is_some_and(|until| end > Some(until.plus(1)));
-            self.reason = if is_later { Self::REASON_AFTER_CUTOFF } else { Self::REASON_REDUNDANT }.to_owned();
+            self.reason = if is_later { Self::REASON_AFTER_CUTOFF } else { Self::REASON_REDUNDANT }
+                .to_owned();
         }
     }
 }
@@ -74,16 +76,26 @@ impl DirListing {
         let extension = name.rsplit('.').next().unwrap_or_default();
         let reason = match (FileKind::from_name(&name), extension) {
             (_, "deleted") => "to be deleted",
-            _ if extension == "part" || name == "bootstrap.checkpoint.tmp" => "being written when the node stopped",
-            (_, "swap" | "cleaned") => "left over from a compaction, which metadata logs never have",
-            (Some(FileKind::Bootstrap), _) => "bootstrap records for the first leader, not cluster state",
+            _ if extension == "part" || name == "bootstrap.checkpoint.tmp" => {
+                "being written when the node stopped"
+            }
+            (_, "swap" | "cleaned") => {
+                "left over from a compaction, which metadata logs never have"
+            }
+            (Some(FileKind::Bootstrap), _) => {
+                "bootstrap records for the first leader, not cluster state"
+            }
             // Opening a pipe could block forever.
             (Some(_), _) if storage.is_non_regular(path) => "it is not a regular file",
-            (Some(FileKind::Segment { base_offset }), "log") => return self.segments.push((base_offset, path.into())),
+            (Some(FileKind::Segment { base_offset }), "log") => {
+                return self.segments.push((base_offset, path.into()));
+            }
             (Some(FileKind::Snapshot { snapshot_end, epoch }), "checkpoint") => {
                 return self.snapshots.push((epoch, snapshot_end, path.into()));
             }
-            (_, "log" | "checkpoint") => "it is not named like a segment or snapshot; open it directly",
+            (_, "log" | "checkpoint") => {
+                "it is not named like a segment or snapshot; open it directly"
+            }
             _ => return,
         };
         self.ignored_files.push(IgnoredFile::new(path, reason));

@@ -1,4 +1,5 @@
-//! What is in a path: which directories hold metadata or partitions, and which files are segments and snapshots.
+//! What is in a path: which directories hold metadata or partitions, and which files are segments
+//! and snapshots.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 

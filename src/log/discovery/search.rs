@@ -1,10 +1,13 @@
-//! Finds metadata directories, log directories and what belongs to them, on disk and in archives alike.
+//! Finds metadata directories, log directories and what belongs to them, on disk and in archives
+//! alike.
 
 use super::file_type::{FileContent, may_be_log_file, sniff_content};
 use super::listing::DirListing;
 use crate::base::error::{Error, Result};
 use crate::base::sort::sort_by;
-use crate::log::file::{FileKind, METADATA_DIR, file_name, has_metadata_dir_name, has_partition_dir_name};
+use crate::log::file::{
+    FileKind, METADATA_DIR, file_name, has_metadata_dir_name, has_partition_dir_name,
+};
 use crate::log::side_files::is_data_partition;
 use crate::source::{DirEntry, EntryKind, Storage};
 use std::collections::{HashSet, VecDeque};
@@ -25,17 +28,20 @@ pub(crate) const LOG_DIR_ONLY_FILES: [&str; 7] = [
 
 /// The file in the top directory of a bundle that lists all others.
 pub(crate) const BUNDLE_MANIFEST: &str = "kraftlens-manifest.json";
-/// An empty file beside it. It is packed first and the manifest last, so a bundle that was cut short has only this.
+/// An empty file beside it. It is packed first and the manifest last, so a bundle that was cut
+/// short has only this.
 pub(crate) const BUNDLE_START_MARKER: &str = "kraftlens-manifest.required";
 /// A directory with either is the top of a bundle.
 pub(crate) const BUNDLE_TOP_FILES: [&str; 2] = [BUNDLE_MANIFEST, BUNDLE_START_MARKER];
 
-/// What a bundle has in a log directory in place of its partitions: a directory, and the file in it. Kafka cannot parse
-/// that name as a partition, so a broker refuses to start on an unpacked bundle, instead of serving it as an empty disk.
+/// What a bundle has in a log directory in place of its partitions: a directory, and the file in
+/// it. Kafka cannot parse that name as a partition, so a broker refuses to start on an unpacked
+/// bundle, instead of serving it as an empty disk.
 pub(crate) const BUNDLED_PARTITIONS_DIR: &str = "kraftlens-partitions";
 pub(crate) const BUNDLED_PARTITIONS_FILE: &str = "summaries.jsonl";
 
-/// What a bundle appends to the name of a directory whose segments or snapshots were given one by one.
+/// What a bundle appends to the name of a directory whose segments or snapshots were given one by
+/// one.
 pub(crate) const SINGLE_FILES_SUFFIX: &str = ".single-files";
 
 const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
@@ -46,15 +52,22 @@ const MAX_DEPTH: u32 = 32;
 
 /// Whether a search draws conclusions from an entry of this name.
 pub(crate) fn is_discovery_marker(name: &str) -> bool {
-    let others = ["quorum-state", "lost+found", BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_DIR];
+    let others = [
+        "quorum-state",
+        "lost+found",
+        BUNDLE_MANIFEST,
+        BUNDLE_START_MARKER,
+        BUNDLED_PARTITIONS_DIR,
+    ];
     LOG_DIR_ONLY_FILES.contains(&name)
         || others.contains(&name)
         || name.starts_with(crate::log::BACKUP_DIR_PREFIX)
         || name.ends_with(SINGLE_FILES_SUFFIX)
 }
 
-/// Whether a directory directly contains metadata segments or snapshots, by its name or by the content of one of them.
-/// A file that the user may not read counts, so that opening the directory reports it.
+/// Whether a directory directly contains metadata segments or snapshots, by its name or by the
+/// content of one of them. A file that the user may not read counts, so that opening the directory
+/// reports it.
 pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
     let Ok(listing) = DirListing::load(storage, dir) else { return false };
     if !listing.has_log_files() || is_data_partition(storage, dir) {
@@ -105,7 +118,10 @@ impl DiscoveredPaths {
     }
 
     pub(crate) fn append(&mut self, mut other: Self) {
-        self.lists_mut().into_iter().zip(other.lists_mut()).for_each(|(own, more)| own.append(more));
+        self.lists_mut()
+            .into_iter()
+            .zip(other.lists_mut())
+            .for_each(|(own, more)| own.append(more));
     }
 
     /// Whether it has metadata or a log directory.
@@ -116,10 +132,17 @@ impl DiscoveredPaths {
     }
 
     /// Records what a directory is, and returns those of its subdirectories that may hold more.
-    fn visit_dir(&mut self, storage: &Storage, dir: &Path, entries: Vec<DirEntry>) -> Vec<DirEntry> {
+    fn visit_dir(
+        &mut self,
+        storage: &Storage,
+        dir: &Path,
+        entries: Vec<DirEntry>,
+    ) -> Vec<DirEntry> {
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
         if file_name(dir).ends_with(SINGLE_FILES_SUFFIX) {
-            self.single_files.extend(entries.into_iter().map(|entry| entry.path).filter(|path| may_be_log_file(path)));
+            self.single_files.extend(
+                entries.into_iter().map(|entry| entry.path).filter(|path| may_be_log_file(path)),
+            );
             return Vec::new();
         }
         if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
@@ -138,23 +161,29 @@ impl DiscoveredPaths {
         let is_new_disk = markers > 0 && markers == entries.len();
         let has_own_files = LOG_DIR_ONLY_FILES.iter().any(|name| has(name));
         let is_dir = |entry: &DirEntry| {
-            entry.kind == EntryKind::Dir || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
+            entry.kind == EntryKind::Dir
+                || entry.kind == EntryKind::Link && storage.is_dir(&entry.path)
         };
-        let (mut dirs, files): (Vec<DirEntry>, Vec<DirEntry>) = entries.into_iter().partition(is_dir);
+        let (mut dirs, files): (Vec<DirEntry>, Vec<DirEntry>) =
+            entries.into_iter().partition(is_dir);
         dirs.retain(|entry| {
-            !entry.path.ends_with("lost+found") && !file_name(&entry.path).starts_with(crate::log::BACKUP_DIR_PREFIX)
+            !entry.path.ends_with("lost+found")
+                && !file_name(&entry.path).starts_with(crate::log::BACKUP_DIR_PREFIX)
         });
         let count = dirs.len();
         dirs.retain(|entry| {
             // A broker has thousands of partitions, so the name and one lookup have to do.
-            let is_partition = has_partition_dir_name(&entry.path) && !has_metadata_dir_name(&entry.path) && {
-                let has = |file| storage.is_file(&entry.path.join(file));
-                if has_own_files {
-                    !has("quorum-state") && !has("meta.properties") && !storage.is_dir(&entry.path.join(METADATA_DIR))
-                } else {
-                    is_data_partition(storage, &entry.path)
-                }
-            };
+            let is_partition =
+                has_partition_dir_name(&entry.path) && !has_metadata_dir_name(&entry.path) && {
+                    let has = |file| storage.is_file(&entry.path.join(file));
+                    if has_own_files {
+                        !has("quorum-state")
+                            && !has("meta.properties")
+                            && !storage.is_dir(&entry.path.join(METADATA_DIR))
+                    } else {
+                        is_data_partition(storage, &entry.path)
+                    }
+                };
             !is_partition && !entry.path.ends_with(BUNDLED_PARTITIONS_DIR)
         });
         let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
@@ -181,7 +210,8 @@ impl DiscoveredPaths {
     }
 }
 
-/// Searches a directory and everything below it. Links are followed, but a path without one is preferred.
+/// Searches a directory and everything below it. Links are followed, but a path without one is
+/// preferred.
 ///
 /// # Errors
 /// When `path` itself cannot be listed.
@@ -190,7 +220,10 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
     let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
     let mut seen = HashSet::new();
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
-        if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES || !seen.insert(storage.canonical(&dir)) {
+        if depth > MAX_DEPTH
+            || seen.len() >= MAX_DIRECTORIES
+            || !seen.insert(storage.canonical(&dir))
+        {
             continue;
         }
         match storage.entries(&dir) {
@@ -198,14 +231,17 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
                 let mut subdirs = found.visit_dir(storage, &dir, entries);
                 sort_by(&mut subdirs, |a, b| a.path.cmp(&b.path));
                 for entry in subdirs {
-                    let queue = if entry.kind == EntryKind::Link { &mut links } else { &mut direct };
+                    let queue =
+                        if entry.kind == EntryKind::Link { &mut links } else { &mut direct };
                     queue.push_back((entry.path, depth.saturating_add(1)));
                 }
             }
             Err(error) if depth == 0 => return Err(Error::io(error, path)),
             // Opening it will report the error.
             Err(_) if has_metadata_dir_name(&dir) => found.metadata_dirs.push(dir),
-            Err(error) if error.kind() == ErrorKind::PermissionDenied => found.unreadable_dirs.push(dir),
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                found.unreadable_dirs.push(dir)
+            }
             // It was deleted in the meantime.
             Err(_) => {}
         }

@@ -1,7 +1,8 @@
-//! Older history from the files that Kafka has renamed to `*.deleted`, and removes a minute later or at its next start.
+//! Older history from the files that Kafka has renamed to `*.deleted`, and removes a minute later
+//! or at its next start.
 //!
-//! Kafka also renames segments that it truncates, so these files are used only where they provably lead up to the log:
-//! intact, without a missing offset, and with epochs that never decrease.
+//! Kafka also renames segments that it truncates, so these files are used only where they provably
+//! lead up to the log: intact, without a missing offset, and with epochs that never decrease.
 
 use super::loader::LogLoader;
 use super::snapshot_selection::is_snapshot_rebuildable;
@@ -23,24 +24,34 @@ fn is_deleted(path: &Path) -> bool {
 /// Whether `older` is intact, and `next` continues it.
 fn is_intact_predecessor(older: &ScannedFile, next: &ScannedFile) -> bool {
     let (entries, first_of_next) = (&older.entries, next.entries.first());
-    let continues = |(a, b): (&BatchEntry, &BatchEntry)| a.next_offset() == b.base_offset && a.epoch <= b.epoch;
+    let continues =
+        |(a, b): (&BatchEntry, &BatchEntry)| a.next_offset() == b.base_offset && a.epoch <= b.epoch;
     older.is_intact()
         && entries.first().map(|first| first.base_offset) == older.kind.base_offset()
         && entries.last().is_some_and(|last| Some(last.next_offset()) == next.kind.base_offset())
         && entries.iter().zip(entries.iter().skip(1).chain(first_of_next)).all(continues)
 }
 
-/// Adds the `*.deleted` segments and the snapshot that let replay begin earlier, if the options ask for that time.
-pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirListing, segments: &mut Vec<ScannedFile>) {
+/// Adds the `*.deleted` segments and the snapshot that let replay begin earlier, if the options ask
+/// for that time.
+pub(super) fn prepend_deleted_files(
+    loader: &mut LogLoader,
+    listing: &mut DirListing,
+    segments: &mut Vec<ScannedFile>,
+) {
     let options = &loader.log.options;
-    let Some(log_start) = segments.first().and_then(|file| file.kind.base_offset()).filter(|start| start.0 > 0) else {
+    let Some(log_start) =
+        segments.first().and_then(|file| file.kind.base_offset()).filter(|start| start.0 > 0)
+    else {
         return;
     };
     let live_ends = listing.snapshots.iter().map(|(_, end, _)| *end);
     let live_start = live_ends.filter(|end| *end >= log_start).min().unwrap_or(Offset(i64::MAX));
     let is_earlier = |last: Option<Offset>| last.is_none_or(|last| last.plus(1) < live_start);
     let is_wanted = options.base == BaseSnapshot::EarliestWithDeleted
-        || options.at.is_some_and(|at| is_earlier(at.last_offset_in(ScannedFile::applicable_headers(segments).rev())));
+        || options.at.is_some_and(|at| {
+            is_earlier(at.last_offset_in(ScannedFile::applicable_headers(segments).rev()))
+        });
     if !is_wanted || options.follow || options.trust != TrustMode::VerifiedOnly {
         return;
     }
@@ -53,7 +64,9 @@ pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirLis
     deleted.retain(|(_, path)| !loader.log.storage.is_non_regular(path));
 
     let live_count = segments.len();
-    for (_, path) in deleted.iter().filter(|(kind, _)| kind.base_offset().is_some_and(|base| base < log_start)) {
+    for (_, path) in
+        deleted.iter().filter(|(kind, _)| kind.base_offset().is_some_and(|base| base < log_start))
+    {
         match loader.read(path, false) {
             Ok((FileContent::Segment, older))
                 if segments.first().is_some_and(|next| is_intact_predecessor(&older, next)) =>
@@ -68,9 +81,11 @@ pub(super) fn prepend_deleted_files(loader: &mut LogLoader, listing: &mut DirLis
     let start = segments.first().and_then(|file| file.kind.base_offset()).unwrap_or(log_start);
     let oldest_snapshot = deleted.iter().rev().filter(|_| start.0 > 0).find_map(|(kind, path)| {
         let FileKind::Snapshot { snapshot_end: end, epoch } = *kind else { return None };
-        let (content, file) = (start..live_start).contains(&end).then(|| loader.read(path, false).ok())??;
+        let (content, file) =
+            (start..live_start).contains(&end).then(|| loader.read(path, false).ok())??;
         let is_usable = content == FileContent::Snapshot && file.has_footer && file.is_intact();
-        (is_usable && is_snapshot_rebuildable(segments, start, &file)).then(|| (epoch, end, path.to_path_buf()))
+        (is_usable && is_snapshot_rebuildable(segments, start, &file))
+            .then(|| (epoch, end, path.to_path_buf()))
     });
     if start.0 > 0 && oldest_snapshot.is_none() {
         segments.drain(..added);
@@ -90,7 +105,8 @@ impl Log {
 
     /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
     pub(crate) fn may_have_unread_history(&self) -> bool {
-        !self.starts_from_earliest_base() || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
+        !self.starts_from_earliest_base()
+            || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
     }
 
     /// Says that `*.deleted` files were read, if any were.

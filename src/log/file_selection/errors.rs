@@ -13,28 +13,37 @@ use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
 pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileContent) -> Error {
-    let (actual_content, hint) = (content.description().to_owned(), suggest_path_to_open(storage, path, content));
+    let (actual_content, hint) =
+        (content.description().to_owned(), suggest_path_to_open(storage, path, content));
     Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(path))
 }
 
 /// The error for a directory whose segments and snapshots were all rejected.
-pub(super) fn no_usable_files_error(storage: &Storage, dir: &Path, rejected: &[IgnoredFile]) -> Error {
+pub(super) fn no_usable_files_error(
+    storage: &Storage,
+    dir: &Path,
+    rejected: &[IgnoredFile],
+) -> Error {
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
     if rejected.iter().all(|file| file.reason == TOPIC_DATA_SKIPPED_MESSAGE) {
         return not_metadata_error(storage, dir, FileContent::DataTopicLog);
     }
-    let hint = if !first.is_snapshot() && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot)) {
+    let hint = if !first.is_snapshot()
+        && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot))
+    {
         format!("it has the name of a segment: open {} by itself", first.path.display())
     } else {
         suggest_path_to_open(storage, dir, FileContent::Unknown)
     };
-    let actual_content = format!("a directory without a usable segment or snapshot ({})", first.reason);
+    let actual_content =
+        format!("a directory without a usable segment or snapshot ({})", first.reason);
     Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(dir))
 }
 
-/// The error for an archive that has these files, no metadata directory, and not exactly one metadata file.
+/// The error for an archive that has these files, no metadata directory, and not exactly one
+/// metadata file.
 pub(super) fn no_metadata_dir_error(
     archive: &Archive,
     path: &Path,
@@ -44,24 +53,31 @@ pub(super) fn no_metadata_dir_error(
     const MAX_LISTED: usize = 5;
     const ARCHIVE_SUFFIXES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
     let list = |paths: &[&PathBuf]| {
-        let names: Vec<_> = paths.iter().take(MAX_LISTED).map(|path| path.to_string_lossy()).collect();
+        let names: Vec<_> =
+            paths.iter().take(MAX_LISTED).map(|path| path.to_string_lossy()).collect();
         names.join(", ") + if paths.len() > MAX_LISTED { ", ..." } else { "" }
     };
-    let is_archive = |file: &&PathBuf| ARCHIVE_SUFFIXES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix));
+    let is_archive = |file: &&PathBuf| {
+        ARCHIVE_SUFFIXES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix))
+    };
     let nested: Vec<_> = files.iter().filter(is_archive).collect();
     let hint = if !metadata_files.is_empty() {
         format!("name one of the files in it: {}", list(metadata_files))
     } else if !nested.is_empty() {
         format!("archives inside archives are not read: unpack {}", list(&nested))
     } else {
-        format!("the archive must contain a metadata directory ({METADATA_DIR}), a segment or a snapshot")
+        format!(
+            "the archive must contain a metadata directory ({METADATA_DIR}), a segment or a \
+             snapshot"
+        )
     };
     let actual_content = format!("{} without a metadata directory in it", archive.description());
     Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(path))
 }
 
 fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) -> String {
-    /// Larger archives are not searched for a suggestion, since the search repeats for each file that fails to open.
+    /// Larger archives are not searched for a suggestion, since the search repeats for each file
+    /// that fails to open.
     const MAX_SEARCHED_FILES: usize = 1000;
     if let FileContent::Archive(format) = content {
         let tool = match format {
@@ -76,13 +92,25 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
         let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
         return format!("decompress it on the way in: {tool} -dc {file} | kraftlens info -");
     }
-    if storage.archive().is_some_and(|archive| archive.member_paths().nth(MAX_SEARCHED_FILES).is_some()) {
-        return format!("name a metadata directory ({METADATA_DIR}) in the archive, a segment (.log) or a snapshot");
+    if storage
+        .archive()
+        .is_some_and(|archive| archive.member_paths().nth(MAX_SEARCHED_FILES).is_some())
+    {
+        return format!(
+            "name a metadata directory ({METADATA_DIR}) in the archive, a segment (.log) or a \
+             snapshot"
+        );
     }
-    let parents = path.ancestors().skip(usize::from(!storage.is_dir(path))).take(3).map(default_to_current_dir);
+    let parents = path
+        .ancestors()
+        .skip(usize::from(!storage.is_dir(path)))
+        .take(3)
+        .map(default_to_current_dir);
     let mut nearby = parents.flat_map(|parent| [parent.to_owned(), parent.join(METADATA_DIR)]);
     match nearby.find(|dir| dir != path && contains_metadata(storage, dir)) {
         Some(dir) => format!("open the metadata directory {}", dir.display()),
-        None => format!("open a metadata directory ({METADATA_DIR}), a segment (.log) or a snapshot of it"),
+        None => format!(
+            "open a metadata directory ({METADATA_DIR}), a segment (.log) or a snapshot of it"
+        ),
     }
 }

@@ -18,7 +18,9 @@ use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
-use crate::source::{BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_SKIPPED_MESSAGE};
+use crate::source::{
+    BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_SKIPPED_MESSAGE,
+};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -38,8 +40,14 @@ pub(super) enum LoadOutcome {
 }
 
 impl LogLoader {
-    /// `path` is what was asked for, and `dir` the metadata directory, unless that is a single file.
-    pub(super) fn new(storage: &Storage, path: &Path, dir: Option<&Path>, options: &LogOptions) -> Self {
+    /// `path` is what was asked for, and `dir` the metadata directory, unless that is a single
+    /// file.
+    pub(super) fn new(
+        storage: &Storage,
+        path: &Path,
+        dir: Option<&Path>,
+        options: &LogOptions,
+    ) -> Self {
         let limits = DecompressionLimits::new(storage, options);
         let log = Log {
             path: path.into(),
@@ -67,7 +75,11 @@ impl LogLoader {
     }
 
     /// Reads and classifies one file. `is_growing` means that a running node may append to it.
-    pub(super) fn read(&mut self, path: &Path, is_growing: bool) -> Result<(FileContent, ScannedFile)> {
+    pub(super) fn read(
+        &mut self,
+        path: &Path,
+        is_growing: bool,
+    ) -> Result<(FileContent, ScannedFile)> {
         let Self { log, limits } = self;
         limits.is_file_compressed = log.storage.is_compressed(path);
         if !limits.try_charge_file() {
@@ -82,21 +94,32 @@ impl LogLoader {
         let content = classify(&log.storage, &file);
         // The content decides where the name contradicts it.
         if content == FileContent::Snapshot && !file.kind.is_snapshot() {
-            file.kind =
-                FileKind::SnapshotWithoutId { epoch: file.entries.first().map_or(Epoch(-1), |first| first.epoch) };
+            file.kind = FileKind::SnapshotWithoutId {
+                epoch: file.entries.first().map_or(Epoch(-1), |first| first.epoch),
+            };
         }
         salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
         Ok((content, file))
     }
 
-    /// Reads a segment or snapshot of a directory. One that is unreadable or has other content is ignored and reported.
-    pub(super) fn read_or_ignore(&mut self, path: &Path, wanted: FileContent, is_growing: bool) -> Result<LoadOutcome> {
+    /// Reads a segment or snapshot of a directory. One that is unreadable or has other content is
+    /// ignored and reported.
+    pub(super) fn read_or_ignore(
+        &mut self,
+        path: &Path,
+        wanted: FileContent,
+        is_growing: bool,
+    ) -> Result<LoadOutcome> {
         let what = if wanted == FileContent::Snapshot { "checkpoint" } else { "segment" };
-        let defect = |message| Defect::new(Code::UnreadableFile, Location::file(path), format!("the {what} {message}"));
+        let defect = |message| {
+            Defect::new(Code::UnreadableFile, Location::file(path), format!("the {what} {message}"))
+        };
         let (content, file) = match self.read(path, is_growing) {
             Ok(read) => read,
             // Do not retry for a dangling symlink: it would be listed again.
-            Err(error) if error.is_not_found() && self.log.storage.is_missing(path) => return Err(error),
+            Err(error) if error.is_not_found() && self.log.storage.is_missing(path) => {
+                return Err(error);
+            }
             // Skipping the file would give a plausible but wrong state.
             Err(error) if error.as_permission_denied().is_some() => return Err(error),
             Err(error) => {
@@ -107,14 +130,17 @@ impl LogLoader {
                 } else {
                     "refuses to start when it cannot read the file either"
                 };
-                self.log.defects.push(defect(format!("cannot be read: {reason}")).kafka_behavior(kafka));
+                self.log
+                    .defects
+                    .push(defect(format!("cannot be read: {reason}")).kafka_behavior(kafka));
                 self.ignore(path, &reason);
                 return Ok(LoadOutcome::Ignored);
             }
         };
         let is_empty = content == FileContent::Empty;
         if content == FileContent::DataTopicLog
-            || is_empty && path.parent().is_some_and(|dir| is_data_partition(&self.log.storage, dir))
+            || is_empty
+                && path.parent().is_some_and(|dir| is_data_partition(&self.log.storage, dir))
         {
             self.ignore(path, TOPIC_DATA_SKIPPED_MESSAGE);
             return Ok(LoadOutcome::Ignored);
@@ -123,17 +149,21 @@ impl LogLoader {
             return Ok(LoadOutcome::File(Box::new(file)));
         }
         let reason = format!("it is {}", content.description());
-        let defect = defect(format!("is not valid: {reason}")).lost(DataLoss::from_bytes(file.size));
+        let defect =
+            defect(format!("is not valid: {reason}")).lost(DataLoss::from_bytes(file.size));
         // A snapshot's offsets begin at 0.
-        let fits_name = || FileKind::from_name(&file_name(path)).is_none_or(|kind| kind.can_index_offset(Offset(0)));
+        let fits_name = || {
+            FileKind::from_name(&file_name(path))
+                .is_none_or(|kind| kind.can_index_offset(Offset(0)))
+        };
         let defect = match content {
-            _ if wanted == FileContent::Snapshot => {
-                defect.kafka_behavior("stops when it loads the snapshot, or reads it as an empty state")
+            _ if wanted == FileContent::Snapshot => defect
+                .kafka_behavior("stops when it loads the snapshot, or reads it as an empty state"),
+            FileContent::Snapshot if fits_name() => defect
+                .kafka_behavior("opens it, and reads its records as the first offsets of the log"),
+            FileContent::Snapshot => {
+                defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
             }
-            FileContent::Snapshot if fits_name() => {
-                defect.kafka_behavior("opens it, and reads its records as the first offsets of the log")
-            }
-            FileContent::Snapshot => defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR),
             _ => defect.startup_effect(
                 StartupEffect::Truncates,
                 "truncates the whole segment at start and deletes all later segments",
@@ -153,7 +183,8 @@ impl LogLoader {
     pub(super) fn deleted_snapshot_covering(&self, start: Offset) -> Option<&str> {
         let deleted = self.log.ignored_files.iter().filter_map(|ignored| {
             let name = ignored.path.file_name()?.to_str()?;
-            let kind = FileKind::from_name(name.strip_suffix(".deleted")?).filter(|kind| !kind.is_bootstrap())?;
+            let kind = FileKind::from_name(name.strip_suffix(".deleted")?)
+                .filter(|kind| !kind.is_bootstrap())?;
             Some((kind.epoch(), kind.snapshot_end().filter(|end| *end >= start)?, name))
         });
         deleted.max().map(|(.., name)| name)
@@ -161,27 +192,38 @@ impl LogLoader {
 
     /// Adds what the other files mean for offsets that are missing before the log.
     fn explain_missing_start(&self, mut defect: Defect) -> Defect {
-        let Some(start) = defect.location.offset.filter(|_| defect.code == Code::NoBaseSnapshot) else {
+        let Some(start) = defect.location.offset.filter(|_| defect.code == Code::NoBaseSnapshot)
+        else {
             return defect;
         };
         if self.log.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
-            return Defect { kafka_behavior: None, ..defect.special_case(DefectSpecialCase::AffectsOnlyPastState) };
+            return Defect {
+                kafka_behavior: None,
+                ..defect.special_case(DefectSpecialCase::AffectsOnlyPastState)
+            };
         }
         defect.special_case = self
             .deleted_snapshot_covering(start)
             .map(|name| DefectSpecialCase::MayBeInDeletedSnapshot(name.to_owned()));
         // Kafka: KafkaRaftLog.createLog checks only names; the contents are read later.
         let ignored = self.log.ignored_files.iter();
-        let mut ends = ignored.filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
+        let mut ends = ignored
+            .filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
         if ends.any(|end| end >= start) {
-            return defect.kafka_behavior("checks only file names, and loads what is there of the newest snapshot");
+            return defect.kafka_behavior(
+                "checks only file names, and loads what is there of the newest snapshot",
+            );
         }
         defect
     }
 
     /// Checks the files against each other, and builds the log.
-    pub(super) fn finish(mut self, mut snapshot: Option<ScannedFile>, mut segments: Vec<ScannedFile>) -> Result<Log> {
+    pub(super) fn finish(
+        mut self,
+        mut snapshot: Option<ScannedFile>,
+        mut segments: Vec<ScannedFile>,
+    ) -> Result<Log> {
         if let Some(file) = &mut snapshot {
             mark_applicable_in_file(file, self.log.options.trust, false);
             check_snapshot(file, &mut self.log.defects);
@@ -190,13 +232,14 @@ impl LogLoader {
         let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.snapshot_end());
         if let Some(defect) = check_empty_last_segment(snapshot_end, &segments) {
             // A zero tail in the same file would be a duplicate report.
-            self.log
-                .defects
-                .retain_stored(|other| other.code != Code::ZeroTail || other.location.file != defect.location.file);
+            self.log.defects.retain_stored(|other| {
+                other.code != Code::ZeroTail || other.location.file != defect.location.file
+            });
             self.log.defects.push(defect);
         }
-        let missing_start =
-            segments.first().and_then(|first| check_log_start(first, snapshot_end, self.log.dir.is_some()));
+        let missing_start = segments
+            .first()
+            .and_then(|first| check_log_start(first, snapshot_end, self.log.dir.is_some()));
         let missing_start = missing_start.map(|defect| self.explain_missing_start(defect));
         self.log.defects.push_all(missing_start);
         let mut log = self.log;
@@ -207,14 +250,15 @@ impl LogLoader {
         exclude_unreachable_batches(&mut segments, log.first_applied_offset);
         if let Some(moment) = log.options.at {
             let cutoff = moment.resolve_cutoff(snapshot.as_ref(), &segments);
-            log.cutoff =
-                Some(cutoff.map_err(|message| {
-                    Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
-                })?);
+            log.cutoff = Some(cutoff.map_err(|message| {
+                Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
+            })?);
         }
         let side_dir = log.dir().or_else(|| enclosing_metadata_dir(&log.storage, &log.path));
-        log.defects.push_all(side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)));
-        log.side_files = SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
+        log.defects
+            .push_all(side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)));
+        log.side_files =
+            SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
         log.add_files(snapshot.into_iter().chain(segments).collect());
         Ok(log)
     }
@@ -223,8 +267,11 @@ impl LogLoader {
 /// Excludes batches that claim offsets past the snapshot but are in segments that it covers.
 // Kafka: reading starts at the segment whose name covers the first offset after the snapshot.
 fn exclude_unreachable_batches(segments: &mut [ScannedFile], first_applied_offset: Offset) {
-    let covered =
-        segments.iter().skip(1).take_while(|next| next.kind.base_offset() <= Some(first_applied_offset)).count();
+    let covered = segments
+        .iter()
+        .skip(1)
+        .take_while(|next| next.kind.base_offset() <= Some(first_applied_offset))
+        .count();
     let entries = segments[..covered].iter_mut().flat_map(|file| &mut file.entries);
     entries
         .filter(|entry| entry.next_offset() > first_applied_offset)
@@ -235,8 +282,10 @@ fn exclude_unreachable_batches(segments: &mut [ScannedFile], first_applied_offse
 pub(crate) fn open_growing(source: &SourceBuffers, path: &Path) -> Result<BufferId> {
     let read = GrowingFile::open(path).and_then(|mut file| {
         let buffer = file.new_buffer(source)?;
-        file.read_new_bytes_into(source, buffer, |bytes| scannable_length(bytes, Position(0), &mut None))
-            .map(|_| buffer)
+        file.read_new_bytes_into(source, buffer, |bytes| {
+            scannable_length(bytes, Position(0), &mut None)
+        })
+        .map(|_| buffer)
     });
     read.map_err(|error| Error::io(error, path))
 }
@@ -248,12 +297,22 @@ impl Log {
         let mut owners = Vec::new();
         // Each file's table is dropped once it is merged: tiny batches make for large tables.
         for file in files {
-            let ScannedFile { path, kind, size, buffer, tail_start, last_contained_time, has_footer, .. } = file;
+            let ScannedFile {
+                path,
+                kind,
+                size,
+                buffer,
+                tail_start,
+                last_contained_time,
+                has_footer,
+                ..
+            } = file;
             let added = file.entries;
             let start = self.batch_entries.len() + entries.len();
             let batch_indexes = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.last_batch_end, file.batch_indexes.end) = (size, tail_start, batch_indexes.end);
+                (file.size, file.last_batch_end, file.batch_indexes.end) =
+                    (size, tail_start, batch_indexes.end);
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
                 let bytes = self.buffers.share(buffer);
@@ -270,8 +329,13 @@ impl Log {
                 };
                 self.files.push(file);
             }
-            let decompressed = added.iter().zip(start..).filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));
-            owners.extend(decompressed.map(|(entry, index)| (entry.record_buffer, BufferOwner::Batch(index))));
+            let decompressed = added
+                .iter()
+                .zip(start..)
+                .filter(|(entry, _)| entry.has_flag(BatchEntry::DECOMPRESSED));
+            owners.extend(
+                decompressed.map(|(entry, index)| (entry.record_buffer, BufferOwner::Batch(index))),
+            );
             let file_index = self.files.len() as u32 - 1;
             entries.extend(added.into_iter().map(|entry| BatchEntry { file_index, ..entry }));
         }

@@ -1,5 +1,5 @@
-//! Opens a path as a [`Log`]: finds the directory or file that is meant, reads the segments, selects the snapshot, and
-//! runs the checks.
+//! Opens a path as a [`Log`]: finds the directory or file that is meant, reads the segments,
+//! selects the snapshot, and runs the checks.
 
 mod deleted_files;
 mod errors;
@@ -25,28 +25,37 @@ use std::path::Path;
 pub(super) const MAX_READ_ATTEMPTS: u32 = 3;
 
 impl Log {
-    /// Opens a metadata directory, a directory or archive that contains one, or a single segment or snapshot. Files are
-    /// classified by content first and name second.
+    /// Opens a metadata directory, a directory or archive that contains one, or a single segment or
+    /// snapshot. Files are classified by content first and name second.
     ///
     /// # Errors
-    /// On an I/O error, or when the file is not metadata, there is not exactly one metadata directory, or the directory
-    /// keeps changing.
+    /// On an I/O error, or when the file is not metadata, there is not exactly one metadata
+    /// directory, or the directory keeps changing.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.open_storage(path)?;
         open_in_storage(&storage, path, options).map_err(|error| {
-            match storage.archive_defects(path).stored().iter().find(|defect| defect.severity == Severity::Error) {
-                Some(damage) => error.with_hint(format!("{}; the log may be in what is missing", damage.summary)),
+            match storage
+                .archive_defects(path)
+                .stored()
+                .iter()
+                .find(|defect| defect.severity == Severity::Error)
+            {
+                Some(damage) => error
+                    .with_hint(format!("{}; the log may be in what is missing", damage.summary)),
                 None => error,
             }
         })
     }
 
-    /// Opens a log directory that has no metadata directory. The log is empty, or has what formatting wrote.
+    /// Opens a log directory that has no metadata directory. The log is empty, or has what
+    /// formatting wrote.
     pub(crate) fn open_without_metadata_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {
         let storage = options.open_storage(log_dir)?;
-        // Not every release leaves that file, and a damaged one is reported with the other side files.
+        // Not every release leaves that file, and a damaged one is reported with the other side
+        // files.
         open_file(&storage, &log_dir.join("bootstrap.checkpoint"), options).or_else(|_| {
-            let mut log = LogLoader::new(&storage, log_dir, None, options).finish(None, Vec::new())?;
+            let mut log =
+                LogLoader::new(&storage, log_dir, None, options).finish(None, Vec::new())?;
             log.side_files = SideFiles::for_log_dir(&storage, log_dir, &mut log.defects);
             Ok(log)
         })
@@ -59,8 +68,13 @@ pub(crate) fn scan_and_salvage_file(
     path: &Path,
     options: &LogOptions,
 ) -> Result<(FileContent, ScannedFile)> {
-    LogLoader::new(storage, path, None, &LogOptions { trust: TrustMode::AllReadable, ..options.clone() })
-        .read(path, false)
+    LogLoader::new(
+        storage,
+        path,
+        None,
+        &LogOptions { trust: TrustMode::AllReadable, ..options.clone() },
+    )
+    .read(path, false)
 }
 
 fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
@@ -70,14 +84,17 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     if DirListing::load(storage, path)?.has_log_files() {
         return open_dir(storage, path, path, options);
     }
-    let DiscoveredPaths { metadata_dirs, empty_metadata_dirs, mut log_dirs, unreadable_dirs, .. } =
-        discover(storage, path)?;
+    let DiscoveredPaths {
+        metadata_dirs, empty_metadata_dirs, mut log_dirs, unreadable_dirs, ..
+    } = discover(storage, path)?;
     log_dirs.retain(|dir| {
         storage.is_file(&dir.join("bootstrap.checkpoint"))
             || matches!(MetaProperties::load(storage, &dir.join("meta.properties")), Ok(Some(file)) if file.version > 0)
     });
     match (metadata_dirs.as_slice(), empty_metadata_dirs.as_slice(), log_dirs.as_slice()) {
-        ([dir], ..) | ([], [dir], _) => open_dir(storage, path, dir, options).map(|log| Log { unreadable_dirs, ..log }),
+        ([dir], ..) | ([], [dir], _) => {
+            open_dir(storage, path, dir, options).map(|log| Log { unreadable_dirs, ..log })
+        }
         ([], [], [dir]) => Log::open_without_metadata_dir(dir, options),
         ([], [], []) => match unreadable_dirs.first() {
             Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
@@ -92,13 +109,22 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
 
 /// Fallback when there is no metadata directory: opens an archive's only metadata file.
 fn open_single_archive_member(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
-    let archive = storage.archive().ok_or_else(|| Error::new(ErrorKind::NoMetadata, Location::file(path)))?;
+    let archive =
+        storage.archive().ok_or_else(|| Error::new(ErrorKind::NoMetadata, Location::file(path)))?;
     let files: Vec<_> = archive.member_paths().filter(|file| file.starts_with(path)).collect();
     let is_metadata = |file: &Path| {
         may_be_log_file(file)
-            && matches!(sniff_content(storage, file), Ok(FileContent::Segment | FileContent::Snapshot))
+            && matches!(
+                sniff_content(storage, file),
+                Ok(FileContent::Segment | FileContent::Snapshot)
+            )
     };
-    match files.iter().filter(|file| files.len() == 1 || is_metadata(file)).collect::<Vec<_>>().as_slice() {
+    match files
+        .iter()
+        .filter(|file| files.len() == 1 || is_metadata(file))
+        .collect::<Vec<_>>()
+        .as_slice()
+    {
         [only] => open_file(storage, only, options),
         found => Err(errors::no_metadata_dir_error(archive, path, &files, found)),
     }
@@ -140,13 +166,19 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
         match loader.read_or_ignore(path, FileContent::Segment, is_growing)? {
             LoadOutcome::File(file) => segments.push(*file),
             LoadOutcome::InvalidSegment if first_invalid.is_none() => {
-                first_invalid = Some((segments.len(), Location::new(&path.as_path().into(), Position(0), *base)));
+                first_invalid = Some((
+                    segments.len(),
+                    Location::new(&path.as_path().into(), Position(0), *base),
+                ));
             }
             _ => {}
         }
     }
-    loader.log.startup_truncation =
-        trust_mode::mark_applicable_and_find_truncation(&mut segments, first_invalid, options.trust);
+    loader.log.startup_truncation = trust_mode::mark_applicable_and_find_truncation(
+        &mut segments,
+        first_invalid,
+        options.trust,
+    );
     deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {

@@ -18,10 +18,15 @@ const MAX_HEADER_BYTES: u64 = 64 << 10;
 
 /// Checks that a snapshot is readable, and has a header and a footer.
 pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<Defect> {
-    let probe =
-        || Ok::<_, io::Error>((storage.head_and_size(path, HEADER_SIZE as u64)?, ends_with_footer(storage, path)?));
-    let is_control =
-        |head: &[u8]| BatchHeader::parse(head).is_ok_and(|header| header.magic == 2 && header.is_control());
+    let probe = || {
+        Ok::<_, io::Error>((
+            storage.head_and_size(path, HEADER_SIZE as u64)?,
+            ends_with_footer(storage, path)?,
+        ))
+    };
+    let is_control = |head: &[u8]| {
+        BatchHeader::parse(head).is_ok_and(|header| header.magic == 2 && header.is_control())
+    };
     let (code, position, message) = match probe() {
         Ok(((head, 1..), _)) if !is_control(&head) => {
             (Code::NoHeader, Some(0), "does not begin with its header".into())
@@ -32,7 +37,9 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
         Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
         Err(error) => match PermissionDenied::from_io_error(&error, path) {
             // The state does not depend on it.
-            Some(denied) => return Some(Defect::permission_denied(path, &denied).severity(Severity::Info)),
+            Some(denied) => {
+                return Some(Defect::permission_denied(path, &denied).severity(Severity::Info));
+            }
             None => (Code::UnreadableFile, None, format!("cannot be read ({error})")),
         },
     };
@@ -47,13 +54,19 @@ pub(crate) fn ends_with_footer(storage: &Storage, path: &Path) -> io::Result<boo
     let tail = storage.tail(path, FOOTER_SEARCH_BYTES)?;
     let mut batches = (0..tail.len())
         .filter_map(|start| tail.get(start..))
-        .filter(|batch| BatchHeader::parse(batch).is_ok_and(|header| header.length as usize == batch.len()))
+        .filter(|batch| {
+            BatchHeader::parse(batch).is_ok_and(|header| header.length as usize == batch.len())
+        })
         .map(|batch| ScannedFile::probe(path, batch.to_vec(), MAX_HEADER_BYTES));
     Ok(batches.any(|batch| batch.has_footer && batch.is_intact()))
 }
 
 /// The timestamp in a snapshot's header.
 pub(crate) fn read_last_contained_time(storage: &Storage, path: &Path) -> Option<Timestamp> {
-    ScannedFile::probe(path, storage.head_and_size(path, MAX_HEADER_BYTES).ok()?.0, MAX_HEADER_BYTES)
-        .last_contained_time
+    ScannedFile::probe(
+        path,
+        storage.head_and_size(path, MAX_HEADER_BYTES).ok()?.0,
+        MAX_HEADER_BYTES,
+    )
+    .last_contained_time
 }

@@ -1,7 +1,7 @@
 //! Selects the base snapshot of a directory, and records why the others are skipped.
 //!
-//! The newest complete snapshot is preferred. If it is damaged, an older one plus the log, or the log alone, may give
-//! the same state.
+//! The newest complete snapshot is preferred. If it is damaged, an older one plus the log, or the
+//! log alone, may give the same state.
 
 use super::loader::{LoadOutcome, LogLoader};
 use crate::base::error::Result;
@@ -30,14 +30,17 @@ pub(super) fn select_snapshot(
     let start = segments.first().and_then(|file| file.kind.base_offset());
     let has_data = segments.iter().any(ScannedFile::has_data_batches);
     let last = at.and_then(|at| at.last_offset_in(ScannedFile::applicable_headers(segments).rev()));
-    let wants_earliest = matches!(base, BaseSnapshot::Earliest | BaseSnapshot::EarliestWithDeleted) && has_data;
+    let wants_earliest =
+        matches!(base, BaseSnapshot::Earliest | BaseSnapshot::EarliestWithDeleted) && has_data;
     // For the earliest base, those that cover the log start come first, oldest first.
     let (covering, others): (Vec<_>, Vec<_>) =
         newest_first.iter().partition(|(_, end, _)| wants_earliest && Some(*end) >= start);
     let (mut selected, mut incomplete, mut damaged) = (None, Vec::new(), Vec::new());
     for &(epoch, end, ref path) in covering.into_iter().rev().chain(others) {
-        let has_older_base =
-            || start == Some(Offset(0)) || newest_first.iter().any(|other| other.0 < epoch && Some(other.1) >= start);
+        let has_older_base = || {
+            start == Some(Offset(0))
+                || newest_first.iter().any(|other| other.0 < epoch && Some(other.1) >= start)
+        };
         if (FileKind::Snapshot { snapshot_end: end, epoch }).is_bootstrap() && has_data {
             probe_and_ignore(loader, path, "bootstrap snapshot, superseded by the log");
         } else if wants_earliest && start == Some(Offset(0)) {
@@ -45,7 +48,8 @@ pub(super) fn select_snapshot(
         } else if matches!(base, BaseSnapshot::NewestUpTo(offset) if end > offset) {
             loader.ignore(path, "the log is replayed from an earlier offset");
         } else if selected.is_some() && wants_earliest {
-            // This may be the newest snapshot, which needs more than a probe. It is checked when it is the base.
+            // This may be the newest snapshot, which needs more than a probe. It is checked when it
+            // is the base.
             loader.ignore(path, "an earlier snapshot and the log cover it");
         } else if selected.is_some() {
             probe_and_ignore(loader, path, REASON_OLDER);
@@ -53,23 +57,33 @@ pub(super) fn select_snapshot(
             // Kafka: KafkaRaftLog.recoverSnapshots.
             loader.ignore(path, "it ends before the log begins: Kafka deletes it at start");
         } else if last >= Some(end)
-            && let Some(entry) = segments.last().and_then(|file| file.applicable_entries().next_back())
+            && let Some(entry) =
+                segments.last().and_then(|file| file.applicable_entries().next_back())
             && entry.epoch < epoch
             && entry.next_offset() > end
             && has_older_base()
         {
             // Kafka drops such a log at its next start; until then it can be inspected.
             let log_last = entry.last_offset();
-            let message =
-                format!("the snapshot has a later epoch than the log, whose offsets {end} to {log_last} are not in it");
+            let message = format!(
+                "the snapshot has a later epoch than the log, whose offsets {end} to {log_last} \
+                 are not in it"
+            );
             loader.log.defects.push(snapshot_ahead_defect(path, message, end..entry.next_offset()));
-            loader.ignore(path, "it has a later epoch than the log, and a later offset of the log was requested");
-        } else if let LoadOutcome::File(file) = loader.read_or_ignore(path, FileContent::Snapshot, false)? {
+            loader.ignore(
+                path,
+                "it has a later epoch than the log, and a later offset of the log was requested",
+            );
+        } else if let LoadOutcome::File(file) =
+            loader.read_or_ignore(path, FileContent::Snapshot, false)?
+        {
             match trust {
                 _ if at.is_some_and(|at| !at.is_at_or_after_snapshot(&file, last)) => {
                     loader.ignore(path, IgnoredFile::REASON_AFTER_CUTOFF)
                 }
-                TrustMode::VerifiedOnly | TrustMode::AllReadable if !file.has_footer => incomplete.push(*file),
+                TrustMode::VerifiedOnly | TrustMode::AllReadable if !file.has_footer => {
+                    incomplete.push(*file)
+                }
                 TrustMode::VerifiedOnly if !file.is_intact() => damaged.push(*file),
                 _ => selected = Some(*file),
             }
@@ -84,7 +98,8 @@ fn probe_and_ignore(loader: &mut LogLoader, path: &Path, reason: &str) {
     loader.ignore(path, reason);
 }
 
-/// Chooses between the first damaged snapshot and its fallback: the next intact candidate, or the log alone.
+/// Chooses between the first damaged snapshot and its fallback: the next intact candidate, or the
+/// log alone.
 fn pick_damaged_or_fallback(
     loader: &mut LogLoader,
     mut selected: Option<ScannedFile>,
@@ -99,13 +114,14 @@ fn pick_damaged_or_fallback(
             Some(intact) => format!("{} and the log after it, which have", file_name(&intact.path)),
             None => "the log, which has".to_owned(),
         };
-        loader.log.snapshot_damage_note =
-            Some(format!("{name} is damaged and not used; the state comes from {source} all of it"));
+        loader.log.snapshot_damage_note = Some(format!(
+            "{name} is damaged and not used; the state comes from {source} all of it"
+        ));
         "it is damaged, and the other files give the same state"
     } else {
         loader.log.snapshot_damage_note = Some(format!(
-            "{name} is damaged, and no older snapshot can replace it, so objects are missing; --untrusted applies what \
-             is readable, and another node may have a complete copy"
+            "{name} is damaged, and no older snapshot can replace it, so objects are missing; \
+             --untrusted applies what is readable, and another node may have a complete copy"
         ));
         if let Some(intact) = selected.replace(damaged.remove(0)) {
             loader.ignore(&intact.path, REASON_OLDER);
@@ -120,8 +136,8 @@ fn pick_damaged_or_fallback(
     selected
 }
 
-/// If nothing else covers the log `start`, selects the newest incomplete snapshot. Kafka loads it too, since it only
-/// checks names. The other incomplete ones are reported.
+/// If nothing else covers the log `start`, selects the newest incomplete snapshot. Kafka loads it
+/// too, since it only checks names. The other incomplete ones are reported.
 fn fall_back_to_incomplete(
     loader: &mut LogLoader,
     mut selected: Option<ScannedFile>,
@@ -129,22 +145,27 @@ fn fall_back_to_incomplete(
     start: Option<Offset>,
 ) -> Option<ScannedFile> {
     let covers = |file: &ScannedFile| file.kind.snapshot_end() >= start;
-    let is_fallback = |file: &ScannedFile| covers(file) && (start.is_none() || !file.entries.is_empty());
+    let is_fallback =
+        |file: &ScannedFile| covers(file) && (start.is_none() || !file.entries.is_empty());
     if start != Some(Offset(0))
         && !selected.as_ref().is_some_and(covers)
         && let Some(newest) = incomplete.iter().position(is_fallback)
     {
         // One that lacks only its footer contains more than a newer, truncated one.
-        let footerless = incomplete.iter().position(|file| !file.entries.is_empty() && file.tail == Tail::None);
-        let file = incomplete.remove(footerless.filter(|_| incomplete[newest].tail != Tail::None).unwrap_or(newest));
+        let footerless =
+            incomplete.iter().position(|file| !file.entries.is_empty() && file.tail == Tail::None);
+        let file = incomplete
+            .remove(footerless.filter(|_| incomplete[newest].tail != Tail::None).unwrap_or(newest));
         if let Some(start) = start {
             let hint = match loader.deleted_snapshot_covering(start) {
-                Some(name) => format!("{name} may have it: in a copy of the directory remove .deleted from its name"),
+                Some(name) => format!(
+                    "{name} may have it: in a copy of the directory remove .deleted from its name"
+                ),
                 None => "another node may have a complete copy".to_owned(),
             };
             loader.log.snapshot_damage_note = Some(format!(
-                "{} is incomplete, and no other snapshot has the state before offset {start}, so objects may be \
-                 missing; {hint}",
+                "{} is incomplete, and no other snapshot has the state before offset {start}, so \
+                 objects may be missing; {hint}",
                 file_name(&file.path)
             ));
         }
@@ -155,8 +176,12 @@ fn fall_back_to_incomplete(
     for file in incomplete {
         loader.ignore(&file.path, "no footer: it is not complete");
         let mut defect = no_footer_defect(&file, ", so kraftlens ignores it");
-        // Kafka: FeaturesImage is written before all others, so the first data batch has the metadata.version.
-        let has_data = file.entries.iter().any(|entry| entry.is_valid_v2() && !entry.has_flag(BatchEntry::CONTROL));
+        // Kafka: FeaturesImage is written before all others, so the first data batch has the
+        // metadata.version.
+        let has_data = file
+            .entries
+            .iter()
+            .any(|entry| entry.is_valid_v2() && !entry.has_flag(BatchEntry::CONTROL));
         if file.last_contained_time.is_some() && !has_data {
             let kafka = "loads what is there, and 4.x then stops: it has no metadata.version";
             defect = defect.startup_effect(StartupEffect::FailsInSnapshot, kafka);
@@ -166,10 +191,17 @@ fn fall_back_to_incomplete(
     selected
 }
 
-/// Whether the log is contiguous from `from` to the end of a snapshot, and has the snapshot's epoch there.
-pub(super) fn is_snapshot_rebuildable(segments: &[ScannedFile], from: Offset, snapshot: &ScannedFile) -> bool {
+/// Whether the log is contiguous from `from` to the end of a snapshot, and has the snapshot's epoch
+/// there.
+pub(super) fn is_snapshot_rebuildable(
+    segments: &[ScannedFile],
+    from: Offset,
+    snapshot: &ScannedFile,
+) -> bool {
     // The log cannot replace the bootstrap snapshot.
-    let Some(end) = snapshot.kind.snapshot_end().filter(|_| !snapshot.kind.is_bootstrap()) else { return false };
+    let Some(end) = snapshot.kind.snapshot_end().filter(|_| !snapshot.kind.is_bootstrap()) else {
+        return false;
+    };
     if from >= end {
         return true;
     }

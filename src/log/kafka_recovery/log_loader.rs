@@ -8,7 +8,9 @@ use crate::base::problem::Defects;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::ScannedFile;
-use crate::log::file::{FileKind, file_name, parse_log_file_offset, parse_snapshot_id, segment_name};
+use crate::log::file::{
+    FileKind, file_name, parse_log_file_offset, parse_snapshot_id, segment_name,
+};
 use crate::log::side_files::{LeaderEpochs, SideFileError};
 use crate::log::{Log, LogOptions};
 use crate::source::{SourceBuffers, Storage};
@@ -68,13 +70,19 @@ struct SegmentSummary {
 
 impl SegmentSummary {
     /// Walks the batches of a segment.
-    fn from_entries<'e>(base: Offset, size: u64, entries: impl Iterator<Item = &'e BatchEntry>) -> Self {
+    fn from_entries<'e>(
+        base: Offset,
+        size: u64,
+        entries: impl Iterator<Item = &'e BatchEntry>,
+    ) -> Self {
         let mut summary = Self { size, ..Self::default() };
         let kind = FileKind::Segment { base_offset: base };
         // The state before the first batch that is too far.
         let mut before_overflow = None;
         let (mut indexed, mut indexed_position) = (None, 0);
-        for entry in entries.take_while(|e| e.has_flag(BatchEntry::VALID_CRC) && !e.has_flag(BatchEntry::SALVAGED)) {
+        for entry in entries
+            .take_while(|e| e.has_flag(BatchEntry::VALID_CRC) && !e.has_flag(BatchEntry::SALVAGED))
+        {
             let last = entry.last_offset();
             if before_overflow.is_none() && !kind.can_index_offset(last) {
                 before_overflow = Some(summary.clone());
@@ -88,12 +96,16 @@ impl SegmentSummary {
             }
             summary.valid_bytes = summary.valid_bytes.saturating_add(entry.length.into());
             summary.next_offset = Some(entry.next_offset());
-            if entry.epoch.0 >= 0 && summary.epoch_start_offsets.last().is_none_or(|(epoch, _)| entry.epoch > *epoch) {
+            if entry.epoch.0 >= 0
+                && summary.epoch_start_offsets.last().is_none_or(|(epoch, _)| entry.epoch > *epoch)
+            {
                 summary.epoch_start_offsets.push((entry.epoch, entry.base_offset));
             }
         }
         // Kafka splits a segment whose last offset is too great, and keeps all of it.
-        let splits = summary.next_offset.is_some_and(|next| next > base && !kind.can_index_offset(next.plus(-1)));
+        let splits = summary
+            .next_offset
+            .is_some_and(|next| next > base && !kind.can_index_offset(next.plus(-1)));
         match before_overflow {
             Some(before_overflow) if !splits => {
                 Self { failure: Some(RecoveryFailure::SegmentOffsetOverflow), ..before_overflow }
@@ -107,7 +119,9 @@ impl SegmentSummary {
         /// Exceeds the maximum size of a metadata segment.
         const MAX_BATCH_BYTES: u64 = 2 << 30;
         let source = Arc::<SourceBuffers>::default();
-        let Ok(buffer) = storage.load(&source, path, true, &mut Defects::default()) else { return Self::default() };
+        let Ok(buffer) = storage.load(&source, path, true, &mut Defects::default()) else {
+            return Self::default();
+        };
         let limits = &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES);
         let file = ScannedFile::scan(&source, buffer, path, limits, (Position(0), None));
         Self::from_entries(base, file.size, file.entries.iter())
@@ -144,13 +158,16 @@ impl RecoveredLog {
         dir: &Path,
         summarize: impl Fn(&Path, Offset) -> SegmentSummary,
     ) -> Result<Self, RecoveryFailure> {
-        let (mut segments, mut indexed_bases, mut snapshots) = (BTreeMap::new(), HashSet::new(), Vec::new());
+        let (mut segments, mut indexed_bases, mut snapshots) =
+            (BTreeMap::new(), HashSet::new(), Vec::new());
         for path in storage.list(dir).unwrap_or_default() {
             let name = file_name(&path);
             if let Some(id) = parse_snapshot_id(&name) {
                 let (end, epoch) = id.map_err(|()| RecoveryFailure::InvalidFileName)?;
                 snapshots.extend(name.ends_with(".checkpoint").then_some((epoch, end)));
-            } else if let Some(offset) = parse_log_file_offset(&name).filter(|_| storage.is_file(&path)) {
+            } else if let Some(offset) =
+                parse_log_file_offset(&name).filter(|_| storage.is_file(&path))
+            {
                 let base = offset.map_err(|()| RecoveryFailure::InvalidFileName)?;
                 if name.ends_with(".index") {
                     indexed_bases.insert(base);
@@ -179,11 +196,13 @@ impl RecoveredLog {
         indexed_bases: &HashSet<Offset>,
         mut epochs: EpochCache,
     ) -> Result<Self, RecoveryFailure> {
-        // A segment without an index is recovered on load, and truncating it does not delete later ones.
+        // A segment without an index is recovered on load, and truncating it does not delete later
+        // ones.
         for (base, segment) in &mut segments {
             let has_index = indexed_bases.contains(base);
-            if let Some(failure) =
-                segment.failure.filter(|failure| !has_index || *failure == RecoveryFailure::SegmentOffsetOverflow)
+            if let Some(failure) = segment
+                .failure
+                .filter(|failure| !has_index || *failure == RecoveryFailure::SegmentOffsetOverflow)
             {
                 return Err(failure);
             }
@@ -207,7 +226,10 @@ impl RecoveredLog {
     }
 
     /// Chooses the snapshot, which may take the place of the log.
-    fn select_snapshot(&mut self, mut snapshots: Vec<(Epoch, Offset)>) -> Result<(), RecoveryFailure> {
+    fn select_snapshot(
+        &mut self,
+        mut snapshots: Vec<(Epoch, Offset)>,
+    ) -> Result<(), RecoveryFailure> {
         snapshots.retain(|(_, end)| *end >= self.start);
         let newest = snapshots.into_iter().max();
         if self.start > Offset(0) && newest.is_none() {
@@ -246,16 +268,20 @@ pub fn simulate_dir_recovery(
     options: &LogOptions,
 ) -> crate::base::error::Result<Result<RecoveredLog, RecoveryFailure>> {
     let storage = options.open_storage(dir)?;
-    Ok(RecoveredLog::from_dir(&storage, dir, |path, base| SegmentSummary::from_file(&storage, path, base)))
+    Ok(RecoveredLog::from_dir(&storage, dir, |path, base| {
+        SegmentSummary::from_file(&storage, path, base)
+    }))
 }
 
 impl Log {
     /// Simulates recovery of its directory; `None` if a single file was opened.
     pub fn simulate_recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
         let summarize = |path: &Path, base| match self.file(path) {
-            Some(file) => {
-                SegmentSummary::from_entries(base, file.size, self.batch_entries.range(file.batch_indexes.clone()))
-            }
+            Some(file) => SegmentSummary::from_entries(
+                base,
+                file.size,
+                self.batch_entries.range(file.batch_indexes.clone()),
+            ),
             None => SegmentSummary::from_file(&self.storage, path, base),
         };
         Some(RecoveredLog::from_dir(&self.storage, self.dir()?, summarize))

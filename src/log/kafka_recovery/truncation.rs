@@ -26,7 +26,8 @@ impl Truncation {
     }
 }
 
-/// The first batch with a bad CRC or the first tail, and the number of segments up to and including its own.
+/// The first batch with a bad CRC or the first tail, and the number of segments up to and including
+/// its own.
 pub(crate) fn find_first_damage(segments: &[ScannedFile]) -> Option<(usize, Location)> {
     let mut next_offset = None;
     for (count, file) in (1..).zip(segments) {
@@ -34,15 +35,23 @@ pub(crate) fn find_first_damage(segments: &[ScannedFile]) -> Option<(usize, Loca
             if !entry.has_flag(BatchEntry::VALID_CRC) {
                 return Some((
                     count,
-                    Location::new(&file.path, entry.position, next_offset.unwrap_or(entry.base_offset)),
+                    Location::new(
+                        &file.path,
+                        entry.position,
+                        next_offset.unwrap_or(entry.base_offset),
+                    ),
                 ));
             }
             next_offset = Some(entry.next_offset());
         }
         if file.tail != Tail::None {
             // Before the first batch, only the file name gives the offset.
-            let offset = next_offset.or(file.kind.base_offset().filter(|_| file.tail_start == Position(0)));
-            return Some((count, Location { offset, ..file.location().with_position(file.tail_start) }));
+            let offset =
+                next_offset.or(file.kind.base_offset().filter(|_| file.tail_start == Position(0)));
+            return Some((
+                count,
+                Location { offset, ..file.location().with_position(file.tail_start) },
+            ));
         }
     }
     None

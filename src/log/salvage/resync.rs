@@ -1,16 +1,20 @@
-//! Searches past damage for batches, by header plausibility and CRC. Only the CRC validates the results, so they are
-//! reported but not applied by default.
+//! Searches past damage for batches, by header plausibility and CRC. Only the CRC validates the
+//! results, so they are reported but not applied by default.
 
 use super::span_crc::SpanCrc;
 use crate::base::ids::Position;
 use crate::log::batch::header::{
-    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_SECRETS_FLAG, MIN_RECORD_SIZE,
-    MIN_SIZE_FIELD_V2, total_length,
+    BatchHeader, CRC_START, Codec, HEADER_SIZE, MAGIC_POSITION, MASKED_SECRETS_FLAG,
+    MIN_RECORD_SIZE, MIN_SIZE_FIELD_V2, total_length,
 };
 
-/// Finds the intact batches of a file from position `from` on. The search resumes after an intact batch, and otherwise
-/// at the next byte. Time is linear for any input: a candidate's CRC has a bounded cost (see [`SpanCrc`]).
-pub(super) fn find_intact_batches(file: &[u8], from: usize) -> impl Iterator<Item = (Position, BatchHeader)> {
+/// Finds the intact batches of a file from position `from` on. The search resumes after an intact
+/// batch, and otherwise at the next byte. Time is linear for any input: a candidate's CRC has a
+/// bounded cost (see [`SpanCrc`]).
+pub(super) fn find_intact_batches(
+    file: &[u8],
+    from: usize,
+) -> impl Iterator<Item = (Position, BatchHeader)> {
     let (mut crcs, mut next) = (SpanCrc::new(file), from);
     let candidates = std::iter::from_fn(move || {
         let position = find_header_candidate(file, next)?;
@@ -29,7 +33,11 @@ fn find_header_candidate(file: &[u8], position: usize) -> Option<usize> {
 }
 
 /// The header of the batch at a position, if the batch is complete and its CRC is valid.
-fn parse_intact_header(file: &[u8], position: usize, crcs: &mut SpanCrc<'_>) -> Option<BatchHeader> {
+fn parse_intact_header(
+    file: &[u8],
+    position: usize,
+    crcs: &mut SpanCrc<'_>,
+) -> Option<BatchHeader> {
     let header = parse_plausible_header(file.get(position..)?)?;
     let end = position.checked_add(header.length as usize).filter(|end| *end <= file.len())?;
     (crcs.checksum(position.checked_add(CRC_START)?..end)? == header.crc).then_some(header)
@@ -65,7 +73,9 @@ mod tests {
     fn batch(base: i64) -> Vec<u8> {
         let no_op = [1, 20, 0, 0];
         let mut out = Vec::new();
-        BatchWriter::new(Offset(base), Epoch(1), Timestamp(5)).record(None, Some(&no_op)).write(&mut out);
+        BatchWriter::new(Offset(base), Epoch(1), Timestamp(5))
+            .record(None, Some(&no_op))
+            .write(&mut out);
         out
     }
 
@@ -79,8 +89,9 @@ mod tests {
         let mut wrong = batch(10);
         wrong[40] ^= 1;
         file.extend(wrong);
-        let found: Vec<_> =
-            find_intact_batches(&file, 0).map(|(position, header)| (position.0, header.base_offset.0)).collect();
+        let found: Vec<_> = find_intact_batches(&file, 0)
+            .map(|(position, header)| (position.0, header.base_offset.0))
+            .collect();
         assert_eq!(found, [(100, 7), (150 + truncated.len() as u64, 9)]);
     }
 
@@ -97,7 +108,8 @@ mod tests {
         }
         let position = file.len();
         file.extend(batch(3));
-        let positions: Vec<_> = find_intact_batches(&file, 0).map(|(position, _)| position.0).collect();
+        let positions: Vec<_> =
+            find_intact_batches(&file, 0).map(|(position, _)| position.0).collect();
         assert_eq!(positions, [position as u64]);
     }
 }

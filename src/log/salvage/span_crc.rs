@@ -1,7 +1,7 @@
 //! CRC-32C of any byte range, in time independent of its length.
 //!
-//! CRCs are linear, so a range's CRC follows from the prefix CRCs at its start and end. These are cached per block in
-//! one pass, after which a long range costs at most two blocks.
+//! CRCs are linear, so a range's CRC follows from the prefix CRCs at its start and end. These are
+//! cached per block in one pass, after which a long range costs at most two blocks.
 
 use crate::base::bytes::crc32c;
 use crc32c::crc32c_append;
@@ -32,7 +32,8 @@ impl<'a> SpanCrc<'a> {
             return Some(crc32c(span));
         }
         let (first, last) = (range.start.div_ceil(BLOCK_SIZE), range.end / BLOCK_SIZE);
-        let (first_position, last_position) = (first.checked_mul(BLOCK_SIZE)?, last.checked_mul(BLOCK_SIZE)?);
+        let (first_position, last_position) =
+            (first.checked_mul(BLOCK_SIZE)?, last.checked_mul(BLOCK_SIZE)?);
         let head = crc32c(self.bytes.get(range.start..first_position)?);
         let (before, up_to) = (self.prefix_crc(first)?, self.prefix_crc(last)?);
         let inner = append_zero_blocks(head ^ before, last.checked_sub(first)?)? ^ up_to;

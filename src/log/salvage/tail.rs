@@ -1,4 +1,5 @@
-//! The bytes after the last reachable batch of a file: what can be salvaged from them, and what is lost.
+//! The bytes after the last reachable batch of a file: what can be salvaged from them, and what is
+//! lost.
 
 use super::resync;
 use crate::base::bytes::Cursor;
@@ -16,15 +17,21 @@ use std::sync::Arc;
 /// How many salvageable batches of a file are stored, so that hostile input cannot fill the memory.
 const MAX_STORED_SALVAGEABLE: usize = 1000;
 
-/// Searches the tail for intact batches. With `should_apply`, they are added to the file's batches, and so are the
-/// complete records of a truncated batch.
-pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &mut DecompressionLimits) {
+/// Searches the tail for intact batches. With `should_apply`, they are added to the file's batches,
+/// and so are the complete records of a truncated batch.
+pub(crate) fn salvage_tail(
+    file: &mut ScannedFile,
+    should_apply: bool,
+    limits: &mut DecompressionLimits,
+) {
     if matches!(file.tail, Tail::None | Tail::Zeros) {
         return;
     }
     let source = Arc::clone(&file.source);
     let bytes = source.bytes(file.buffer);
-    for (position, header) in resync::find_intact_batches(bytes, (file.tail_start.0 as usize).saturating_add(1)) {
+    for (position, header) in
+        resync::find_intact_batches(bytes, (file.tail_start.0 as usize).saturating_add(1))
+    {
         // If another batch follows, the one before it is not truncated: its length is wrong.
         if file.tail == Tail::Truncated {
             file.tail = Tail::Garbage("the declared length exceeds the file");
@@ -34,7 +41,8 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
             file.first_salvageable.push(salvageable_batch(position, &header, Some(header.crc)));
         }
         if should_apply {
-            let batch = slice_or_empty(bytes, position.0, position.0.saturating_add(header.length.into()));
+            let batch =
+                slice_or_empty(bytes, position.0, position.0.saturating_add(header.length.into()));
             file.add_batch(&header, batch, position, BatchEntry::SALVAGED, limits);
         }
     }
@@ -53,12 +61,22 @@ pub(crate) fn salvage_tail(file: &mut ScannedFile, should_apply: bool, limits: &
 /// The header of a truncated batch, shortened to its complete records; `None` if it has none.
 fn header_of_complete_records(file: &ScannedFile) -> Option<BatchHeader> {
     let (header, records) = uncompressed_records(file.tail_bytes(), file.buffer)?;
-    let record_count = i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
+    let record_count =
+        i32::try_from(records.map_while(Result::ok).count()).ok().filter(|count| *count > 0)?;
     let length = u32::try_from(file.tail_bytes().len()).ok()?;
-    Some(BatchHeader { length, record_count, last_offset_delta: record_count.saturating_sub(1), ..header })
+    Some(BatchHeader {
+        length,
+        record_count,
+        last_offset_delta: record_count.saturating_sub(1),
+        ..header
+    })
 }
 
-fn salvageable_batch(position: Position, header: &BatchHeader, verified_crc: Option<u32>) -> SalvageableBatch {
+fn salvageable_batch(
+    position: Position,
+    header: &BatchHeader,
+    verified_crc: Option<u32>,
+) -> SalvageableBatch {
     SalvageableBatch {
         position,
         bytes: header.length.into(),
@@ -69,28 +87,43 @@ fn salvageable_batch(position: Position, header: &BatchHeader, verified_crc: Opt
     }
 }
 
-/// Reports the tail of a file. `is_last_segment` means that no segment follows; `next_offset` is the offset expected
-/// next.
-pub(crate) fn tail_defect(file: &ScannedFile, is_last_segment: bool, next_offset: Option<Offset>) -> Option<Defect> {
+/// Reports the tail of a file. `is_last_segment` means that no segment follows; `next_offset` is
+/// the offset expected next.
+pub(crate) fn tail_defect(
+    file: &ScannedFile,
+    is_last_segment: bool,
+    next_offset: Option<Offset>,
+) -> Option<Defect> {
     let bytes = file.tail_bytes().len() as u64;
-    let location = Location { offset: next_offset, ..file.location().with_position(file.tail_start) };
+    let location =
+        Location { offset: next_offset, ..file.location().with_position(file.tail_start) };
     let is_applied = file.entries.last().is_some_and(|entry| entry.has_flag(BatchEntry::SALVAGED));
     let applied = if is_applied { "applied" } else { "not applied" };
     let mut defect = match &file.tail {
         Tail::None => return None,
         // A segment starts with a batch, so the zeros have replaced data.
-        Tail::Zeros if file.tail_start.0 == 0 => {
-            Defect::new(Code::ZeroTail, location, format!("the file contains only zeros ({bytes}): its data is lost"))
-                .severity(Severity::Error)
-        }
-        Tail::Zeros => {
-            Defect::new(Code::ZeroTail, location, counted(bytes, "zero byte at the end", "zero bytes up to the end"))
-        }
-        Tail::Truncated => truncated_batch_defect(file, location, applied, is_last_segment && !file.kind.is_snapshot()),
+        Tail::Zeros if file.tail_start.0 == 0 => Defect::new(
+            Code::ZeroTail,
+            location,
+            format!("the file contains only zeros ({bytes}): its data is lost"),
+        )
+        .severity(Severity::Error),
+        Tail::Zeros => Defect::new(
+            Code::ZeroTail,
+            location,
+            counted(bytes, "zero byte at the end", "zero bytes up to the end"),
+        ),
+        Tail::Truncated => truncated_batch_defect(
+            file,
+            location,
+            applied,
+            is_last_segment && !file.kind.is_snapshot(),
+        ),
         Tail::Garbage(reason) => garbage_defect(file, location, applied, reason),
     };
     defect.lost.get_or_insert_default().bytes = Some(bytes);
-    defect.salvageable_batches = file.first_salvageable.iter().take(Defect::MAX_SALVAGEABLE_BATCHES).copied().collect();
+    defect.salvageable_batches =
+        file.first_salvageable.iter().take(Defect::MAX_SALVAGEABLE_BATCHES).copied().collect();
     Some(if is_last_segment {
         defect.kafka_behavior("truncates the segment here at start")
     } else {
@@ -101,17 +134,28 @@ pub(crate) fn tail_defect(file: &ScannedFile, is_last_segment: bool, next_offset
 }
 
 /// Reports a truncated batch, with those fields of its header that are there.
-fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str, may_grow: bool) -> Defect {
+fn truncated_batch_defect(
+    file: &ScannedFile,
+    location: Location,
+    applied: &str,
+    may_grow: bool,
+) -> Defect {
     let rest = file.tail_bytes();
     // Bytes that do not begin like an offset may be part of a secret, and are not quoted.
     let header = if rest.starts_with(&[0; 3]) { rest } else { &[] };
     let field = |position| Cursor::at(header, position).i32().ok();
     let base = Cursor::new(header).i64().ok().map(Offset);
-    let (size, epoch, last_offset_delta, count) = (field(8), field(12).map(Epoch), field(23), field(57));
-    let offsets =
-        base.zip(last_offset_delta.filter(|delta| *delta >= 0)).map(|(base, delta)| (base, base.plus(delta.into())));
+    let (size, epoch, last_offset_delta, count) =
+        (field(8), field(12).map(Epoch), field(23), field(57));
+    let offsets = base
+        .zip(last_offset_delta.filter(|delta| *delta >= 0))
+        .map(|(base, delta)| (base, base.plus(delta.into())));
     let present = match size {
-        Some(size) => format!("{} of {} bytes are there", rest.len(), rest.len().max(total_length(size) as usize)),
+        Some(size) => format!(
+            "{} of {} bytes are there",
+            rest.len(),
+            rest.len().max(total_length(size) as usize)
+        ),
         None => counted(rest.len(), "byte of it is there", "bytes of it are there"),
     };
     let lost = match offsets {
@@ -126,8 +170,9 @@ fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str,
     };
     let normal = if may_grow { "; this is normal in a copy of a running node" } else { "" };
     let summary = format!("the last batch is incomplete: {present}{lost}{complete}{normal}");
-    let found =
-        base.zip(epoch).map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
+    let found = base
+        .zip(epoch)
+        .map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
     let location = Location { offset: base.or(location.offset), ..location };
     let record_count = count.and_then(|count| u64::try_from(count).ok());
     let lost = DataLoss { record_count, first_and_last_offset: offsets, bytes: None };
@@ -138,19 +183,25 @@ fn truncated_batch_defect(file: &ScannedFile, location: Location, applied: &str,
 fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason: &str) -> Defect {
     let defect = |summary: String| Defect::new(Code::NotABatch, location.clone(), summary);
     let in_tail = format!("in the {} bytes up to the end", file.tail_bytes().len());
-    let Some((first, last)) = file.first_salvageable.first().zip(file.first_salvageable.last()) else {
+    let Some((first, last)) = file.first_salvageable.first().zip(file.first_salvageable.last())
+    else {
         return defect(format!("no batch here ({reason}); nothing can be read {in_tail}"));
     };
     let batches = match file.salvageable_count {
         1 => format!("a batch with a valid CRC, {applied}, is"),
         n => format!("{n} batches with a valid CRC, {applied}, are"),
     };
-    let more = if file.salvageable_count > file.first_salvageable.len() as u64 { " and more" } else { "" };
+    let more =
+        if file.salvageable_count > file.first_salvageable.len() as u64 { " and more" } else { "" };
     let (next, end) = (first.first_and_last_offset.0, last.first_and_last_offset.1);
-    let found = format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
+    let found =
+        format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {
         return defect(format!("no batch here ({reason}); {found}"));
     };
-    let summary = format!("offsets {expected} to {} are missing: no batch here ({reason}), but {found}", next.plus(-1));
+    let summary = format!(
+        "offsets {expected} to {} are missing: no batch here ({reason}), but {found}",
+        next.plus(-1)
+    );
     defect(summary).lost(DataLoss::from_offsets(expected..next))
 }

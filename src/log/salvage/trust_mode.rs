@@ -1,5 +1,5 @@
-//! Decides which batches are applied: by default those reached through lengths and with a valid CRC; optionally
-//! everything readable, or only what Kafka would keep.
+//! Decides which batches are applied: by default those reached through lengths and with a valid
+//! CRC; optionally everything readable, or only what Kafka would keep.
 
 use crate::base::error::Location;
 use crate::base::problem::Code;
@@ -15,17 +15,22 @@ pub enum TrustMode {
     /// Batches with a valid CRC that are reachable from the start of a segment, even after damage.
     #[default]
     VerifiedOnly,
-    /// Everything readable, including batches with a bad CRC, batches found by searching, and the complete records of a
-    /// truncated batch.
+    /// Everything readable, including batches with a bad CRC, batches found by searching, and the
+    /// complete records of a truncated batch.
     AllReadable,
-    /// What Kafka keeps at startup: it truncates the log at the first bad batch and deletes all later segments.
+    /// What Kafka keeps at startup: it truncates the log at the first bad batch and deletes all
+    /// later segments.
     // Kafka: LogLoader, LogSegment.recover, KafkaRaftLog.createLog.
     AsKafka,
 }
 
-/// Marks the batches of a file that may be applied. `is_past_truncation` means that Kafka does not get this far; the
-/// result means that it gets no further.
-pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, mut is_past_truncation: bool) -> bool {
+/// Marks the batches of a file that may be applied. `is_past_truncation` means that Kafka does not
+/// get this far; the result means that it gets no further.
+pub(crate) fn mark_applicable_in_file(
+    file: &mut ScannedFile,
+    trust: TrustMode,
+    mut is_past_truncation: bool,
+) -> bool {
     for entry in &mut file.entries {
         let is_reached = !entry.has_flag(BatchEntry::SALVAGED);
         // Kafka: RecordsIterator, which checks every CRC, and throws.
@@ -33,17 +38,21 @@ pub(crate) fn mark_applicable_in_file(file: &mut ScannedFile, trust: TrustMode, 
         let may_be_applied = match trust {
             TrustMode::VerifiedOnly => entry.is_valid_v2() && is_reached,
             TrustMode::AllReadable => {
-                entry.is_valid_v2() || !entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED)
+                entry.is_valid_v2()
+                    || !entry
+                        .has_flag(BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED)
             }
             TrustMode::AsKafka => is_reached && !is_past_truncation,
         };
-        entry.flags = entry.flags & !BatchEntry::APPLICABLE | if may_be_applied { BatchEntry::APPLICABLE } else { 0 };
+        entry.flags = entry.flags & !BatchEntry::APPLICABLE
+            | if may_be_applied { BatchEntry::APPLICABLE } else { 0 };
     }
     is_past_truncation || file.tail != Tail::None
 }
 
-/// Marks the log batches that may be applied, and returns where Kafka would truncate. `first_invalid_segment` is the
-/// first file that is named like a segment but is not one, with the number of segments before it.
+/// Marks the log batches that may be applied, and returns where Kafka would truncate.
+/// `first_invalid_segment` is the first file that is named like a segment but is not one, with the
+/// number of segments before it.
 pub(crate) fn mark_applicable_and_find_truncation(
     segments: &mut [ScannedFile],
     first_invalid_segment: Option<(usize, Location)>,
@@ -54,8 +63,10 @@ pub(crate) fn mark_applicable_and_find_truncation(
         has_stopped |= first_invalid_segment.as_ref().is_some_and(|(before, _)| *before == index);
         has_stopped = mark_applicable_in_file(file, trust, has_stopped);
     }
-    let (kept, location) =
-        find_first_damage(segments).into_iter().chain(first_invalid_segment).min_by_key(|(kept, _)| *kept)?;
+    let (kept, location) = find_first_damage(segments)
+        .into_iter()
+        .chain(first_invalid_segment)
+        .min_by_key(|(kept, _)| *kept)?;
     Some(Truncation { location, deleted_segment_count: segments.len().saturating_sub(kept) })
 }
 
@@ -64,14 +75,18 @@ impl Log {
     pub fn damage_handling_note(&self) -> Option<String> {
         match self.options.trust {
             TrustMode::VerifiedOnly => self.snapshot_damage_note.clone(),
-            TrustMode::AllReadable => {
-                Some(match self.batches().filter(|b| b.may_be_applied() && !b.is_trusted()).count() {
+            TrustMode::AllReadable => Some(
+                match self.batches().filter(|b| b.may_be_applied() && !b.is_trusted()).count() {
                     0 => "untrusted: no damaged batch needed to be applied".to_owned(),
                     1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
-                    n => format!("untrusted: {n} batches are applied although they failed their checks"),
-                })
+                    n => format!(
+                        "untrusted: {n} batches are applied although they failed their checks"
+                    ),
+                },
+            ),
+            TrustMode::AsKafka => {
+                Some(format!("as Kafka starts: {}", self.describe_kafka_startup()))
             }
-            TrustMode::AsKafka => Some(format!("as Kafka starts: {}", self.describe_kafka_startup())),
         }
     }
 
@@ -79,7 +94,11 @@ impl Log {
         let mut description = match &self.startup_truncation {
             None => "it leaves the log intact".to_owned(),
             Some(truncation) => {
-                format!("it truncates the log at {}{}", truncation.location, truncation.describe_deletions())
+                format!(
+                    "it truncates the log at {}{}",
+                    truncation.location,
+                    truncation.describe_deletions()
+                )
             }
         };
         let is_ahead = |(code, ..): (Code, _, _)| code == Code::SnapshotAhead;
@@ -89,8 +108,10 @@ impl Log {
         if let Some(snapshot) = self.snapshot()
             && let Some(bad) = self.file_batches(snapshot).find(|batch| !batch.may_be_applied())
         {
-            description
-                .push_str(&format!("; it stops at byte {} of the snapshot and does not come up", bad.position()));
+            description.push_str(&format!(
+                "; it stops at byte {} of the snapshot and does not come up",
+                bad.position()
+            ));
         }
         description
     }

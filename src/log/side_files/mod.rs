@@ -1,4 +1,5 @@
-//! The small files next to a metadata log. Errors in them are reported as defects and are never fatal.
+//! The small files next to a metadata log. Errors in them are reported as defects and are never
+//! fatal.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -118,28 +119,53 @@ impl SideFiles {
         self.meta_properties.as_ref()?.cluster_id.as_deref()
     }
 
-    /// Reads the side files of a metadata directory, or else those of the single file at `path`. That has none unless
-    /// it is in a metadata directory, since files next to a stray copy may be unrelated.
-    pub(crate) fn load(storage: &Storage, dir: Option<&Path>, path: &Path, defects: &mut Defects) -> Self {
+    /// Reads the side files of a metadata directory, or else those of the single file at `path`.
+    /// That has none unless it is in a metadata directory, since files next to a stray copy may be
+    /// unrelated.
+    pub(crate) fn load(
+        storage: &Storage,
+        dir: Option<&Path>,
+        path: &Path,
+        defects: &mut Defects,
+    ) -> Self {
         let load_meta = |dir: &Path, defects: &mut Defects| {
             load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
         };
         let Some(dir) = dir.or_else(|| enclosing_metadata_dir(storage, path)) else {
             let log_dir = path.parent().filter(|_| path.ends_with("bootstrap.checkpoint"));
-            return Self { meta_properties: log_dir.and_then(|dir| load_meta(dir, defects)), ..Self::default() };
+            return Self {
+                meta_properties: log_dir.and_then(|dir| load_meta(dir, defects)),
+                ..Self::default()
+            };
         };
         let log_dir = storage.parent(dir);
-        let meta_properties = load_meta(dir, defects).or_else(|| load_meta(log_dir.as_ref()?, defects));
+        let meta_properties =
+            load_meta(dir, defects).or_else(|| load_meta(log_dir.as_ref()?, defects));
         if let Some(file) = &meta_properties {
             check_meta_properties(file, defects);
         }
         if let Some(log_dir) = log_dir {
-            load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
+            load_or_report(
+                storage,
+                &log_dir.join("bootstrap.checkpoint"),
+                defects,
+                validate_bootstrap,
+            );
         }
         Self {
             meta_properties,
-            quorum_state: load_or_report(storage, &dir.join("quorum-state"), defects, parse_quorum_state),
-            leader_epochs: load_or_report(storage, &dir.join("leader-epoch-checkpoint"), defects, parse_leader_epochs),
+            quorum_state: load_or_report(
+                storage,
+                &dir.join("quorum-state"),
+                defects,
+                parse_quorum_state,
+            ),
+            leader_epochs: load_or_report(
+                storage,
+                &dir.join("leader-epoch-checkpoint"),
+                defects,
+                parse_leader_epochs,
+            ),
             partition_metadata: read_checked_partition_metadata(storage, dir, defects),
         }
     }
@@ -147,13 +173,18 @@ impl SideFiles {
     /// Reads the side files of a log directory that has no metadata directory.
     pub(crate) fn for_log_dir(storage: &Storage, log_dir: &Path, defects: &mut Defects) -> Self {
         load_or_report(storage, &log_dir.join("bootstrap.checkpoint"), defects, validate_bootstrap);
-        let meta_properties = load_or_report(storage, &log_dir.join("meta.properties"), defects, parse_meta_properties);
+        let meta_properties = load_or_report(
+            storage,
+            &log_dir.join("meta.properties"),
+            defects,
+            parse_meta_properties,
+        );
         Self { meta_properties, ..Self::default() }
     }
 }
 
-/// Whether the bytes are a valid `meta.properties`, `quorum-state`, `leader-epoch-checkpoint` or `partition.metadata`,
-/// according to the name.
+/// Whether the bytes are a valid `meta.properties`, `quorum-state`, `leader-epoch-checkpoint` or
+/// `partition.metadata`, according to the name.
 pub(crate) fn is_valid_side_file(path: &Path, bytes: &[u8]) -> bool {
     match &*file_name(path) {
         "meta.properties" => parse_meta_properties(path.into(), bytes).is_ok(),
@@ -171,12 +202,18 @@ pub(crate) fn enclosing_metadata_dir<'a>(storage: &Storage, file: &'a Path) -> O
 
 /// Reads `partition.metadata` and checks that it has the metadata topic's id.
 // Kafka: UnifiedLog throws InconsistentTopicIdException.
-fn read_checked_partition_metadata(storage: &Storage, dir: &Path, defects: &mut Defects) -> Option<PartitionMetadata> {
+fn read_checked_partition_metadata(
+    storage: &Storage,
+    dir: &Path,
+    defects: &mut Defects,
+) -> Option<PartitionMetadata> {
     let path = dir.join("partition.metadata");
     let file = load_or_report(storage, &path, defects, parse_partition_metadata)?;
     if file.topic_id != METADATA_TOPIC_ID {
-        let message =
-            format!("partition.metadata has the topic id {}, which is not the metadata topic's id", file.topic_id);
+        let message = format!(
+            "partition.metadata has the topic id {}, which is not the metadata topic's id",
+            file.topic_id
+        );
         defects.push(
             Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
                 .severity(Severity::Error)
@@ -188,7 +225,8 @@ fn read_checked_partition_metadata(storage: &Storage, dir: &Path, defects: &mut 
 }
 
 /// The side files inside a metadata directory.
-pub(crate) const METADATA_DIR_SIDE_FILES: [&str; 3] = ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
+pub(crate) const METADATA_DIR_SIDE_FILES: [&str; 3] =
+    ["quorum-state", "leader-epoch-checkpoint", "partition.metadata"];
 
 /// Far larger than any real file.
 const MAX_FILE_SIZE: u64 = 16 << 20;
@@ -229,13 +267,16 @@ fn load_or_report<T>(
 }
 
 /// The defect for a side file that prevents the node from starting.
-// Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all throw.
+// Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all
+// throw.
 fn bad_side_file_defect(path: &Path, message: String) -> Defect {
     Defect::new(Code::BadSideFile, Location::file(path), message).kafka_behavior("refuses to start")
 }
 
-/// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and log.
-// Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch as EOF.
+/// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and
+/// log.
+// Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch
+// as EOF.
 fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
     if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
         return Err("it has nothing but zeros".into());
@@ -247,8 +288,8 @@ fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
             return Err("a batch has no records".into());
         }
         // A compressed batch cannot be searched, and gets the benefit of the doubt.
-        has_metadata_version |=
-            header.codec() != Codec::None || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
+        has_metadata_version |= header.codec() != Codec::None
+            || batch.windows(METADATA_VERSION.len()).any(|text| text == METADATA_VERSION);
         rest = after;
     }
     if has_metadata_version { Ok(()) } else { Err("it has no metadata.version".into()) }
@@ -257,10 +298,12 @@ fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
 const METADATA_VERSION: &[u8] = b"metadata.version";
 
 /// Reports a `meta.properties` that parses but would still prevent the node from starting.
-// Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify: "cluster ID not
-// found", "Invalid reserved directory ID".
+// Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify:
+// "cluster ID not found", "Invalid reserved directory ID".
 fn check_meta_properties(file: &MetaProperties, defects: &mut Defects) {
-    let mut report = |what: &str| defects.push(bad_side_file_defect(&file.path, format!("meta.properties {what}")));
+    let mut report = |what: &str| {
+        defects.push(bad_side_file_defect(&file.path, format!("meta.properties {what}")))
+    };
     // Version 1 already fails to parse without it.
     if file.node_id.is_none() {
         report("(version 0) has no broker.id");
@@ -294,7 +337,8 @@ fn parse_meta_properties(path: Arc<Path>, bytes: &[u8]) -> ParseResult<MetaPrope
     if properties.is_empty() {
         return Err("it has no keys".into());
     }
-    let version = properties.get("version").map_or(Ok(0), |text| parse_number(text.trim(), "version"))?;
+    let version =
+        properties.get("version").map_or(Ok(0), |text| parse_number(text.trim(), "version"))?;
     if !(0..=1).contains(&version) {
         return Err(format!("version {version} is unknown"));
     }
@@ -317,13 +361,14 @@ fn is_java_whitespace(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\n' | '\x0b' | '\x0c' | '\r')
 }
 
-/// No error quotes a damaged file: it could hold anything, and errors end up in reports for other people.
+/// No error quotes a damaged file: it could hold anything, and errors end up in reports for other
+/// people.
 fn parse_number<T: std::str::FromStr>(text: &str, what: &str) -> ParseResult<T> {
     text.parse().map_err(|_| format!("{what} is not a number"))
 }
 
-// Kafka: FileQuorumStateStore reads the first JSON value of the first line; QuorumStateDataJsonConverter requires every
-// field of the version.
+// Kafka: FileQuorumStateStore reads the first JSON value of the first line;
+// QuorumStateDataJsonConverter requires every field of the version.
 fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState> {
     reject_blank(bytes)?;
     let line = bytes.split(|b| *b == b'\n').next().unwrap_or_default();
@@ -387,8 +432,10 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
     for line in lines {
         // Like Java's split: leading whitespace yields an empty first field.
         let parts = line.trim_end_matches(is_java_whitespace).split(is_java_whitespace).enumerate();
-        let mut fields = parts.filter(|(n, field)| *n == 0 || !field.is_empty()).map(|(_, field)| field);
-        let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next()) else {
+        let mut fields =
+            parts.filter(|(n, field)| *n == 0 || !field.is_empty()).map(|(_, field)| field);
+        let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next())
+        else {
             return Err(format!("entry {} is not an epoch and an offset", found.saturating_add(1)));
         };
         let entry = (Epoch(parse_number(epoch, "epoch")?), Offset(parse_number(offset, "offset")?));
@@ -397,8 +444,8 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
         if entry.0.0 < 0 || entry.1.0 < 0 {
             return Err(format!("entry {found} has a negative number"));
         }
-        // Kafka: LeaderEpochFileCache.assign keeps the first start of an epoch, and drops what the next entry
-        // contradicts.
+        // Kafka: LeaderEpochFileCache.assign keeps the first start of an epoch, and drops what the
+        // next entry contradicts.
         if entries.last().is_some_and(|(epoch, start)| *epoch == entry.0 && *start <= entry.1) {
             continue;
         }
@@ -415,7 +462,8 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
 // Kafka: Uuid.METADATA_TOPIC_ID.
 pub(crate) const METADATA_TOPIC_ID: Uuid = Uuid::UNASSIGNED;
 
-/// Whether a directory belongs to a data topic, judging by its name and the id in `partition.metadata`.
+/// Whether a directory belongs to a data topic, judging by its name and the id in
+/// `partition.metadata`.
 pub(crate) fn is_data_partition(storage: &Storage, dir: &Path) -> bool {
     let load = || PartitionMetadata::load(storage, &dir.join("partition.metadata")).ok().flatten();
     !has_metadata_dir_name(dir) && load().is_some_and(|file| file.topic_id != METADATA_TOPIC_ID)

@@ -11,7 +11,8 @@ use std::sync::Arc;
 /// The key of the static voters.
 pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 
-/// What a bundle calls a node's `server.properties` if that was given, and not found beside its log directory.
+/// What a bundle calls a node's `server.properties` if that was given, and not found beside its log
+/// directory.
 pub(crate) const BUNDLED_SERVER_PROPERTIES: &str = "given-server.properties";
 
 /// A `server.properties`.
@@ -41,10 +42,13 @@ impl ServerProperties {
             // Java: Properties.load reads one character per byte, but comments are often UTF-8.
             match std::str::from_utf8(&bytes) {
                 Ok(text) => parse_properties(text),
-                Err(_) => parse_properties(&bytes.iter().copied().map(char::from).collect::<String>()),
+                Err(_) => {
+                    parse_properties(&bytes.iter().copied().map(char::from).collect::<String>())
+                }
             }
         };
-        let invalid_data = |message| io(std::io::Error::new(std::io::ErrorKind::InvalidData, message));
+        let invalid_data =
+            |message| io(std::io::Error::new(std::io::ErrorKind::InvalidData, message));
         Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
     }
 
@@ -53,9 +57,11 @@ impl ServerProperties {
         Self { path: Arc::clone(&self.path), properties }
     }
 
-    /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a masked entry is no path.
+    /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a
+    /// masked entry is no path.
     pub(crate) fn log_dirs(&self) -> Option<Vec<&str>> {
-        let (mut dirs, mut seen) = (self.get_list("log.dirs").or_else(|| self.get_list("log.dir"))?, HashSet::new());
+        let (mut dirs, mut seen) =
+            (self.get_list("log.dirs").or_else(|| self.get_list("log.dir"))?, HashSet::new());
         dirs.retain(|dir| !dir.contains('/') || seen.insert(*dir));
         Some(dirs)
     }
@@ -86,7 +92,8 @@ impl ServerProperties {
         Some(self.get(key)?.split(',').map(str::trim).filter(|entry| !entry.is_empty()).collect())
     }
 
-    /// The entries of a setting, `ID@HOST:PORT`, `LISTENER://HOST:PORT` or `HOST:PORT`, as id or listener, host and port.
+    /// The entries of a setting, `ID@HOST:PORT`, `LISTENER://HOST:PORT` or `HOST:PORT`, as id or
+    /// listener, host and port.
     pub(crate) fn addresses<'a>(
         &'a self,
         key: &str,
@@ -124,8 +131,11 @@ pub fn parse_voter_ids(text: &str) -> std::result::Result<Vec<i32>, String> {
     let mut ids = Vec::new();
     for entry in text.split(',').map(str::trim).filter(|e| !e.is_empty()) {
         let id = entry.split_once('@').map_or(entry, |(id, _)| id);
-        let id: i32 =
-            id.parse().ok().filter(|id| *id >= 0).ok_or_else(|| format!("{entry:?} is neither ID nor ID@HOST:PORT"))?;
+        let id: i32 = id
+            .parse()
+            .ok()
+            .filter(|id| *id >= 0)
+            .ok_or_else(|| format!("{entry:?} is neither ID nor ID@HOST:PORT"))?;
         if ids.contains(&id) {
             return Err(format!("{id} comes twice"));
         }

@@ -14,7 +14,14 @@ fn meta_properties_parse_in_both_versions() {
     let new = parse_meta_properties(path("m"), new).unwrap();
     assert_eq!((new.node_id, new.cluster_id.as_deref()), (Some(NodeId(3)), Some("c")));
     assert_eq!(new.directory_id, Some(Uuid::LOST));
-    for bad in ["version=2\n", "version=1\ncluster.id=c\n", "version=1\nnode.id=3\n", "version=x", "", "#\n"] {
+    for bad in [
+        "version=2\n",
+        "version=1\ncluster.id=c\n",
+        "version=1\nnode.id=3\n",
+        "version=x",
+        "",
+        "#\n",
+    ] {
         assert!(parse_meta_properties(path("m"), bad.as_bytes()).is_err(), "{bad}");
     }
 }
@@ -66,7 +73,8 @@ fn quorum_state_requires_every_field() {
 /// Each case was checked by starting a 4.4.0 controller on it.
 #[test]
 fn partition_metadata_requires_valid_topic_id() {
-    let read = |text: &str| parse_partition_metadata(path("p"), text.as_bytes()).map(|p| p.topic_id);
+    let read =
+        |text: &str| parse_partition_metadata(path("p"), text.as_bytes()).map(|p| p.topic_id);
     let id = "SLv6ZqGcT4a0qgAT-nhGQQ";
     for good in [
         format!("version: 0\ntopic_id: {id}"),

@@ -83,13 +83,16 @@ fn log_starting_above_zero_needs_covering_snapshot() {
 
 #[test]
 fn snapshot_inside_batch_or_ahead_of_log_is_reported() {
-    let inside = TestDir::new().segment(0, segment(0, 1)).snapshot(3, 1, snapshot(1).finish()).open();
+    let inside =
+        TestDir::new().segment(0, segment(0, 1)).snapshot(3, 1, snapshot(1).finish()).open();
     assert_eq!(only_defect(&inside).code, Code::SnapshotInsideBatch);
-    let ahead = TestDir::new().segment(0, segment(0, 1)).snapshot(9, 1, snapshot(1).finish()).open();
+    let ahead =
+        TestDir::new().segment(0, segment(0, 1)).snapshot(9, 1, snapshot(1).finish()).open();
     assert_eq!(only_defect(&ahead).code, Code::SnapshotAhead);
     assert_eq!((ahead.first_applied_offset(), ahead.end_offset()), (Offset(9), Some(Offset(9))));
     // The epoch is compared before the offset: Kafka drops this log too.
-    let later = TestDir::new().segment(0, segment(0, 1)).snapshot(2, 2, snapshot(2).finish()).open();
+    let later =
+        TestDir::new().segment(0, segment(0, 1)).snapshot(2, 2, snapshot(2).finish()).open();
     assert_eq!(only_defect(&later).code, Code::SnapshotAhead);
     assert_eq!(later.first_applied_offset(), Offset(6));
 }
@@ -123,7 +126,10 @@ fn deleted_snapshot_is_suggested() {
     let defect = only_defect(&log);
     assert_eq!(defect.code, Code::NoBaseSnapshot);
     let name = "00000000000000000006-0000000001.checkpoint.deleted".to_owned();
-    assert_eq!(defect.special_case, Some(crate::base::problem::DefectSpecialCase::MayBeInDeletedSnapshot(name)));
+    assert_eq!(
+        defect.special_case,
+        Some(crate::base::problem::DefectSpecialCase::MayBeInDeletedSnapshot(name))
+    );
 }
 
 #[test]
@@ -148,7 +154,10 @@ fn standalone_snapshots_open() {
     assert_eq!(renamed.snapshot().unwrap().kind, kind);
     assert_eq!(renamed.end_offset(), None);
     let deleted = open("00000000000000000007-0000000003.checkpoint.deleted");
-    assert_eq!((deleted.first_applied_offset(), deleted.end_offset()), (Offset(7), Some(Offset(7))));
+    assert_eq!(
+        (deleted.first_applied_offset(), deleted.end_offset()),
+        (Offset(7), Some(Offset(7)))
+    );
     assert_eq!(open("bootstrap.checkpoint").snapshot().unwrap().kind, FileKind::Bootstrap);
     let cut = open("00000000000000000009-0000000003.checkpoint");
     assert_eq!(only_defect(&cut).code, Code::NoFooter);
@@ -185,11 +194,15 @@ fn non_metadata_files_are_described() {
         (b"0\n1\n1 0\n".to_vec(), "a leader-epoch-checkpoint file"),
         (b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ\n".to_vec(), "a partition.metadata file"),
         (b"{\"leaderId\":1,\"leaderEpoch\":1,\"data_version\":0}".to_vec(), "a quorum-state file"),
-        (b"#\nnode.id=1\nversion=1\ncluster.id=x\n".to_vec(), "a meta.properties file (the node's identity)"),
+        (
+            b"#\nnode.id=1\nversion=1\ncluster.id=x\n".to_vec(),
+            "a meta.properties file (the node's identity)",
+        ),
         (b"hello\n".to_vec(), "a text file"),
         (Vec::new(), "an empty file"),
     ] {
-        for name in ["00000000000000000000.log", "00000000000000000009-0000000001.checkpoint", "x"] {
+        for name in ["00000000000000000000.log", "00000000000000000009-0000000001.checkpoint", "x"]
+        {
             let dir = TestDir::new().put(name, &bytes);
             assert_eq!(describe_rejected_file(&dir, name), what, "{name}");
         }
@@ -211,13 +224,17 @@ fn hint_names_nearby_metadata_dir() {
 
 #[test]
 fn only_siblings_named_like_partitions_make_meta_properties_required() {
-    for (sibling, expected) in [("orders-0", &[Code::NoMetaProperties][..]), ("orders-backup", &[])] {
+    for (sibling, expected) in [("orders-0", &[Code::NoMetaProperties][..]), ("orders-backup", &[])]
+    {
         let log_dir = TestDir::new();
         for dir in [sibling, "__cluster_metadata-0"] {
             std::fs::create_dir(log_dir.path().join(dir)).unwrap();
         }
         let log_dir = log_dir
-            .put(&format!("{sibling}/partition.metadata"), "version: 0\ntopic_id: JuNTCrSqQd6HTANcqoMWag\n")
+            .put(
+                &format!("{sibling}/partition.metadata"),
+                "version: 0\ntopic_id: JuNTCrSqQd6HTANcqoMWag\n",
+            )
             .put("__cluster_metadata-0/00000000000000000000.log", segment(0, 1));
         assert_eq!(codes(&log_dir.open()), expected, "{sibling}");
     }
@@ -271,7 +288,10 @@ fn metadata_dirs_are_discovered_and_listed() {
         std::fs::write(dir.join(segment_name(Offset(0))), segment(0, 1)).unwrap();
         dir
     };
-    assert!(matches!(Log::open(nodes.path(), &LogOptions::default()).unwrap_err().kind(), ErrorKind::NoMetadata));
+    assert!(matches!(
+        Log::open(nodes.path(), &LogOptions::default()).unwrap_err().kind(),
+        ErrorKind::NoMetadata
+    ));
     let first = put("a/d1/__cluster_metadata-0");
     let topic = put("a/d1/orders-0");
     std::fs::write(topic.join(segment_name(Offset(0))), batch(0, 0, &[b"{}"])).unwrap();

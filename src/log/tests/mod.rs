@@ -25,7 +25,9 @@ pub(super) const FOOTER_BATCH: [u8; 75] = [
 ];
 
 use super::batch::entry::BatchEntry;
-use super::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name, update_crc};
+use super::writer::{
+    BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name, update_crc,
+};
 use super::{BatchHeader, Codec, FileKind, Log, LogOptions, RecordErrorKind};
 use crate::base::error::ErrorKind;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
@@ -39,11 +41,15 @@ const TIME: Timestamp = Timestamp(1_767_225_600_000);
 
 fn frame_defects(log: &Log) -> Defects {
     // Opening the log must have reported these batches.
-    let reported = BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED | BatchEntry::TRUNCATED;
+    let reported =
+        BatchEntry::UNSUPPORTED_MAGIC | BatchEntry::DECOMPRESSION_FAILED | BatchEntry::TRUNCATED;
     let mut defects = Defects::default();
     for batch in log.batches().filter(|batch| !batch.entry.has_flag(reported)) {
         batch.check_frames(&mut defects);
-        batch.records().filter_map(Result::err).for_each(|error| defects.push(batch.record_error_defect(&error)));
+        batch
+            .records()
+            .filter_map(Result::err)
+            .for_each(|error| defects.push(batch.record_error_defect(&error)));
     }
     defects
 }
@@ -133,7 +139,10 @@ fn header_fields_are_parsed() {
     assert!(!header.is_transactional());
     assert_eq!(header.codec(), Codec::None);
     assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (-1, -1, -1));
-    assert_eq!((header.record_count, header.last_sequence(), header.delete_horizon()), (1, -1, None));
+    assert_eq!(
+        (header.record_count, header.last_sequence(), header.delete_horizon()),
+        (1, -1, None)
+    );
 }
 
 #[test]
@@ -228,7 +237,10 @@ fn oversized_batch_is_not_decompressed() {
 fn unknown_codec_and_bad_compression_are_reported() {
     for codec in [4, 5] {
         let mut bytes = segment(0, 1);
-        BatchWriter::new(Offset(6), Epoch(1), TIME).record(None, Some(NO_OP)).add_attributes(codec).write(&mut bytes);
+        BatchWriter::new(Offset(6), Epoch(1), TIME)
+            .record(None, Some(NO_OP))
+            .add_attributes(codec)
+            .write(&mut bytes);
         let defect = only_defect(&open_segment(bytes));
         assert_eq!(defect.code, Code::BadCompression);
         assert_eq!(defect.location.offset, Some(Offset(6)));
@@ -271,7 +283,8 @@ fn truncated_last_batch_is_warning_with_lost_range() {
 #[test]
 fn truncation_before_later_segment_is_error() {
     let bytes = segment(0, 1);
-    let log = TestDir::new().segment(0, &bytes[..bytes.len() - 10]).segment(6, segment(6, 1)).open();
+    let log =
+        TestDir::new().segment(0, &bytes[..bytes.len() - 10]).segment(6, segment(6, 1)).open();
     let defect = only_defect(&log);
     assert_eq!((defect.code, defect.severity), (Code::TruncatedBatch, Severity::Error));
     assert_eq!(defect.lost.unwrap().first_and_last_offset, Some((Offset(4), Offset(5))));
@@ -297,7 +310,8 @@ fn trailing_zeros_differ_from_zeros_before_batch() {
 
 #[test]
 fn short_batch_followed_by_another_is_not_truncation() {
-    // The second batch ends early and a third follows. The second one's length points past the end of the file.
+    // The second batch ends early and a third follows. The second one's length points past the end
+    // of the file.
     let mut bytes = batch(0, 1, &[NO_OP]);
     let complete = batch(1, 1, &[NO_OP, NO_OP]);
     let third = batch(3, 1, &[NO_OP]);
@@ -312,8 +326,11 @@ fn short_batch_followed_by_another_is_not_truncation() {
         let hole = only_defect(&log);
         assert_eq!((hole.code, hole.severity), (Code::NotABatch, Severity::Error));
         assert_eq!(hole.location.position, Some(Position(position)));
-        let salvageable: Vec<_> =
-            hole.salvageable_batches.iter().map(|o| (o.first_and_last_offset.0, o.complete_record_count)).collect();
+        let salvageable: Vec<_> = hole
+            .salvageable_batches
+            .iter()
+            .map(|o| (o.first_and_last_offset.0, o.complete_record_count))
+            .collect();
         assert_eq!(salvageable, [(Offset(3), 1)]);
         let lost = hole.lost.unwrap();
         assert_eq!(lost.first_and_last_offset, Some((Offset(1), Offset(2))));
@@ -449,7 +466,8 @@ fn every_truncation_and_bit_flip_is_reported() {
     let intact = bytes.len();
     let read = |bytes: &[u8]| {
         // In place, since some file systems wait for the disk when a file is replaced.
-        let mut out = std::fs::File::options().write(true).create(true).truncate(false).open(&file).unwrap();
+        let mut out =
+            std::fs::File::options().write(true).create(true).truncate(false).open(&file).unwrap();
         std::io::Write::write_all(&mut out, bytes).unwrap();
         out.set_len(bytes.len() as u64).unwrap();
         let log = Log::open(&metadata, &LogOptions::default()).unwrap();

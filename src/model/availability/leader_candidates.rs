@@ -18,9 +18,13 @@ pub struct LeaderCandidates {
 }
 
 impl LeaderCandidates {
-    /// Classifies the replicas of a partition. `is_active` says whether a broker is neither fenced nor in controlled
-    /// shutdown, `is_elr_enabled` whether eligible leader replicas are enabled.
-    pub(crate) fn new(view: &PartitionView<'_>, is_elr_enabled: bool, is_active: impl Fn(i32) -> bool) -> Self {
+    /// Classifies the replicas of a partition. `is_active` says whether a broker is neither fenced
+    /// nor in controlled shutdown, `is_elr_enabled` whether eligible leader replicas are enabled.
+    pub(crate) fn new(
+        view: &PartitionView<'_>,
+        is_elr_enabled: bool,
+        is_active: impl Fn(i32) -> bool,
+    ) -> Self {
         Self::with_failed_brokers(view, is_elr_enabled, is_active, |_| false)
     }
 
@@ -49,7 +53,11 @@ impl LeaderCandidates {
             }
         }
         // Kafka: PartitionChangeBuilder.canElectLastKnownLeader requires exactly one entry.
-        if is_elr_enabled && view.isr.is_empty() && view.elr.is_empty() && view.last_known_elr.len() == 1 {
+        if is_elr_enabled
+            && view.isr.is_empty()
+            && view.elr.is_empty()
+            && view.last_known_elr.len() == 1
+        {
             all.last_known_leader = view.last_known_elr.first();
         }
         all

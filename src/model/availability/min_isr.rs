@@ -1,4 +1,5 @@
-//! Partition availability: counts gathered in one pass, and each partition's effective min.insync.replicas.
+//! Partition availability: counts gathered in one pass, and each partition's effective
+//! min.insync.replicas.
 
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
@@ -39,7 +40,9 @@ impl<'a> MinIsrResolver<'a> {
             image.cluster().brokers().keys().map(|&id| (id, for_leader(id))).collect();
         for (resource, configs) in image.configs().iter() {
             match ConfigResourceType(resource.kind) {
-                ConfigResourceType::TOPIC => has_topic_overrides |= configs.contains_key(MIN_ISR_KEY),
+                ConfigResourceType::TOPIC => {
+                    has_topic_overrides |= configs.contains_key(MIN_ISR_KEY)
+                }
                 // A broker's configs can outlive its registration.
                 ConfigResourceType::BROKER => {
                     if let Ok(id) = resource.name.parse() {
@@ -56,10 +59,12 @@ impl<'a> MinIsrResolver<'a> {
 
     /// The topic's own override, if any.
     pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
-        self.has_topic_overrides.then(|| parse_int(&topic_config_override(self.image, topic, MIN_ISR_KEY)?))?
+        self.has_topic_overrides
+            .then(|| parse_int(&topic_config_override(self.image, topic, MIN_ISR_KEY)?))?
     }
 
-    /// Returns the effective value and its source, given the topic's override and the partition's leader.
+    /// Returns the effective value and its source, given the topic's override and the partition's
+    /// leader.
     #[inline]
     pub fn resolve(&self, topic_override: Option<i32>, leader: i32) -> (i32, ConfigSource) {
         match topic_override {
@@ -121,12 +126,15 @@ impl AvailabilityCounts {
             }
             counts
         };
-        let parts: Vec<_> = topics.into_par_iter().with_min_len(1 << 10).fold(Self::default, count).collect();
+        let parts: Vec<_> =
+            topics.into_par_iter().with_min_len(1 << 10).fold(Self::default, count).collect();
         let mut min_isr_sources = BTreeMap::new();
         for (source, count) in parts.iter().flat_map(|part| &part.min_isr_sources) {
             *min_isr_sources.entry(*source).or_default() += count;
         }
-        let (sums, sum) = (image.topics().partition_counts(), |count: fn(&Self) -> u64| parts.iter().map(count).sum());
+        let (sums, sum) = (image.topics().partition_counts(), |count: fn(&Self) -> u64| {
+            parts.iter().map(count).sum()
+        });
         Self {
             partitions: sums.total as u64,
             offline: sums.offline as u64,

@@ -6,8 +6,8 @@ use std::collections::HashSet;
 /// Up to this many ids, a linear search is fastest.
 const MAX_LINEAR_SEARCH: usize = 32;
 
-/// A broker list prepared for lookups. Real lists are short. The long ones of a hostile log are hashed, so comparing
-/// two lists never takes quadratic time.
+/// A broker list prepared for lookups. Real lists are short. The long ones of a hostile log are
+/// hashed, so comparing two lists never takes quadratic time.
 #[derive(Debug)]
 pub(crate) struct ReplicaSet<'a> {
     list: Array<'a, i32>,

@@ -7,7 +7,8 @@ use crate::model::nodes::max_metadata_version;
 /// The config key, which is the same for topics and brokers.
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
-/// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not elect leaders.
+/// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not
+/// elect leaders.
 const KAFKA_3_9_MAX_METADATA_VERSION: i16 = 21;
 
 /// The topics for which unclean leader election is enabled.
@@ -25,7 +26,8 @@ impl<'a> UncleanElectionPolicy<'a> {
     pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image;
         let leader = image.quorum().leader_history().last().map_or(-1, |last| last.leader.0);
-        let first = configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
+        let first =
+            configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
         let source = first.as_ref().map(|setting| setting.source);
         let record = image
             .cluster()
@@ -37,20 +39,25 @@ impl<'a> UncleanElectionPolicy<'a> {
             controller_honors_config: record
                 .and_then(|record| max_metadata_version(&record))
                 .is_none_or(|level| level >= KAFKA_3_9_MAX_METADATA_VERSION),
-            enabled_by_default: first.is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
-            is_default_known: source != Some(ConfigSource::Default) || configs.knows_static_configs(leader),
+            enabled_by_default: first
+                .is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
+            is_default_known: source != Some(ConfigSource::Default)
+                || configs.knows_static_configs(leader),
         }
     }
 
     /// Whether unclean elections are enabled for a topic.
     pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
-        self.controller_honors_config && self.topic_override(topic).unwrap_or(self.enabled_by_default)
+        self.controller_honors_config
+            && self.topic_override(topic).unwrap_or(self.enabled_by_default)
     }
 
-    /// Whether the setting is known for a topic. It is unknown if it depends on the controllers' configuration file,
-    /// which is not in the log.
+    /// Whether the setting is known for a topic. It is unknown if it depends on the controllers'
+    /// configuration file, which is not in the log.
     pub(crate) fn is_setting_known(&self, topic: &Topic) -> bool {
-        !self.controller_honors_config || self.is_default_known || self.topic_override(topic).is_some()
+        !self.controller_honors_config
+            || self.is_default_known
+            || self.topic_override(topic).is_some()
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {

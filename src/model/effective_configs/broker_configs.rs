@@ -1,4 +1,5 @@
-//! The configs of all brokers side by side: what differs between them, and where each value comes from.
+//! The configs of all brokers side by side: what differs between them, and where each value comes
+//! from.
 
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{join_and, named};
@@ -17,7 +18,8 @@ use std::sync::Arc;
 
 /// The static and dynamic configs of the registered brokers.
 ///
-/// Static configs come from a broker's registration (KIP-1326, a draft), or else from its `server.properties`.
+/// Static configs come from a broker's registration (KIP-1326, a draft), or else from its
+/// `server.properties`.
 #[derive(Clone, Debug)]
 pub(crate) struct BrokerConfigs<'a> {
     image: &'a Image,
@@ -79,13 +81,15 @@ named! {
 pub(crate) struct KeyComparison {
     pub key: Arc<str>,
     pub agreement: ConfigAgreement,
-    /// The static values, the most common first. Brokers whose static configs are all unknown are left out.
+    /// The static values, the most common first. Brokers whose static configs are all unknown are
+    /// left out.
     pub static_groups: Vec<BrokersWithValue>,
     /// The values in force, the most common first.
     pub effective_groups: Vec<BrokersWithValue>,
     /// The brokers on which a dynamic config is in force, by its source.
     pub dynamic_overrides: BTreeMap<ConfigSource, Vec<i32>>,
-    /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for `log.retention.hours`.
+    /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for
+    /// `log.retention.hours`.
     pub overriding_synonym: Option<&'static str>,
 }
 
@@ -93,10 +97,13 @@ impl<'a> BrokerConfigs<'a> {
     /// Each of `files` belongs to the broker that its `node.id` names; other files are ignored.
     pub(crate) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
         let brokers = image.cluster().brokers().values().map(|broker| {
-            let setting = |key: &str, value| Setting::from_registration(key, value, Some(broker.registration));
+            let setting = |key: &str, value| {
+                Setting::from_registration(key, value, Some(broker.registration))
+            };
             let reported = image.records().static_configs(broker);
-            let from_registration =
-                reported.map(|all| all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect());
+            let from_registration = reported.map(|all| {
+                all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect()
+            });
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
             (broker.id, StaticSources { from_registration, file })
         });
@@ -105,11 +112,16 @@ impl<'a> BrokerConfigs<'a> {
 
     /// Whether a broker reported its static configs, or its file was given.
     pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
-        self.brokers.get(&broker).is_some_and(|own| own.from_registration.is_some() || own.file.is_some())
+        self.brokers
+            .get(&broker)
+            .is_some_and(|own| own.from_registration.is_some() || own.file.is_some())
     }
 
     /// The static configs in a broker's registration, by key; `None` if it reported none.
-    pub(crate) fn reported_static_configs(&self, broker: i32) -> Option<&BTreeMap<Arc<str>, Setting>> {
+    pub(crate) fn reported_static_configs(
+        &self,
+        broker: i32,
+    ) -> Option<&BTreeMap<Arc<str>, Setting>> {
         self.brokers.get(&broker)?.from_registration.as_ref()
     }
 
@@ -118,23 +130,38 @@ impl<'a> BrokerConfigs<'a> {
         Some(&self.brokers.get(&broker)?.file?.path)
     }
 
-    /// The keys that are set for a broker anywhere. If its file was given, these include the keys of all other files.
+    /// The keys that are set for a broker anywhere. If its file was given, these include the keys
+    /// of all other files.
     pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
-        let mut keys: BTreeSet<_> =
-            self.reported_static_configs(broker).into_iter().flat_map(BTreeMap::keys).cloned().collect();
+        let mut keys: BTreeSet<_> = self
+            .reported_static_configs(broker)
+            .into_iter()
+            .flat_map(BTreeMap::keys)
+            .cloned()
+            .collect();
         for name in [String::new(), broker.to_string()] {
             let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
-            keys.extend(self.image.configs().get(&resource).into_iter().flat_map(|configs| configs.keys()).cloned());
+            keys.extend(
+                self.image
+                    .configs()
+                    .get(&resource)
+                    .into_iter()
+                    .flat_map(|configs| configs.keys())
+                    .cloned(),
+            );
         }
         if self.properties_path(broker).is_some() {
             let files = self.brokers.values().filter_map(|other| other.file);
-            keys.extend(files.flat_map(ServerProperties::entries).map(|(key, _)| key).map(Arc::from));
+            keys.extend(
+                files.flat_map(ServerProperties::entries).map(|(key, _)| key).map(Arc::from),
+            );
         }
         keys
     }
 
-    /// The four places where a broker looks for a key, highest precedence first: dynamic for this broker, dynamic for
-    /// all, static, Kafka's default. None is in force if the static value is needed but unknown.
+    /// The four places where a broker looks for a key, highest precedence first: dynamic for this
+    /// broker, dynamic for all, static, Kafka's default. None is in force if the static value is
+    /// needed but unknown.
     // Kafka: DynamicBrokerConfig.updateCurrentConfig.
     pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
         let dynamic = |source, name: &str| {
@@ -155,7 +182,8 @@ impl<'a> BrokerConfigs<'a> {
         .map(|(source, setting)| ConfigLayer { source, setting, is_effective: false });
         let applies = |layer: &&mut ConfigLayer| {
             let is_reached = has_file || layer.source != ConfigSource::Default;
-            is_reached && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored_by_brokers())
+            is_reached
+                && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored_by_brokers())
         };
         if let Some(layer) = layers.iter_mut().find(applies) {
             layer.is_effective = true;
@@ -168,7 +196,9 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        if let Some(reported) = self.reported_static_configs(broker).and_then(|reported| reported.get(key)) {
+        if let Some(reported) =
+            self.reported_static_configs(broker).and_then(|reported| reported.get(key))
+        {
             return Some(reported.clone());
         }
         let value = self.brokers.get(&broker)?.file?.get(key)?;
@@ -194,7 +224,9 @@ impl<'a> BrokerConfigs<'a> {
     /// Compares every key that is set on any broker: those that differ first, and then by name.
     pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
         let keys: BTreeSet<_> = self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
-        sorted_by_key(keys.into_iter().map(|key| self.compare(key)), |comparison| comparison.agreement)
+        sorted_by_key(keys.into_iter().map(|key| self.compare(key)), |comparison| {
+            comparison.agreement
+        })
     }
 
     /// Compares one key between all brokers.
@@ -206,9 +238,15 @@ impl<'a> BrokerConfigs<'a> {
             let static_value = match (&file.setting, &default.setting) {
                 (Some(setting), _) => self.display_value(setting),
                 (None, _) if file.source != ConfigSource::File => ConfigValue::Unknown,
-                (None, default) => default.as_ref().map_or(ConfigValue::Null, |default| self.display_value(default)),
+                (None, default) => default
+                    .as_ref()
+                    .map_or(ConfigValue::Null, |default| self.display_value(default)),
             };
-            match [own, cluster_default].into_iter().find(|layer| layer.is_effective).and_then(|layer| layer.setting) {
+            match [own, cluster_default]
+                .into_iter()
+                .find(|layer| layer.is_effective)
+                .and_then(|layer| layer.setting)
+            {
                 Some(dynamic) => {
                     dynamic_overrides.entry(dynamic.source).or_default().push(broker);
                     effective.push((broker, self.display_value(&dynamic)));
@@ -219,31 +257,48 @@ impl<'a> BrokerConfigs<'a> {
                 statics.push((broker, static_value));
             }
         }
-        let (static_groups, effective_groups) = (group_by_value(&key, statics), group_by_value(&key, effective));
+        let (static_groups, effective_groups) =
+            (group_by_value(&key, statics), group_by_value(&key, effective));
         let overriding_synonym = self.overriding_synonym(&key);
-        let known =
-            |groups: &[BrokersWithValue]| groups.iter().filter(|group| group.value != ConfigValue::Unknown).count();
-        // An unknown value proves no difference, unless another broker was singled out with a dynamic config.
-        let differs = known(&effective_groups) > 1
-            || (effective_groups.len() > 1 && dynamic_overrides.contains_key(&ConfigSource::Broker));
-        let agreement = if configs::is_node_specific(definition(&key).map_or(&key, |known| known.name)) {
-            ConfigAgreement::PerNode
-        } else if differs && overriding_synonym.is_none() {
-            ConfigAgreement::Differs
-        } else if differs || known(&static_groups) > 1 {
-            ConfigAgreement::DiffersOverridden
-        } else {
-            ConfigAgreement::Same
+        let known = |groups: &[BrokersWithValue]| {
+            groups.iter().filter(|group| group.value != ConfigValue::Unknown).count()
         };
-        KeyComparison { key, agreement, static_groups, effective_groups, dynamic_overrides, overriding_synonym }
+        // An unknown value proves no difference, unless another broker was singled out with a
+        // dynamic config.
+        let differs = known(&effective_groups) > 1
+            || (effective_groups.len() > 1
+                && dynamic_overrides.contains_key(&ConfigSource::Broker));
+        let agreement =
+            if configs::is_node_specific(definition(&key).map_or(&key, |known| known.name)) {
+                ConfigAgreement::PerNode
+            } else if differs && overriding_synonym.is_none() {
+                ConfigAgreement::Differs
+            } else if differs || known(&static_groups) > 1 {
+                ConfigAgreement::DiffersOverridden
+            } else {
+                ConfigAgreement::Same
+            };
+        KeyComparison {
+            key,
+            agreement,
+            static_groups,
+            effective_groups,
+            dynamic_overrides,
+            overriding_synonym,
+        }
     }
 
-    // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not null.
+    // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not
+    // null.
     fn overriding_synonym(&self, key: &str) -> Option<&'static str> {
-        let synonyms = configs::inheriting_topic_configs(key).next()?.broker_synonyms.iter().copied();
-        let is_set =
-            |broker: &i32, key: &str| self.effective_setting(*broker, key).is_some_and(|set| set.value.is_some());
-        synonyms.take_while(|other| *other != key).find(|other| self.brokers.keys().all(|id| is_set(id, other)))
+        let synonyms =
+            configs::inheriting_topic_configs(key).next()?.broker_synonyms.iter().copied();
+        let is_set = |broker: &i32, key: &str| {
+            self.effective_setting(*broker, key).is_some_and(|set| set.value.is_some())
+        };
+        synonyms
+            .take_while(|other| *other != key)
+            .find(|other| self.brokers.keys().all(|id| is_set(id, other)))
     }
 }
 
@@ -257,31 +312,44 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<BrokersWith
     let groups = by_value.into_iter().map(|(value, brokers)| BrokersWithValue { value, brokers });
     sorted_by_key(groups, |BrokersWithValue { value, brokers }| {
         let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
-        (*value == ConfigValue::Unknown, Reverse(brokers.len()), !is_default, brokers.first().copied())
+        (
+            *value == ConfigValue::Unknown,
+            Reverse(brokers.len()),
+            !is_default,
+            brokers.first().copied(),
+        )
     })
 }
 
 impl KeyComparison {
-    /// The values to show side by side: the static ones, or those in force if the static ones explain nothing.
+    /// The values to show side by side: the static ones, or those in force if the static ones
+    /// explain nothing.
     pub(crate) fn displayed_groups(&self) -> &[BrokersWithValue] {
         if self.static_groups.len() > 1 { &self.static_groups } else { &self.effective_groups }
     }
 
-    /// What the brokers run with: `differs`, `2 everywhere: cluster default`, `overridden by log.retention.ms`.
+    /// What the brokers run with: `differs`, `2 everywhere: cluster default`,
+    /// `overridden by log.retention.ms`.
     pub(crate) fn describe_effective(&self) -> String {
         if let Some(synonym) = self.overriding_synonym {
             return format!("overridden by {synonym}");
         }
         let own = self.dynamic_overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
         match (self.agreement, self.effective_groups.as_slice()) {
-            (_, [all]) if !own.is_empty() => format!("{} everywhere: dynamic on {}", all.value, join_and(own)),
-            (_, [all]) if !self.dynamic_overrides.is_empty() => format!("{} everywhere: cluster default", all.value),
+            (_, [all]) if !own.is_empty() => {
+                format!("{} everywhere: dynamic on {}", all.value, join_and(own))
+            }
+            (_, [all]) if !self.dynamic_overrides.is_empty() => {
+                format!("{} everywhere: cluster default", all.value)
+            }
             (_, [all]) => format!("{} everywhere", all.value),
             (ConfigAgreement::PerNode, _) => "per node".to_owned(),
             (ConfigAgreement::Differs, groups) if !own.is_empty() => {
                 let dynamic = groups.iter().filter_map(|group| {
-                    let brokers: Vec<_> = group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
-                    (!brokers.is_empty()).then(|| BrokersWithValue { value: group.value.clone(), brokers })
+                    let brokers: Vec<_> =
+                        group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
+                    (!brokers.is_empty())
+                        .then(|| BrokersWithValue { value: group.value.clone(), brokers })
                 });
                 format!("differs: dynamic {}", join_and(dynamic))
             }

@@ -22,18 +22,25 @@ pub(crate) struct InvalidTopicConfig<'a> {
 }
 
 impl Image {
-    /// Returns the configs that prevent every broker of the newest release from starting. A broker reads the configs of
-    /// all topics at startup.
+    /// Returns the configs that prevent every broker of the newest release from starting. A broker
+    /// reads the configs of all topics at startup.
     // Kafka: BrokerMetadataPublisher.initializeManagers, LogManager.fetchTopicConfigOverrides.
     pub(crate) fn invalid_topic_configs(&self) -> impl Iterator<Item = InvalidTopicConfig<'_>> {
         let topics = self.configs().iter().filter(|(resource, _)| {
             // Configs of deleted topics are not read.
-            resource.kind == ConfigResourceType::TOPIC.0 && self.topics().by_name(&resource.name).is_some()
+            resource.kind == ConfigResourceType::TOPIC.0
+                && self.topics().by_name(&resource.name).is_some()
         });
         let all = topics.flat_map(|(resource, configs)| configs.iter().map(move |c| (resource, c)));
         all.filter_map(|(resource, (key, record))| {
             let value = self.config_value(*record)?;
-            Some(InvalidTopicConfig { resource, key, reason: topic_value_error(key, &value)?, value, record: *record })
+            Some(InvalidTopicConfig {
+                resource,
+                key,
+                reason: topic_value_error(key, &value)?,
+                value,
+                record: *record,
+            })
         })
     }
 }

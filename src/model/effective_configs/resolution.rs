@@ -52,13 +52,27 @@ impl Setting {
         self.value.as_deref().is_some_and(is_masked_value)
     }
 
-    pub(crate) fn new(source: ConfigSource, key: &str, value: Option<String>, record: Option<RecordRef>) -> Self {
+    pub(crate) fn new(
+        source: ConfigSource,
+        key: &str,
+        value: Option<String>,
+        record: Option<RecordRef>,
+    ) -> Self {
         Self { source, key: key.to_owned(), value, record }
     }
 
     /// A static config from a broker's registration.
-    pub(crate) fn from_registration(key: &str, value: Option<Text<'_>>, record: Option<RecordRef>) -> Self {
-        Self::new(ConfigSource::BrokerStatic, key, value.map(|value| value.to_str().into_owned()), record)
+    pub(crate) fn from_registration(
+        key: &str,
+        value: Option<Text<'_>>,
+        record: Option<RecordRef>,
+    ) -> Self {
+        Self::new(
+            ConfigSource::BrokerStatic,
+            key,
+            value.map(|value| value.to_str().into_owned()),
+            record,
+        )
     }
 
     /// Kafka's default for a key; `None` if no release defines the key.
@@ -70,12 +84,16 @@ impl Setting {
     /// Whether brokers ignore this dynamic config and fall back to the next source.
     pub(crate) fn is_ignored_by_brokers(&self) -> bool {
         let is_cluster_default = self.source == ConfigSource::ClusterDefault;
-        let is_invalid = |value: &String| configs::why_broker_ignores(&self.key, value, is_cluster_default).is_some();
-        (is_cluster_default || self.source == ConfigSource::Broker) && self.value.as_ref().is_some_and(is_invalid)
+        let is_invalid = |value: &String| {
+            configs::why_broker_ignores(&self.key, value, is_cluster_default).is_some()
+        };
+        (is_cluster_default || self.source == ConfigSource::Broker)
+            && self.value.as_ref().is_some_and(is_invalid)
     }
 }
 
-/// Resolves an image's configs as its nodes do. In each returned list, the first setting is the effective one.
+/// Resolves an image's configs as its nodes do. In each returned list, the first setting is the
+/// effective one.
 #[derive(Clone, Copy, Debug)]
 pub struct EffectiveConfigs<'a> {
     pub(crate) image: &'a Image,
@@ -93,8 +111,8 @@ impl<'a> EffectiveConfigs<'a> {
         self.fallback_properties.is_some() || self.reported_static_configs(node).is_some()
     }
 
-    /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits settings that the
-    /// broker ignores.
+    /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits
+    /// settings that the broker ignores.
     pub fn broker_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
         let mut settings = self.node_settings(broker, &[(key, 1)]);
         settings.retain(|setting| !setting.is_ignored_by_brokers());
@@ -111,22 +129,28 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let synonyms =
-            configs::exact_definition(Scope::Topic, key).into_iter().flat_map(|config| &config.broker_synonyms);
+        let synonyms = configs::exact_definition(Scope::Topic, key)
+            .into_iter()
+            .flat_map(|config| &config.broker_synonyms);
         let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
         let mut settings = self.node_settings(broker, &synonyms);
         // Topics do not inherit a null broker value.
-        settings.retain(|setting| setting.value.is_some() && (broker < 0 || !setting.is_ignored_by_brokers()));
+        settings.retain(|setting| {
+            setting.value.is_some() && (broker < 0 || !setting.is_ignored_by_brokers())
+        });
         settings.extend(Setting::kafka_default(ConfigResourceType::TOPIC, key));
         settings
     }
 
     /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
     fn node_settings(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
-        let dynamic =
-            |source, name: &str| keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor));
-        let (own, default) =
-            (dynamic(ConfigSource::Broker, &broker.to_string()), dynamic(ConfigSource::ClusterDefault, ""));
+        let dynamic = |source, name: &str| {
+            keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor))
+        };
+        let (own, default) = (
+            dynamic(ConfigSource::Broker, &broker.to_string()),
+            dynamic(ConfigSource::ClusterDefault, ""),
+        );
         [own, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
     }
 
@@ -137,19 +161,26 @@ impl<'a> EffectiveConfigs<'a> {
         key: &str,
         multiplier: i64,
     ) -> Option<Setting> {
-        let kind = if source == ConfigSource::Topic { ConfigResourceType::TOPIC } else { ConfigResourceType::BROKER };
+        let kind = if source == ConfigSource::Topic {
+            ConfigResourceType::TOPIC
+        } else {
+            ConfigResourceType::BROKER
+        };
         let resource = ConfigResource { kind: kind.0, name: name.into() };
         let record = *self.image.configs().get(&resource)?.get(key)?;
         let value = self.image.config_value(record)?;
         Some(Setting::new(source, key, Some(scale(&value, multiplier)), Some(record)))
     }
 
-    /// Looks in the static configs that the broker reported, or in the supplied file if it reported none.
+    /// Looks in the static configs that the broker reported, or in the supplied file if it reported
+    /// none.
     fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
         let Some((record, reported)) = self.reported_static_configs(broker) else {
-            let in_file =
-                keys.iter().find_map(|&(key, factor)| Some((key, scale(self.fallback_properties?.get(key)?, factor))));
-            return in_file.map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
+            let in_file = keys.iter().find_map(|&(key, factor)| {
+                Some((key, scale(self.fallback_properties?.get(key)?, factor)))
+            });
+            return in_file
+                .map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
         };
         let settings = keys.iter().filter_map(|&(key, factor)| {
             let value = reported.get(key)?.map(|value| scale(&value.to_str(), factor));
@@ -167,7 +198,11 @@ impl<'a> EffectiveConfigs<'a> {
 }
 
 /// The value that a topic itself sets for a key.
-pub(crate) fn topic_config_override<'a>(image: &'a Image, topic: &Topic, key: &str) -> Option<Cow<'a, str>> {
+pub(crate) fn topic_config_override<'a>(
+    image: &'a Image,
+    topic: &Topic,
+    key: &str,
+) -> Option<Cow<'a, str>> {
     image.config_value(*image.configs().for_topic(topic.name())?.get(key)?)
 }
 

@@ -12,36 +12,40 @@ use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity
 use crate::record::MetadataRecord;
 use std::borrow::Cow;
 
-const NAME: Field = Field::text("name", "its key").default_column().identity().read(|o, to| match o.id() {
-    Id::Config(_, key)
-    | Id::StaticConfig(_, key)
-    | Id::EffectiveConfig(_, key)
-    | Id::ConfigDifference(key)
-    | Id::Quota(_, key) => to.put(&**key),
-    _ => to.null(),
-});
+const NAME: Field =
+    Field::text("name", "its key").default_column().identity().read(|o, to| match o.id() {
+        Id::Config(_, key)
+        | Id::StaticConfig(_, key)
+        | Id::EffectiveConfig(_, key)
+        | Id::ConfigDifference(key)
+        | Id::Quota(_, key) => to.put(&**key),
+        _ => to.null(),
+    });
 
-const BROKER: Field = Field::number("broker", "broker id", "the broker")
-    .default_column()
-    .identity()
-    .read(|o, to| to.put(extract!(o.id(), Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => *id)));
+const BROKER: Field =
+    Field::number("broker", "broker id", "the broker").default_column().identity().read(|o, to| {
+        to.put(extract!(o.id(), Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => *id))
+    });
 
-const VALUE_TYPE: Field =
-    Field::text("valueType", "the type that Kafka gives its values; null for a key that no release defines")
-        .derive(|o, to| to.put(definition(o).map(|known| known.kind.name())));
+const VALUE_TYPE: Field = Field::text(
+    "valueType",
+    "the type that Kafka gives its values; null for a key that no release defines",
+)
+.derive(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
     .default_column()
     .derive(|o, to| to.put(definition(o).and_then(ConfigKey::default_value)));
 
 const DIFFERS_FROM_DEFAULT: Field =
-    Field::flag("differs", "the value is not the default; null for a key that no release defines").derive(|o, to| {
-        to.put(definition(o).map(|known| match value_and_is_secret(o) {
-            // No secret has a default.
-            Some((value, is_secret)) => is_secret || !known.is_default(&value),
-            None => known.printed_default.is_some(),
-        }));
-    });
+    Field::flag("differs", "the value is not the default; null for a key that no release defines")
+        .derive(|o, to| {
+            to.put(definition(o).map(|known| match value_and_is_secret(o) {
+                // No secret has a default.
+                Some((value, is_secret)) => is_secret || !known.is_default(&value),
+                None => known.printed_default.is_some(),
+            }));
+        });
 
 const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
     .derive(|o, to| to.put(definition(o).map(|known| known.first_release)));
@@ -54,7 +58,9 @@ pub(super) static CONFIG: &[Field] = &[
         .one_of(ConfigResourceType::names)
         .default_column()
         .identity()
-        .read(|o, to| to.put(resource(o).map(|resource| ConfigResourceType(resource.kind).display_name()))),
+        .read(|o, to| {
+            to.put(resource(o).map(|resource| ConfigResourceType(resource.kind).display_name()))
+        }),
     Field::text("resource", "what it belongs to; empty for the default of the type")
         .default_column()
         .identity()
@@ -66,16 +72,20 @@ pub(super) static CONFIG: &[Field] = &[
     DIFFERS_FROM_DEFAULT,
     FIRST_RELEASE,
     LAST_RELEASE,
-    Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").derive(|o, to| {
-        let Id::Config(resource, key) = o.id() else { return to.null() };
-        to.put(!configs::survives_kafka_replay(ConfigResourceType(resource.kind), key));
-    }),
+    Field::flag("dropped", "Kafka 4.2 and later drop it when they load the record").derive(
+        |o, to| {
+            let Id::Config(resource, key) = o.id() else { return to.null() };
+            to.put(!configs::survives_kafka_replay(ConfigResourceType(resource.kind), key));
+        },
+    ),
 ];
 
 pub(super) static STATIC_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::text("value", "its value; null when it is sensitive or not set").default_column().read(write_value),
+    Field::text("value", "its value; null when it is sensitive or not set")
+        .default_column()
+        .read(write_value),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS_FROM_DEFAULT,
@@ -89,10 +99,13 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     Field::text("value", "the value in force")
         .default_column()
         .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
-    Field::text("source", "where that is set: broker, cluster-default, broker-static, file or default")
-        .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
-        .default_column()
-        .derive_from_state(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
+    Field::text(
+        "source",
+        "where that is set: broker, cluster-default, broker-static, file or default",
+    )
+    .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
+    .default_column()
+    .derive_from_state(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
     Field::text("dynamic", "the dynamic config of this broker")
         .default_column()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).first(), d, to)),
@@ -103,41 +116,61 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
         .default_column()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
     DEFAULT,
-    Field::text("staticFile", "its file from --server-properties; null if it reported the key").derive_from_state(
-        |o, d, to| match (o.id(), layers(o, d).get(2)) {
+    Field::text("staticFile", "its file from --server-properties; null if it reported the key")
+        .derive_from_state(|o, d, to| match (o.id(), layers(o, d).get(2)) {
             (Id::EffectiveConfig(broker, _), Some(layer)) if layer.source == ConfigSource::File => {
-                to.put(d.broker_configs().properties_path(*broker).map(|path| path.display().to_string()));
+                to.put(
+                    d.broker_configs()
+                        .properties_path(*broker)
+                        .map(|path| path.display().to_string()),
+                );
             }
             _ => to.null(),
-        },
-    ),
+        }),
 ];
 
 pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
-    Field::text("most", "the most common value, and its brokers; static unless only dynamic ones differ")
-        .default_column()
-        .derive_from_state(|o, d, to| {
-            to.put(comparison(o, d).and_then(|key| key.displayed_groups().first().map(ToString::to_string)))
-        }),
+    Field::text(
+        "most",
+        "the most common value, and its brokers; static unless only dynamic ones differ",
+    )
+    .default_column()
+    .derive_from_state(|o, d, to| {
+        to.put(
+            comparison(o, d)
+                .and_then(|key| key.displayed_groups().first().map(ToString::to_string)),
+        )
+    }),
     Field::new("others", T::Texts, "", "the other values, and their brokers")
         .default_column()
-        .derive_from_state(|o, d, to| to.put_all(minority_groups(o, d).iter().map(ToString::to_string))),
+        .derive_from_state(|o, d, to| {
+            to.put_all(minority_groups(o, d).iter().map(ToString::to_string))
+        }),
     Field::text("inForce", "what the brokers run with, and what overrides the static values")
         .default_column()
-        .derive_from_state(|o, d, to| to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))),
-    Field::time("since", "when the last of the other brokers changed to its value, if the log shows it")
-        .default_column()
         .derive_from_state(|o, d, to| {
-            let Id::ConfigDifference(key) = o.id() else { return to.null() };
-            let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
-            let changes = brokers.filter_map(|broker| d.node_history().last_static_config_change(broker, key));
-            to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
+            to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))
         }),
-    Field::flag("differs", "the brokers run with different values")
-        .derive_from_state(|o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs))),
+    Field::time(
+        "since",
+        "when the last of the other brokers changed to its value, if the log shows it",
+    )
+    .default_column()
+    .derive_from_state(|o, d, to| {
+        let Id::ConfigDifference(key) = o.id() else { return to.null() };
+        let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
+        let changes =
+            brokers.filter_map(|broker| d.node_history().last_static_config_change(broker, key));
+        to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
+    }),
+    Field::flag("differs", "the brokers run with different values").derive_from_state(
+        |o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs)),
+    ),
     Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
-        .derive_from_state(|o, d, to| to.put_all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))),
+        .derive_from_state(|o, d, to| {
+            to.put_all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))
+        }),
 ];
 
 pub(super) static QUOTA: &[Field] = &[
@@ -151,10 +184,14 @@ pub(super) static QUOTA: &[Field] = &[
         .derive(|o, to| to.put(entity(o).and_then(|e| e.part_name("client-id")).flatten())),
     Field::text("ip", "the address; null when it is for every address or names none")
         .derive(|o, to| to.put(entity(o).and_then(|e| e.part_name("ip")).flatten())),
-    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota").derive(|o, to| {
-        let defaults = entity(o).into_iter().flat_map(QuotaEntity::parts).filter(|(_, name)| name.is_none());
-        to.put_all(defaults.map(|(kind, _)| kind));
-    }),
+    Field::new("defaultFor", T::Texts, "", "entity types for which this is the default quota")
+        .derive(|o, to| {
+            let defaults = entity(o)
+                .into_iter()
+                .flat_map(QuotaEntity::parts)
+                .filter(|(_, name)| name.is_none());
+            to.put_all(defaults.map(|(kind, _)| kind));
+        }),
     NAME,
     Field::new(
         "value",
@@ -173,8 +210,10 @@ pub(super) static PRODUCER_IDS: &[Field] =
 
 /// The value of a dynamic or static config, and whether it is a secret.
 fn value_and_is_secret<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> {
-    let must_hide =
-        |secret: bool| secret || object.origin_record().is_none_or(|record| !object.records().has_valid_crc(record));
+    let must_hide = |secret: bool| {
+        secret
+            || object.origin_record().is_none_or(|record| !object.records().has_valid_crc(record))
+    };
     match object.id() {
         Id::Config(resource, key) => {
             let Some(MetadataRecord::Config(record)) = object.record() else { return None };
@@ -202,7 +241,9 @@ fn write_value(object: &Object<'_>, to: &mut dyn ValueSink) {
 fn definition(object: &Object<'_>) -> Option<&'static ConfigKey> {
     match object.id() {
         Id::Config(resource, key) => configs::definition(ConfigResourceType(resource.kind), key),
-        Id::StaticConfig(_, key) | Id::EffectiveConfig(_, key) => configs::definition(ConfigResourceType::BROKER, key),
+        Id::StaticConfig(_, key) | Id::EffectiveConfig(_, key) => {
+            configs::definition(ConfigResourceType::BROKER, key)
+        }
         _ => None,
     }
 }
@@ -233,7 +274,11 @@ fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComp
 
 /// The values of a key other than the most common one.
 fn minority_groups(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<BrokersWithValue> {
-    comparison(object, derived).iter().flat_map(|key| key.displayed_groups().iter().skip(1)).cloned().collect()
+    comparison(object, derived)
+        .iter()
+        .flat_map(|key| key.displayed_groups().iter().skip(1))
+        .cloned()
+        .collect()
 }
 
 fn resource<'o>(object: &'o Object<'_>) -> Option<&'o ConfigResource> {

@@ -25,8 +25,13 @@ impl FieldChange {
     }
 }
 
-/// The fields that differ between two states of an object; all of them when it is in one state only.
-pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> Vec<FieldChange> {
+/// The fields that differ between two states of an object; all of them when it is in one state
+/// only.
+pub(crate) fn diff_fields(
+    kind: Kind,
+    before: Option<&Object<'_>>,
+    after: Option<&Object<'_>>,
+) -> Vec<FieldChange> {
     let mut changes = Vec::new();
     for field in kind.diffed_fields() {
         if before.zip(after).is_some_and(|(before, after)| field.is_known_equal(before, after)) {
@@ -34,18 +39,27 @@ pub(crate) fn diff_fields(kind: Kind, before: Option<&Object<'_>>, after: Option
         }
         let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
         let (old, new) = (value(before), value(after));
-        let is_same =
-            if is_either_masked(&old, &new) { !is_set_again_in_same_log(kind, before, after) } else { old == new };
+        let is_same = if is_either_masked(&old, &new) {
+            !is_set_again_in_same_log(kind, before, after)
+        } else {
+            old == new
+        };
         if is_same {
             continue;
         }
-        let change = |name, before, after| FieldChange { name, before, after, is_volatile: field.is_volatile };
+        let change = |name, before, after| FieldChange {
+            name,
+            before,
+            after,
+            is_volatile: field.is_volatile,
+        };
         if !field.has_subfields() {
             changes.push(change(field.name.into(), old, new));
             continue;
         }
         let (old, new) = (subfields(field.name, old), subfields(field.name, new));
-        let old_values: HashMap<&str, &Value> = old.iter().map(|(name, value)| (&**name, value)).collect();
+        let old_values: HashMap<&str, &Value> =
+            old.iter().map(|(name, value)| (&**name, value)).collect();
         for (name, value) in &new {
             let before = old_values.get(&**name).copied();
             if before != Some(value) {
@@ -65,10 +79,16 @@ fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
         || matches!((old, new), (Some(Value::Secret(_) | Value::Text(_)), Some(Value::Secret(text))) if is_masked_value(text))
 }
 
-/// Whether one log sets a credential or a config a second time, which shows a change without the values.
-fn is_set_again_in_same_log(kind: Kind, before: Option<&Object<'_>>, after: Option<&Object<'_>>) -> bool {
-    let is_set_again =
-        |(a, b): (&Object<'_>, &Object<'_>)| std::ptr::eq(a.log(), b.log()) && a.origin_record() != b.origin_record();
+/// Whether one log sets a credential or a config a second time, which shows a change without the
+/// values.
+fn is_set_again_in_same_log(
+    kind: Kind,
+    before: Option<&Object<'_>>,
+    after: Option<&Object<'_>>,
+) -> bool {
+    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| {
+        std::ptr::eq(a.log(), b.log()) && a.origin_record() != b.origin_record()
+    };
     matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)
 }
 

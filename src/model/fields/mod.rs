@@ -119,7 +119,8 @@ impl From<&Field> for Column {
 /// How a field's value is obtained.
 #[derive(Clone, Copy, Debug)]
 enum Getter {
-    /// A number stored in the partition. No record is decoded, so filtering millions of partitions is fast.
+    /// A number stored in the partition. No record is decoded, so filtering millions of partitions
+    /// is fast.
     NumberFromPartition(fn(&Partition) -> Option<i64>),
     /// A count stored in the partition, as fast as `NumberFromPartition`.
     CountFromPartition(fn(&Partition) -> usize),
@@ -138,7 +139,12 @@ enum Getter {
 }
 
 impl Field {
-    const fn new(name: &'static str, value_type: FieldType, unit: &'static str, description: &'static str) -> Self {
+    const fn new(
+        name: &'static str,
+        value_type: FieldType,
+        unit: &'static str,
+        description: &'static str,
+    ) -> Self {
         Self {
             name,
             value_type,
@@ -172,7 +178,10 @@ impl Field {
     }
 
     const fn broker_list(name: &'static str, list: BrokerList, description: &'static str) -> Self {
-        Self { getter: Getter::Brokers(list), ..Self::new(name, FieldType::Numbers, "broker ids", description) }
+        Self {
+            getter: Getter::Brokers(list),
+            ..Self::new(name, FieldType::Numbers, "broker ids", description)
+        }
     }
 
     const fn default_column(self) -> Self {
@@ -224,16 +233,21 @@ impl Field {
         Self { getter: Getter::FromObject(get), ..self }
     }
 
-    /// Sets a getter for a value that is derived from the object's own records and excluded from diffs.
+    /// Sets a getter for a value that is derived from the object's own records and excluded from
+    /// diffs.
     const fn derive(self, get: fn(&Object<'_>, &mut dyn ValueSink)) -> Self {
         Self { getter: Getter::FromObject(get), is_derived_from_own_fields: true, ..self }
     }
 
-    const fn derive_from_state(self, get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink)) -> Self {
+    const fn derive_from_state(
+        self,
+        get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink),
+    ) -> Self {
         Self { getter: Getter::FromState(get), ..self }
     }
 
-    /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an enumeration.
+    /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an
+    /// enumeration.
     pub(crate) fn allowed_values(&self) -> Vec<&'static str> {
         (self.allowed_values)()
     }
@@ -250,7 +264,12 @@ impl Field {
 
     /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
-    pub(crate) fn write<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>, sink: &mut dyn ValueSink) {
+    pub(crate) fn write<'a>(
+        &self,
+        object: &Object<'a>,
+        derived: Option<&DerivedState<'a>>,
+        sink: &mut dyn ValueSink,
+    ) {
         match self.getter {
             Getter::NumberFromPartition(get) => sink.put(object.partition().and_then(get)),
             Getter::CountFromPartition(get) => sink.put(object.partition().map(get)),
@@ -277,23 +296,31 @@ impl Field {
         }
     }
 
-    pub(crate) fn value<'a>(&self, object: &Object<'a>, derived: Option<&DerivedState<'a>>) -> Value {
+    pub(crate) fn value<'a>(
+        &self,
+        object: &Object<'a>,
+        derived: Option<&DerivedState<'a>>,
+    ) -> Value {
         Value::build(|sink| self.write(object, derived, sink))
     }
 
     /// A fast equality check that builds no values. False means different or unknown.
     fn is_known_equal(&self, one: &Object<'_>, other: &Object<'_>) -> bool {
         match self.getter {
-            Getter::NumberFromPartition(get) => one.partition().and_then(get) == other.partition().and_then(get),
+            Getter::NumberFromPartition(get) => {
+                one.partition().and_then(get) == other.partition().and_then(get)
+            }
             Getter::Brokers(list) => {
-                one.partition_view().map(|view| view.list(list)) == other.partition_view().map(|view| view.list(list))
+                one.partition_view().map(|view| view.list(list))
+                    == other.partition_view().map(|view| view.list(list))
             }
             Getter::Directories => directories(one).eq(directories(other)),
             _ => false,
         }
     }
 
-    /// Fast path for integers. Returns `Some(None)` for null, and `None` if the field has no fast path.
+    /// Fast path for integers. Returns `Some(None)` for null, and `None` if the field has no fast
+    /// path.
     #[inline]
     pub(crate) fn read_int_without_decoding(&self, object: &Object<'_>) -> Option<Option<i64>> {
         match self.getter {
@@ -305,18 +332,25 @@ impl Field {
         }
     }
 
-    /// Whether the list contains `broker`, without building the list. `None` if the field is not a broker list.
+    /// Whether the list contains `broker`, without building the list. `None` if the field is not a
+    /// broker list.
     #[inline]
     pub(crate) fn list_contains_broker(&self, object: &Object<'_>, broker: i64) -> Option<bool> {
         let Getter::Brokers(list) = self.getter else { return None };
         let partition = object.partition()?;
         let broker = i32::try_from(broker).ok();
-        Some(broker.is_some_and(|broker| object.records().is_broker_in_list(partition, list, broker)))
+        Some(
+            broker
+                .is_some_and(|broker| object.records().is_broker_in_list(partition, list, broker)),
+        )
     }
 }
 
 fn directories<'a>(object: &Object<'a>) -> impl Iterator<Item = Uuid> + use<'a> {
-    object.partition_view().map_or(Directories::AllMigrating { replica_count: 0 }, |view| view.directories).iter()
+    object
+        .partition_view()
+        .map_or(Directories::AllMigrating { replica_count: 0 }, |view| view.directories)
+        .iter()
 }
 
 impl PartialEq for Field {
@@ -351,7 +385,8 @@ impl Kind {
             Self::File => files::FILE,
             Self::Problem => problems::PROBLEM,
         };
-        let has_origin = !matches!(self, Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference);
+        let has_origin =
+            !matches!(self, Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference);
         own.iter().chain(if has_origin { origin::ORIGIN } else { &[] })
     }
 
@@ -364,9 +399,17 @@ impl Kind {
     pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
         let wanted: String = normalize_name(name).collect();
         self.fields().find(|field| normalize_name(field.name).eq(wanted.chars())).ok_or_else(|| {
-            let distance =
-                |f: &Field| Some((distance_if_similar(&wanted, &String::from_iter(normalize_name(f.name)))?, f.name));
-            let nearest = self.fields().filter_map(distance).min_by_key(|(edits, _)| *edits).map(|(_, name)| name);
+            let distance = |f: &Field| {
+                Some((
+                    distance_if_similar(&wanted, &String::from_iter(normalize_name(f.name)))?,
+                    f.name,
+                ))
+            };
+            let nearest = self
+                .fields()
+                .filter_map(distance)
+                .min_by_key(|(edits, _)| *edits)
+                .map(|(_, name)| name);
             UnknownField { kind: self, name: name.to_owned(), nearest }
         })
     }
@@ -386,12 +429,17 @@ pub(crate) struct UnknownField {
 }
 
 impl<'a> Object<'a> {
-    /// All fields with their values. Those that depend on the whole state are null if `derived` is `None`.
+    /// All fields with their values. Those that depend on the whole state are null if `derived` is
+    /// `None`.
     pub(crate) fn fields(&self, derived: Option<&DerivedState<'a>>) -> Fields {
-        self.id().kind().fields().fold(Fields::new(), |all, field| all.with(field.name, field.value(self, derived)))
+        self.id()
+            .kind()
+            .fields()
+            .fold(Fields::new(), |all, field| all.with(field.name, field.value(self, derived)))
     }
 
-    /// The value of a field that does not depend on the whole state, or `None` if the kind has no such field.
+    /// The value of a field that does not depend on the whole state, or `None` if the kind has no
+    /// such field.
     pub fn get(&self, name: &str) -> Option<Value> {
         Some(self.id().kind().fields().find(|field| field.name == name)?.value(self, None))
     }
@@ -408,7 +456,10 @@ mod tests {
             let mut seen = HashSet::new();
             for field in kind.fields() {
                 let name = field.name;
-                assert!(seen.insert(String::from_iter(normalize_name(name))), "{kind} has two fields {name}");
+                assert!(
+                    seen.insert(String::from_iter(normalize_name(name))),
+                    "{kind} has two fields {name}"
+                );
                 assert_eq!(kind.field(name), Ok(field));
                 assert!(!field.description.is_empty(), "{name}");
                 assert!(name.chars().all(|c| c.is_ascii_alphanumeric()), "{name}");

@@ -11,20 +11,38 @@ use crate::model::value::DirectoryId;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
 
-const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").read(|o, to| {
-    let value = |host: Text<'_>, port, protocol| Value::Endpoint(host.to_str().into_owned(), port, Some(protocol));
-    to.put_named(o.endpoints().into_iter().map(|(name, host, port, code)| (name.to_str(), value(host, port, code))));
-});
+const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name")
+    .read(|o, to| {
+        let value = |host: Text<'_>, port, protocol| {
+            Value::Endpoint(host.to_str().into_owned(), port, Some(protocol))
+        };
+        to.put_named(
+            o.endpoints()
+                .into_iter()
+                .map(|(name, host, port, code)| (name.to_str(), value(host, port, code))),
+        );
+    });
 
-const FEATURE_RANGES: Field =
-    Field::new("features", T::FeatureRanges, "levels", "supported range of each feature; 7+ has no upper limit")
-        .read(write_features);
+const FEATURE_RANGES: Field = Field::new(
+    "features",
+    T::FeatureRanges,
+    "levels",
+    "supported range of each feature; 7+ has no upper limit",
+)
+.read(write_features);
 
-const RELEASE: Field = Field::text("release", "Kafka release, inferred from the supported metadata.version range")
-    .derive(|o, to| to.put(metadata_version_range(o).and_then(|(_, max)| levels::release_text_by_max_level(max))));
+const RELEASE: Field =
+    Field::text("release", "Kafka release, inferred from the supported metadata.version range")
+        .derive(|o, to| {
+            to.put(
+                metadata_version_range(o)
+                    .and_then(|(_, max)| levels::release_text_by_max_level(max)),
+            )
+        });
 
-const METADATA_VERSION_MIN: Field = Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
-    .derive(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
+const METADATA_VERSION_MIN: Field =
+    Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
+        .derive(|o, to| to.put(metadata_version_range(o).map(|(min, _)| min)));
 
 const METADATA_VERSION_MAX: Field =
     Field::number("metadataVersionMax", "level", "highest metadata.version it supports")
@@ -67,33 +85,58 @@ pub(super) static BROKER: &[Field] = &[
         dirs.sort_by(Uuid::java_cmp);
         to.put_all(dirs.into_iter().map(DirectoryId));
     }),
-    Field::new("cordonedLogDirs", T::Uuids, "", "directories that take no new replicas; null if not reported").read(
-        |o, to| {
-            to.put(o.broker().and_then(|b| b.cordoned_dirs).map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId))))
-        },
-    ),
-    Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it").derive_from_state(
-        |o, d, to| {
-            to.put(d.time_of_record(o, |o| Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)))
-        },
-    ),
-    Field::time("registeredSince", "when it last registered; null in JSON if only a snapshot shows it")
-        .derive_from_state(|o, d, to| to.put(d.time_of_record(o, |o| Some(o.broker()?.broker.registration)))),
+    Field::new(
+        "cordonedLogDirs",
+        T::Uuids,
+        "",
+        "directories that take no new replicas; null if not reported",
+    )
+    .read(|o, to| {
+        to.put(
+            o.broker()
+                .and_then(|b| b.cordoned_dirs)
+                .map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId))),
+        )
+    }),
+    Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it")
+        .derive_from_state(|o, d, to| {
+            to.put(d.time_of_record(o, |o| {
+                Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)
+            }))
+        }),
+    Field::time(
+        "registeredSince",
+        "when it last registered; null in JSON if only a snapshot shows it",
+    )
+    .derive_from_state(|o, d, to| {
+        to.put(d.time_of_record(o, |o| Some(o.broker()?.broker.registration)))
+    }),
     Field::number("leads", "partitions", "partitions that it leads")
         .default_column()
         .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).leader_count))),
     Field::number("replicaCount", "replicas", "replicas that are assigned to it")
         .default_column()
         .derive_from_state(|o, d, to| to.put(broker(o).map(|b| d.broker_load(b.id).replica_count))),
-    Field::number("staticConfigs", "keys", "number of static configs reported; null if it does not report them")
-        .default_column()
-        .derive(|o, to| to.put(o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()))),
-    Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs").derive(|o, to| {
-        let reported = o.broker().and_then(|b| b.registration.static_configs.present());
-        let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
-        let sum = reported.map(|all| all.iter().map(|config| config.name.bytes().len() + size(config.value)).sum());
-        to.put(sum.map(|bytes: usize| ByteSize(bytes as u64)));
+    Field::number(
+        "staticConfigs",
+        "keys",
+        "number of static configs reported; null if it does not report them",
+    )
+    .default_column()
+    .derive(|o, to| {
+        to.put(
+            o.broker().and_then(|b| b.registration.static_configs.present()).map(|all| all.len()),
+        )
     }),
+    Field::new("staticConfigsSize", T::Size, "bytes", "names and values of its static configs")
+        .derive(|o, to| {
+            let reported = o.broker().and_then(|b| b.registration.static_configs.present());
+            let size = |value: Option<Text<'_>>| value.map_or(0, |value| value.bytes().len());
+            let sum = reported.map(|all| {
+                all.iter().map(|config| config.name.bytes().len() + size(config.value)).sum()
+            });
+            to.put(sum.map(|bytes: usize| ByteSize(bytes as u64)));
+        }),
 ];
 
 pub(super) static CONTROLLER: &[Field] = &[
@@ -101,32 +144,44 @@ pub(super) static CONTROLLER: &[Field] = &[
         .default_column()
         .identity()
         .read(|o, to| to.put(controller(o).map(|c| c.id))),
-    Field::text("state", "leader, voter, not a voter, decommissioned; registered if voters are unknown")
+    Field::text(
+        "state", "leader, voter, not a voter, decommissioned; registered if voters are unknown",
+    )
         .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
         .default_column()
         .derive_from_state(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
-    Field::time("since", "when it entered that state; null in JSON if that was before the log begins")
+    Field::time(
+        "since", "when it entered that state; null in JSON if that was before the log begins",
+    )
         .default_column()
         .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.state_since))),
     RELEASE.default_column(),
     Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
         .default_column()
         .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_blocked_upgrades))),
-    Field::new("life", T::Texts, "", "when it registered, joined and left the voters, and was decommissioned")
+    Field::new(
+        "life", T::Texts, "",
+        "when it registered, joined and left the voters, and was decommissioned",
+    )
         .derive_from_state(|o, d, to| {
             let events = lifecycle(o, d).into_iter().flat_map(|lifecycle| &lifecycle.events);
             to.put_all(events.map(|(event, since)| format!("{event} {since}")));
         }),
     Field::flag("decommissioned", "its registration says that it was decommissioned")
         .read(|o, to| to.put(controller(o).map(|c| c.decommission_record.is_some()))),
-    Field::time("decommissionedSince", "when it was decommissioned; null in JSON if only a snapshot shows it")
+    Field::time(
+        "decommissionedSince",
+        "when it was decommissioned; null in JSON if only a snapshot shows it",
+    )
         .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
     Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
         .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
     Field::number("decommissionedBy", "controller id", "the leader that wrote it").derive_from_state(|o, d, to| {
         to.put(decommissioned_at(o, d).and_then(|since| d.node_history().quorum_leader_at(since)))
     }),
-    Field::text("decommissionedRanges", "feature ranges in that registration: kept, permissive or none")
+    Field::text(
+        "decommissionedRanges", "feature ranges in that registration: kept, permissive or none",
+    )
         .one_of(|| FeatureRangeRewrite::ALL.map(FeatureRangeRewrite::name).into())
         .derive(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission_record.is_some())) {
             Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeRewrite::from_registration(r).name()),
@@ -156,7 +211,10 @@ fn controller<'a>(object: &Object<'a>) -> Option<&'a Controller> {
     extract!(object.data(), ObjectData::Controller(controller) => controller)
 }
 
-fn lifecycle<'d>(object: &Object<'_>, derived: &'d DerivedState<'_>) -> Option<&'d ControllerLifecycle> {
+fn lifecycle<'d>(
+    object: &Object<'_>,
+    derived: &'d DerivedState<'_>,
+) -> Option<&'d ControllerLifecycle> {
     derived.controller_lifecycle(controller(object)?.id)
 }
 
@@ -167,11 +225,19 @@ fn decommissioned_at(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<
 /// Leaves out the decommission entry with its usual range, which is shown as a separate field.
 fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     let mut ranges = object.feature_ranges();
-    ranges.retain(|&(name, min, max)| !(name == *DECOMMISSIONED_FEATURE && (min, max) == MARKER_VERSION_RANGE));
-    to.put_named(ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::LevelRange(min, max))));
+    ranges.retain(|&(name, min, max)| {
+        !(name == *DECOMMISSIONED_FEATURE && (min, max) == MARKER_VERSION_RANGE)
+    });
+    to.put_named(
+        ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::LevelRange(min, max))),
+    );
 }
 
 /// The levels of metadata.version that a node supports.
 fn metadata_version_range(object: &Object<'_>) -> Option<(i16, i16)> {
-    object.feature_ranges().into_iter().find(|(name, ..)| *name == *METADATA_VERSION).map(|(_, min, max)| (min, max))
+    object
+        .feature_ranges()
+        .into_iter()
+        .find(|(name, ..)| *name == *METADATA_VERSION)
+        .map(|(_, min, max)| (min, max))
 }

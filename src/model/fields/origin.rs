@@ -14,9 +14,13 @@ pub(super) static ORIGIN: &[Field] = &[
         .derive(|o, to| to.put(o.origin().map(|origin| origin.file.to_string_lossy()))),
     Field::number("originPosition", "byte", "where the record, or its compressed batch, begins")
         .derive(|o, to| to.put(o.origin().map(|origin| origin.position))),
-    Field::number("originOffset", "offset", "its offset; for a snapshot, the last offset it contains")
-        .same_for_snapshot_objects()
-        .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
+    Field::number(
+        "originOffset",
+        "offset",
+        "its offset; for a snapshot, the last offset it contains",
+    )
+    .same_for_snapshot_objects()
+    .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
     Field::number("originEpoch", "epoch", "its leader epoch")
         .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
@@ -30,12 +34,17 @@ pub(super) static ORIGIN: &[Field] = &[
             let leader = epoch.and_then(|epoch| d.state().image().quorum().leader_of(epoch));
             to.put(leader.map(|leader| leader.leader));
         }),
-    Field::flag("originInSnapshot", "that record is in a snapshot, so originTime is only an upper bound")
-        .same_for_snapshot_objects()
-        .derive(|o, to| to.put(o.origin().map(|origin| origin.in_snapshot))),
+    Field::flag(
+        "originInSnapshot",
+        "that record is in a snapshot, so originTime is only an upper bound",
+    )
+    .same_for_snapshot_objects()
+    .derive(|o, to| to.put(o.origin().map(|origin| origin.in_snapshot))),
     Field::flag("afterSnapshot", "only in the log after the newest snapshot")
         .same_for_snapshot_objects()
-        .derive(|o, to| to.put(o.origin().map(|origin| o.log().snapshot().is_some() && !origin.in_snapshot))),
+        .derive(|o, to| {
+            to.put(o.origin().map(|origin| o.log().snapshot().is_some() && !origin.in_snapshot))
+        }),
 ];
 
 /// The location of a record, and the leader that wrote it.
@@ -54,7 +63,8 @@ pub(crate) fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> 
 }
 
 impl<'a> DerivedState<'a> {
-    /// When the record was written that `pick` chooses among those of an object. A snapshot gives only an upper bound.
+    /// When the record was written that `pick` chooses among those of an object. A snapshot gives
+    /// only an upper bound.
     pub(crate) fn time_of_record(
         &self,
         object: &Object<'a>,
@@ -62,20 +72,25 @@ impl<'a> DerivedState<'a> {
     ) -> Option<EventTime> {
         let time_of = |object: &Object<'_>| match pick(object)? {
             // This origin is cached.
-            record if Some(record) == object.origin_record() => object.origin().map(EventTime::from),
+            record if Some(record) == object.origin_record() => {
+                object.origin().map(EventTime::from)
+            }
             record => object.log().origin(record).as_ref().map(EventTime::from),
         };
         let time = time_of(object)?;
         if time.is_exact || !self.is_full_replay_enabled() {
             return Some(time);
         }
-        // If the log does not lead to what the snapshot has, its times say nothing about this object.
+        // If the log does not lead to what the snapshot has, its times say nothing about this
+        // object.
         let is_same = |other: &Object<'_>| match object.partition().zip(other.partition()) {
             Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
             None => diff_fields(object.id().kind(), Some(object), Some(other)).is_empty(),
         };
-        let same =
-            self.fully_replayed_state().and_then(|state| Object::find(state, object.id().clone())).filter(is_same);
+        let same = self
+            .fully_replayed_state()
+            .and_then(|state| Object::find(state, object.id().clone()))
+            .filter(is_same);
         Some(same.as_ref().and_then(time_of).unwrap_or(time))
     }
 }

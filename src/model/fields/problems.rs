@@ -19,7 +19,9 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("code", "its code, for `kraftlens explain`")
         .default_column()
         .read_defect(|p, to| to.put(p.code.as_str())),
-    Field::text("summary", "what is wrong").default_column().read_defect(|p, to| to.put(&*p.summary)),
+    Field::text("summary", "what is wrong")
+        .default_column()
+        .read_defect(|p, to| to.put(&*p.summary)),
     Field::flag("damage", "bytes or records are damaged, missing or not understood")
         .read_defect(|p, to| to.put(p.code.is_data_damage())),
     Field::text("file", "where")
@@ -33,9 +35,12 @@ pub(super) static PROBLEM: &[Field] = &[
         .read_defect(|p, to| to.put(p.location.offset)),
     Field::time("time", "the time of that record").read(|o, to| {
         let record = defect(o).and_then(|p| o.log().find_at_location(&p.location));
-        to.put(record.map(|(batch, record)| record.map_or(batch.header.max_timestamp, |r| batch.origin(&r).time)));
+        to.put(record.map(|(batch, record)| {
+            record.map_or(batch.header.max_timestamp, |r| batch.origin(&r).time)
+        }));
     }),
-    Field::text("expected", "what should be there").read_defect(|p, to| to.put(p.expected.as_deref())),
+    Field::text("expected", "what should be there")
+        .read_defect(|p, to| to.put(p.expected.as_deref())),
     Field::text("found", "what is there").read_defect(|p, to| to.put(p.found.as_deref())),
     Field::new("against", T::Fields, "", "what it conflicts with, and where")
         .read_defect(|p, to| to.put(p.conflict.as_ref().map(related_location_fields))),
@@ -49,14 +54,18 @@ pub(super) static PROBLEM: &[Field] = &[
         .read_defect(|p, to| to.put(p.lost_offsets().map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
-    Field::new("readable", T::Fields, "", "batches that are readable but not applied")
-        .read_defect(|p, to| to.put_all(p.salvageable_batches.iter().map(salvageable_batch_fields))),
-    Field::text("kafka", "what Kafka does with it").read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
+    Field::new("readable", T::Fields, "", "batches that are readable but not applied").read_defect(
+        |p, to| to.put_all(p.salvageable_batches.iter().map(salvageable_batch_fields)),
+    ),
+    Field::text("kafka", "what Kafka does with it")
+        .read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "the same as a fixed value, if it affects a node's start")
         .read_defect(|p, to| to.put(p.startup_effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").read_problem(|p, to| {
         to.put_all(
-            p.labeled_facts.iter().map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)),
+            p.labeled_facts
+                .iter()
+                .map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)),
         );
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
@@ -68,7 +77,8 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::new("fixes", T::Fields, "", "what to do and when, safest first")
         .read_problem(|p, to| to.put_all(p.fixes.iter().map(fix_fields))),
     Field::text("value", "the bytes of a record that was not understood").read(|o, to| {
-        if let Some(problem) = defect(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
+        if let Some(problem) =
+            defect(o).filter(|p| p.code.is_undecodable_record() || p.code == Code::UnknownTag)
             && let Some((batch, Some(record))) = o.log().find_at_location(&problem.location)
             && let Some(value) = record.value
         {
@@ -100,7 +110,10 @@ fn defect<'a>(object: &Object<'a>) -> Option<&'a Defect> {
 
 fn location_fields(location: &Location) -> Fields {
     let file = location.file.as_ref().map(|file| file.to_string_lossy());
-    let all = Fields::new().with("file", file).with("position", location.position).with("offset", location.offset);
+    let all = Fields::new()
+        .with("file", file)
+        .with("position", location.position)
+        .with("offset", location.offset);
     all.into_iter().filter(|field| !field.value.is_empty()).collect()
 }
 
@@ -110,7 +123,10 @@ fn related_location_fields((location, what): &(Location, String)) -> Fields {
 
 fn fix_fields(fix: &Fix) -> Fields {
     let command = fix.command.as_ref().map(ToString::to_string);
-    Fields::new().with("when", fix.when).with("action", &*fix.action).with("command", command.as_deref())
+    Fields::new()
+        .with("when", fix.when)
+        .with("action", &*fix.action)
+        .with("command", command.as_deref())
 }
 
 fn affected_objects_fields(found: &AffectedObjects) -> Fields {
@@ -121,7 +137,9 @@ fn affected_objects_fields(found: &AffectedObjects) -> Fields {
             .with("what", &*affected.description)
             .chain(location_fields(&affected.location))
     };
-    Fields::new().with("count", found.count).with("objects", found.first_objects.iter().map(object).collect::<Vec<_>>())
+    Fields::new()
+        .with("count", found.count)
+        .with("objects", found.first_objects.iter().map(object).collect::<Vec<_>>())
 }
 
 fn consequence_fields(consequence: &Consequence) -> Fields {
@@ -143,8 +161,8 @@ fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {
         .with("crcChecked", batch.verified_crc.is_some())
 }
 
-/// Writes a record's value in hex, truncated if long. With a bad CRC the type may be corrupt too, so the value is
-/// always treated as secret.
+/// Writes a record's value in hex, truncated if long. With a bad CRC the type may be corrupt too,
+/// so the value is always treated as secret.
 fn write_raw_value(value: &[u8], has_valid_crc: bool, to: &mut dyn ValueSink) {
     /// Enough for all but the largest records.
     const MAX_HEX_BYTES: usize = 1024;

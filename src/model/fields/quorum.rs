@@ -14,45 +14,62 @@ pub(super) static PROVENANCE: &[Field] = &[
         .default_column()
         .volatile()
         .read(|o, to| to.put(provenance(o).map(|p| p.epoch))),
-    Field::time("time", "its time").default_column().volatile().read(|o, to| to.put(provenance(o).map(|p| p.time))),
+    Field::time("time", "its time")
+        .default_column()
+        .volatile()
+        .read(|o, to| to.put(provenance(o).map(|p| p.time))),
 ];
 
 pub(super) static VOTER: &[Field] = &[
-    Field::number("id", "controller id", "its node.id").default_column().identity().read(|o, to| to.put(voter_id(o))),
-    Field::text("source", "voters-record if the quorum is dynamic, else leader-change or quorum-state")
+    Field::number("id", "controller id", "its node.id")
         .default_column()
-        .derive(|o, to| {
-            to.put(match o.data() {
-                ObjectData::StaticVoter(Some(_)) => "leader-change",
-                ObjectData::StaticVoter(None) => "quorum-state",
-                _ => "voters-record",
-            });
-        }),
+        .identity()
+        .read(|o, to| to.put(voter_id(o))),
+    Field::text(
+        "source",
+        "voters-record if the quorum is dynamic, else leader-change or quorum-state",
+    )
+    .default_column()
+    .derive(|o, to| {
+        to.put(match o.data() {
+            ObjectData::StaticVoter(Some(_)) => "leader-change",
+            ObjectData::StaticVoter(None) => "quorum-state",
+            _ => "voters-record",
+        });
+    }),
     Field::new("directoryId", T::Uuid, "", "the directory of its metadata log")
         .default_column()
         .read(|o, to| to.put(voter(o).map(|voter| voter.directory_id))),
-    Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").default_column().read(|o, to| {
-        let endpoints = voter(o).into_iter().flat_map(|voter| &voter.endpoints);
-        to.put_named(endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))));
-    }),
+    Field::new("endpoints", T::Endpoints, "", "endpoints by listener name").default_column().read(
+        |o, to| {
+            let endpoints = voter(o).into_iter().flat_map(|voter| &voter.endpoints);
+            to.put_named(
+                endpoints.map(|e| (&*e.name, Value::Endpoint(e.host.to_string(), e.port, None))),
+            );
+        },
+    ),
     Field::new("kraftVersion", T::LevelRange, "levels", "levels of kraft.version that it supports")
         .default_column()
         .read(|o, to| {
             let range = voter(o).map(|voter| voter.kraft_version_range);
             to.scalar(&range.map_or(Value::Null, |(min, max)| Value::LevelRange(min, max)));
         }),
-    Field::flag("registered", "a controller of this id is registered").default_column().derive_from_state(
-        |o, d, to| {
+    Field::flag("registered", "a controller of this id is registered")
+        .default_column()
+        .derive_from_state(|o, d, to| {
             let controllers = d.state().image().cluster().controllers();
             to.put(voter_id(o).map(|id| controllers.contains_key(&id)));
-        },
-    ),
-    Field::flag("decommissioned", "that controller was decommissioned").default_column().derive_from_state(
-        |o, d, to| {
+        }),
+    Field::flag("decommissioned", "that controller was decommissioned")
+        .default_column()
+        .derive_from_state(|o, d, to| {
             let controllers = d.state().image().cluster().controllers();
-            to.put(voter_id(o).map(|id| controllers.get(&id).is_some_and(|c| c.decommission_record.is_some())));
-        },
-    ),
+            to.put(
+                voter_id(o).map(|id| {
+                    controllers.get(&id).is_some_and(|c| c.decommission_record.is_some())
+                }),
+            );
+        }),
 ];
 
 pub(super) static EPOCH_LEADER: &[Field] = &[
@@ -65,10 +82,16 @@ pub(super) static EPOCH_LEADER: &[Field] = &[
         .read(|o, to| to.put(leader(o).map(|leader| leader.leader))),
     Field::new("voters", T::Numbers, "controller ids", "voters as the leader knew them")
         .default_column()
-        .read(|o, to| to.put_all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))),
+        .read(|o, to| {
+            to.put_all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))
+        }),
     Field::new("grantingVoters", T::Numbers, "controller ids", "voters that granted their vote")
         .default_column()
-        .read(|o, to| to.put_all(leader(o).into_iter().flat_map(|leader| leader.granting_voters.iter().copied()))),
+        .read(|o, to| {
+            to.put_all(
+                leader(o).into_iter().flat_map(|leader| leader.granting_voters.iter().copied()),
+            )
+        }),
     Field::number("startOffset", "offset", "its first record")
         .default_column()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
@@ -82,7 +105,8 @@ pub(super) static ZK_MIGRATION: &[Field] = &[
         .one_of(ZkMigrationState::names)
         .default_column()
         .read(|o, to| to.put(migration_code(o).map(|code| ZkMigrationState(code).display_name()))),
-    Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2").derive(|o, to| to.put(migration_code(o))),
+    Field::number("code", "", "its code; Kafka 3.4 swapped 1 and 2")
+        .derive(|o, to| to.put(migration_code(o))),
 ];
 
 fn provenance(object: &Object<'_>) -> Option<Provenance> {

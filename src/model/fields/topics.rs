@@ -8,8 +8,12 @@ use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
 
 pub(super) static TOPIC: &[Field] = &[
-    Field::text("name", "its name").default_column().read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("id", T::Uuid, "", "its id").default_column().read(|o, to| to.put(o.topic().map(Topic::id))),
+    Field::text("name", "its name")
+        .default_column()
+        .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
+    Field::new("id", T::Uuid, "", "its id")
+        .default_column()
+        .read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
         .read(|o, to| to.put(mirror_name_and_state(o).map(|(name, _)| name))),
     Field::text("mirrorDesiredState", "desired mirror state: MIRRORING, PAUSED or STOPPED")
@@ -17,32 +21,59 @@ pub(super) static TOPIC: &[Field] = &[
     Field::number("partitions", "partitions", "how many partitions it has")
         .default_column()
         .derive(|o, to| to.put(o.topic().map(|t| t.partitions().len()))),
-    Field::number("replicationFactor", "replicas", "replicas of its first partition, as kafka-topics.sh reports it")
-        .default_column()
-        .derive(|o, to| to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))),
-    Field::number("replicaCount", "replicas", "replicas of all its partitions together")
-        .derive(|o, to| to.put(o.topic().map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()))),
+    Field::number(
+        "replicationFactor",
+        "replicas",
+        "replicas of its first partition, as kafka-topics.sh reports it",
+    )
+    .default_column()
+    .derive(|o, to| {
+        to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))
+    }),
+    Field::number("replicaCount", "replicas", "replicas of all its partitions together").derive(
+        |o, to| {
+            to.put(
+                o.topic()
+                    .map(|t| t.partitions().iter().map(Partition::replica_count).sum::<usize>()),
+            )
+        },
+    ),
     Field::number("offline", "partitions", "partitions without a leader")
         .default_column()
         .derive(|o, to| write_partition_count(o, to, Partition::is_offline)),
-    Field::number("underReplicated", "partitions", "partitions with fewer in-sync replicas than replicas")
-        .default_column()
-        .derive(|o, to| write_partition_count(o, to, Partition::is_under_replicated)),
-    Field::number("underMinIsr", "partitions", "partitions that are offline or below min.insync.replicas")
-        .default_column()
-        .derive_from_state(|o, d, to| {
-            let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
-            write_partition_count(o, to, |p| is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0));
-        }),
+    Field::number(
+        "underReplicated",
+        "partitions",
+        "partitions with fewer in-sync replicas than replicas",
+    )
+    .default_column()
+    .derive(|o, to| write_partition_count(o, to, Partition::is_under_replicated)),
+    Field::number(
+        "underMinIsr",
+        "partitions",
+        "partitions that are offline or below min.insync.replicas",
+    )
+    .default_column()
+    .derive_from_state(|o, d, to| {
+        let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
+        write_partition_count(o, to, |p| {
+            is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0)
+        });
+    }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
         .default_column()
         .derive(|o, to| write_partition_count(o, to, Partition::is_reassigning)),
-    Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(|o, d, to| {
-        to.put(o.topic().map(|t| d.state().image().configs().for_topic(t.name()).map_or(0, |configs| configs.len())));
-    }),
-    Field::flag("nameTaken", "another topic has its name, and this one is only found by id").derive_from_state(
-        |o, d, to| to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic))),
+    Field::number("configs", "keys", "dynamic configs of the topic").derive_from_state(
+        |o, d, to| {
+            to.put(o.topic().map(|t| {
+                d.state().image().configs().for_topic(t.name()).map_or(0, |configs| configs.len())
+            }));
+        },
     ),
+    Field::flag("nameTaken", "another topic has its name, and this one is only found by id")
+        .derive_from_state(|o, d, to| {
+            to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic)))
+        }),
 ];
 
 pub(super) static PARTITION: &[Field] = &[
@@ -62,16 +93,33 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("leader", "broker id", "its leader; null when it is offline")
         .default_column()
         .number_from_partition(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
-    Field::broker_list("replicas", BrokerList::Replicas, "its replicas, the preferred leader first").default_column(),
+    Field::broker_list(
+        "replicas",
+        BrokerList::Replicas,
+        "its replicas, the preferred leader first",
+    )
+    .default_column(),
     Field::broker_list("isr", BrokerList::Isr, "its in-sync replicas").default_column(),
     Field::broker_list("addingReplicas", BrokerList::Adding, "replicas that a reassignment adds"),
-    Field::broker_list("removingReplicas", BrokerList::Removing, "replicas that a reassignment removes"),
+    Field::broker_list(
+        "removingReplicas",
+        BrokerList::Removing,
+        "replicas that a reassignment removes",
+    ),
     Field::broker_list("elr", BrokerList::Elr, "eligible leader replicas"),
-    Field::broker_list("lastKnownElr", BrokerList::LastKnownElr, "last known eligible leader replicas"),
+    Field::broker_list(
+        "lastKnownElr",
+        BrokerList::LastKnownElr,
+        "last known eligible leader replicas",
+    ),
     Field::new("directories", T::Uuids, "", "log directory of each replica").directory_list(),
     Field::text("leaderRecoveryState", "RECOVERED, or RECOVERING after an unclean election")
         .one_of(|| vec!["RECOVERED", "RECOVERING"])
-        .read(|o, to| to.put(o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }))),
+        .read(|o, to| {
+            to.put(
+                o.partition().map(|p| if p.is_recovering() { "RECOVERING" } else { "RECOVERED" }),
+            )
+        }),
     Field::number("leaderEpoch", "epoch", "increases with every election")
         .default_column()
         .volatile()
@@ -80,26 +128,42 @@ pub(super) static PARTITION: &[Field] = &[
         .default_column()
         .volatile()
         .number_from_partition(|p| Some(p.partition_epoch().0.into())),
-    Field::time("leaderSince", "when its leader last changed; null in JSON if only a snapshot shows it")
-        .same_for_snapshot_objects()
-        .derive_from_state(|o, d, to| to.put(d.time_of_record(o, |o| Some(o.partition()?.leader_record())))),
+    Field::time(
+        "leaderSince",
+        "when its leader last changed; null in JSON if only a snapshot shows it",
+    )
+    .same_for_snapshot_objects()
+    .derive_from_state(|o, d, to| {
+        to.put(d.time_of_record(o, |o| Some(o.partition()?.leader_record())))
+    }),
     Field::number("replicaCount", "replicas", "how many replicas it has")
         .count_from_partition(Partition::replica_count),
-    Field::number("isrCount", "replicas", "how many replicas are in sync").count_from_partition(Partition::isr_count),
+    Field::number("isrCount", "replicas", "how many replicas are in sync")
+        .count_from_partition(Partition::isr_count),
     Field::number("minIsr", "replicas", "the effective min.insync.replicas")
         .default_column()
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
-    Field::text("minIsrFrom", "where that is set: topic, broker (that leads), cluster-default, broker-static, default")
-        .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
-        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
-    Field::flag("offline", "it has no leader").derive(|o, to| to.put(o.partition().map(Partition::is_offline))),
-    Field::flag("leaderNotLive", "its leader is fenced or not registered").derive_from_state(|o, d, to| {
-        to.put(o.partition().map(|p| !p.is_offline() && !d.is_broker_unfenced(p.leader().0)))
-    }),
-    Field::flag("underReplicated", "fewer in-sync replicas than replicas, not counting those being added")
-        .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
-    Field::flag("underMinIsr", "offline, or fewer in-sync replicas than minIsr")
-        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min)))),
+    Field::text(
+        "minIsrFrom",
+        "where that is set: topic, broker (that leads), cluster-default, broker-static, default",
+    )
+    .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
+    .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
+    Field::flag("offline", "it has no leader")
+        .derive(|o, to| to.put(o.partition().map(Partition::is_offline))),
+    Field::flag("leaderNotLive", "its leader is fenced or not registered").derive_from_state(
+        |o, d, to| {
+            to.put(o.partition().map(|p| !p.is_offline() && !d.is_broker_unfenced(p.leader().0)))
+        },
+    ),
+    Field::flag(
+        "underReplicated",
+        "fewer in-sync replicas than replicas, not counting those being added",
+    )
+    .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
+    Field::flag("underMinIsr", "offline, or fewer in-sync replicas than minIsr").derive_from_state(
+        |o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min))),
+    ),
     Field::flag("atMinIsr", "exactly minIsr in-sync replicas")
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
     Field::number("preferredLeader", "broker id", "its first replica")
@@ -119,7 +183,11 @@ fn mirror_name_and_state<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, Mirro
     object.records().mirror_name_and_state(record?)
 }
 
-fn write_partition_count(object: &Object<'_>, to: &mut dyn ValueSink, predicate: impl Fn(&Partition) -> bool) {
+fn write_partition_count(
+    object: &Object<'_>,
+    to: &mut dyn ValueSink,
+    predicate: impl Fn(&Partition) -> bool,
+) {
     to.put(object.topic().map(|topic| topic.partitions().iter().filter(|p| predicate(p)).count()));
 }
 
@@ -132,9 +200,13 @@ fn is_under_min_isr(partition: &Partition, min: i32) -> bool {
 }
 
 #[inline(always)]
-fn min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<(i32, ConfigSource, &'a Partition)> {
+fn min_isr<'a>(
+    object: &Object<'a>,
+    derived: &DerivedState<'a>,
+) -> Option<(i32, ConfigSource, &'a Partition)> {
     let (topic, partition) = (object.topic()?, object.partition()?);
-    let topic_override = *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic));
+    let topic_override =
+        *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic));
     let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);
     Some((min, source, partition))
 }

@@ -9,13 +9,16 @@ use crate::source::RecordRef;
 pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
     let brokers = image.cluster().brokers().values();
     let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
-    let broker = active.chain(brokers).find_map(|broker| registered_address(image, broker.registration));
-    let controllers = image.quorum().voter_ids().into_iter().filter_map(|id| voter_address(image, id)).collect();
+    let broker =
+        active.chain(brokers).find_map(|broker| registered_address(image, broker.registration));
+    let controllers =
+        image.quorum().voter_ids().into_iter().filter_map(|id| voter_address(image, id)).collect();
     Endpoints { broker, controllers }
 }
 
 fn voter_address(image: &Image, id: NodeId) -> Option<String> {
-    let voter = image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
+    let voter =
+        image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
     if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {
         return address_if_valid_host(&endpoint.host, endpoint.port);
     }
@@ -23,10 +26,16 @@ fn voter_address(image: &Image, id: NodeId) -> Option<String> {
 }
 
 fn registered_address(image: &Image, registration: RecordRef) -> Option<String> {
-    image.records().listener_addresses(registration).first().and_then(|(host, port)| address_if_valid_host(host, *port))
+    image
+        .records()
+        .listener_addresses(registration)
+        .first()
+        .and_then(|(host, port)| address_if_valid_host(host, *port))
 }
 
 /// `None` if the host has characters that no host name has.
 fn address_if_valid_host(host: &str, port: u16) -> Option<String> {
-    host.chars().all(|c| c.is_alphanumeric() || ".-_:%[]".contains(c)).then(|| format!("{host}:{port}"))
+    host.chars()
+        .all(|c| c.is_alphanumeric() || ".-_:%[]".contains(c))
+        .then(|| format!("{host}:{port}"))
 }

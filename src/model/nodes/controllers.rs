@@ -24,7 +24,8 @@ named! {
         RoleUnknown = "registered",
         /// Registered, but not among the voters.
         NotAVoter = "not a voter",
-        /// Decommissioned, and yet a voter: it is ignored in decisions about levels that it must be able to read.
+        /// Decommissioned, and yet a voter: it is ignored in decisions about levels that it must be
+        /// able to read.
         DecommissionedVoter = "decommissioned voter",
         /// Its registration has the entry `__decommissioned_controller` (KAFKA-20295).
         Decommissioned = "decommissioned",
@@ -48,7 +49,8 @@ named! {
 
 impl FeatureRangeRewrite {
     pub(crate) fn from_registration(registration: &RegisterControllerRecord<'_>) -> Self {
-        let features = registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED_FEATURE);
+        let features =
+            registration.features.iter().filter(|feature| feature.name != *DECOMMISSIONED_FEATURE);
         match features.map(|feature| feature.max_supported_version).max() {
             None => Self::Missing,
             Some(i16::MAX) => Self::Permissive,
@@ -70,7 +72,8 @@ pub struct ControllerLifecycle {
     pub events: Vec<(ControllerEvent, EventTime)>,
     /// `None` if it has no registration.
     pub feature_range_rewrite: Option<FeatureRangeRewrite>,
-    /// The highest metadata.version that its software supports, if a registration of its own shows that.
+    /// The highest metadata.version that its software supports, if a registration of its own shows
+    /// that.
     pub max_metadata_version: Option<i16>,
     /// Whether the cluster's metadata.version lets Kafka delete a registration (KIP-1312).
     can_unregister: bool,
@@ -81,37 +84,58 @@ impl ControllerLifecycle {
     pub fn all(image: &Image, history: &NodeHistory) -> Vec<Self> {
         let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
         let registered = image.cluster().controllers();
-        let ids: BTreeSet<i32> =
-            registered.keys().chain(&voters).chain(history.controller_events.keys()).copied().collect();
+        let ids: BTreeSet<i32> = registered
+            .keys()
+            .chain(&voters)
+            .chain(history.controller_events.keys())
+            .copied()
+            .collect();
         let level = image.features().metadata_version().map(|(level, _)| level);
         let lifecycle = |id: i32| {
             let controller = registered.get(&id);
-            let leadership = history.leader_changes.last().copied().filter(|(leader, _)| *leader == NodeId(id));
-            let state =
-                match (controller.map(|controller| controller.decommission_record.is_some()), voters.contains(&id)) {
-                    (Some(true), true) => ControllerState::DecommissionedVoter,
-                    (Some(true), false) => ControllerState::Decommissioned,
-                    (_, true) if leadership.is_some() => ControllerState::Leader,
-                    (_, true) => ControllerState::Voter,
-                    (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
-                    (Some(false), false) => ControllerState::NotAVoter,
-                    (None, false) => ControllerState::Unregistered,
-                };
-            let mut events: Vec<_> = history.controller_events.get(&id).into_iter().flatten().copied().collect();
-            // A snapshot has the voters before the registrations, which is not the order in which they happened.
-            events
-                .sort_by_key(|(event, since)| (since.offset, !since.is_exact && *event != ControllerEvent::Registered));
-            let entered = events.iter().rfind(|(event, _)| state.is_entered_by(*event)).map(|(_, since)| *since);
-            let since = if state == ControllerState::Leader { leadership.map(|(_, since)| since) } else { entered };
-            let registration = controller.and_then(|node| image.records().controller_record(node.registration));
+            let leadership =
+                history.leader_changes.last().copied().filter(|(leader, _)| *leader == NodeId(id));
+            let state = match (
+                controller.map(|controller| controller.decommission_record.is_some()),
+                voters.contains(&id),
+            ) {
+                (Some(true), true) => ControllerState::DecommissionedVoter,
+                (Some(true), false) => ControllerState::Decommissioned,
+                (_, true) if leadership.is_some() => ControllerState::Leader,
+                (_, true) => ControllerState::Voter,
+                (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
+                (Some(false), false) => ControllerState::NotAVoter,
+                (None, false) => ControllerState::Unregistered,
+            };
+            let mut events: Vec<_> =
+                history.controller_events.get(&id).into_iter().flatten().copied().collect();
+            // A snapshot has the voters before the registrations, which is not the order in which
+            // they happened.
+            events.sort_by_key(|(event, since)| {
+                (since.offset, !since.is_exact && *event != ControllerEvent::Registered)
+            });
+            let entered = events
+                .iter()
+                .rfind(|(event, _)| state.is_entered_by(*event))
+                .map(|(_, since)| *since);
+            let since = if state == ControllerState::Leader {
+                leadership.map(|(_, since)| since)
+            } else {
+                entered
+            };
+            let registration =
+                controller.and_then(|node| image.records().controller_record(node.registration));
             let registered_max = registration.as_ref().and_then(max_metadata_version);
             Self {
                 id,
                 state,
                 state_since: since,
                 events,
-                feature_range_rewrite: registration.as_ref().map(FeatureRangeRewrite::from_registration),
-                max_metadata_version: registered_max.or_else(|| history.self_reported_max_metadata_version(id)),
+                feature_range_rewrite: registration
+                    .as_ref()
+                    .map(FeatureRangeRewrite::from_registration),
+                max_metadata_version: registered_max
+                    .or_else(|| history.self_reported_max_metadata_version(id)),
                 can_unregister: level >= Some(CONTROLLER_UNREGISTRATION),
             }
         };
@@ -123,37 +147,59 @@ impl ControllerLifecycle {
         levels::first_production_release(self.max_metadata_version?)
     }
 
-    /// What its registration means for upgrades. `None` for voters, which are upgraded with the cluster.
+    /// What its registration means for upgrades. `None` for voters, which are upgraded with the
+    /// cluster.
     pub(crate) fn describe_blocked_upgrades(&self) -> Option<String> {
         let next = self.max_metadata_version.and_then(|max| levels::level(max.checked_add(1)?));
         let levels = next.map(|level| format!("{} and later", level.name));
         let blocked = levels.as_deref().unwrap_or("levels that it does not know");
         Some(match (self.state, self.feature_range_rewrite?) {
-            (ControllerState::Leader | ControllerState::Voter | ControllerState::Unregistered, _) => return None,
+            (
+                ControllerState::Leader | ControllerState::Voter | ControllerState::Unregistered,
+                _,
+            ) => return None,
             (ControllerState::RoleUnknown | ControllerState::NotAVoter, form) => match form {
                 FeatureRangeRewrite::Original => format!("blocks {blocked}"),
-                FeatureRangeRewrite::Permissive => "blocks nothing: it claims every level".to_owned(),
+                FeatureRangeRewrite::Permissive => {
+                    "blocks nothing: it claims every level".to_owned()
+                }
                 FeatureRangeRewrite::Missing => "blocks every upgrade".to_owned(),
             },
-            (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => match (form, &levels) {
-                (FeatureRangeRewrite::Original, _) => format!("blocked {blocked}; on stock Kafka it still does"),
-                (FeatureRangeRewrite::Permissive, Some(levels)) => format!("blocked {levels}; now blocks nothing"),
-                (FeatureRangeRewrite::Permissive, None) => "blocks nothing, not even on stock Kafka".to_owned(),
-                (FeatureRangeRewrite::Missing, _) => {
-                    "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned()
+            (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => {
+                match (form, &levels) {
+                    (FeatureRangeRewrite::Original, _) => {
+                        format!("blocked {blocked}; on stock Kafka it still does")
+                    }
+                    (FeatureRangeRewrite::Permissive, Some(levels)) => {
+                        format!("blocked {levels}; now blocks nothing")
+                    }
+                    (FeatureRangeRewrite::Permissive, None) => {
+                        "blocks nothing, not even on stock Kafka".to_owned()
+                    }
+                    (FeatureRangeRewrite::Missing, _) => {
+                        "ignored by patched Kafka; blocks every upgrade on stock Kafka".to_owned()
+                    }
                 }
-            },
+            }
         })
     }
 
     /// What can be done about a registration that is no longer needed, as a sentence.
     pub(crate) fn cleanup_advice(&self) -> Option<&'static str> {
         Some(match self.state {
-            ControllerState::DecommissionedVoter => "Restart it so that it counts again, or remove it from the voters.",
+            ControllerState::DecommissionedVoter => {
+                "Restart it so that it counts again, or remove it from the voters."
+            }
             ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",
-            ControllerState::Decommissioned => "From metadata.version 4.4-IV2 on it can be unregistered.",
-            ControllerState::NotAVoter if self.can_unregister => "If it will not come back, unregister it.",
-            ControllerState::NotAVoter => "If it will not come back, patched Kafka can decommission it.",
+            ControllerState::Decommissioned => {
+                "From metadata.version 4.4-IV2 on it can be unregistered."
+            }
+            ControllerState::NotAVoter if self.can_unregister => {
+                "If it will not come back, unregister it."
+            }
+            ControllerState::NotAVoter => {
+                "If it will not come back, patched Kafka can decommission it."
+            }
             _ => return None,
         })
     }
@@ -163,7 +209,9 @@ impl ControllerState {
     fn is_entered_by(self, event: ControllerEvent) -> bool {
         match self {
             Self::Leader | Self::Voter => event == ControllerEvent::AddedAsVoter,
-            Self::Decommissioned | Self::DecommissionedVoter => event == ControllerEvent::Decommissioned,
+            Self::Decommissioned | Self::DecommissionedVoter => {
+                event == ControllerEvent::Decommissioned
+            }
             Self::RoleUnknown | Self::NotAVoter | Self::Unregistered => true,
         }
     }

@@ -1,5 +1,5 @@
-//! When controllers changed roles and brokers changed static configs. A snapshot drops these times, so they are read
-//! from the whole log.
+//! When controllers changed roles and brokers changed static configs. A snapshot drops these times,
+//! so they are read from the whole log.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{Utc, named};
@@ -81,13 +81,13 @@ pub struct NodeHistory {
 }
 
 impl NodeHistory {
-    /// Replays the log of `image` from its earliest snapshot, which costs one more read. If the files cannot be opened
-    /// again, the history begins where the image does.
+    /// Replays the log of `image` from its earliest snapshot, which costs one more read. If the
+    /// files cannot be opened again, the history begins where the image does.
     pub fn read(image: &Image) -> Self {
         let own = image.log();
-        let earlier = own
-            .may_have_unread_history()
-            .then(|| own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted));
+        let earlier = own.may_have_unread_history().then(|| {
+            own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
+        });
         let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),
@@ -102,11 +102,18 @@ impl NodeHistory {
         history
     }
 
-    /// Since when a broker has reported its current value for a key, and the setting that it reported before. The time
-    /// is an upper bound if the broker has never reported another value.
-    pub(crate) fn last_static_config_change(&self, broker: i32, key: &str) -> Option<(EventTime, Option<Setting>)> {
+    /// Since when a broker has reported its current value for a key, and the setting that it
+    /// reported before. The time is an upper bound if the broker has never reported another value.
+    pub(crate) fn last_static_config_change(
+        &self,
+        broker: i32,
+        key: &str,
+    ) -> Option<(EventTime, Option<Setting>)> {
         let setting = |record: RecordRef| {
-            let configs = RecordResolver::from_log(&self.log).broker_record(record)?.static_configs.present()?;
+            let configs = RecordResolver::from_log(&self.log)
+                .broker_record(record)?
+                .static_configs
+                .present()?;
             let config = configs.iter().find(|config| config.name == *key)?;
             // The handle would be invalid for the caller, who then could not check the CRC.
             let setting = Setting::from_registration(key, config.value, None);
@@ -172,7 +179,8 @@ impl NodeHistory {
 /// The highest metadata.version of a registration, unless its ranges were opened or dropped.
 pub(crate) fn max_metadata_version(registration: &RegisterControllerRecord<'_>) -> Option<i16> {
     // Kafka: ControllerRegistration turns the list into a map, so the last entry wins.
-    let feature = registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
+    let feature =
+        registration.features.iter().filter(|feature| feature.name == *METADATA_VERSION).last()?;
     Some(feature.max_supported_version).filter(|max| *max != i16::MAX)
 }
 
@@ -196,8 +204,8 @@ impl Observer for &mut NodeHistory {
                 self.track_static_configs(*id, record)
             }
             Change::Controller { id, before, after } => {
-                let [before, after] =
-                    [before, after].map(|side| side.as_ref().map(|known| known.decommission_record.is_some()));
+                let [before, after] = [before, after]
+                    .map(|side| side.as_ref().map(|known| known.decommission_record.is_some()));
                 if after == Some(false) {
                     self.last_self_registrations.insert(*id, record);
                 }

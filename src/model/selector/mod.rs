@@ -3,7 +3,10 @@
 
 pub(super) mod subject;
 
-use super::{Id, Kind, Object, RecordSubject, TopicNames, find_data_in_image, ids, ids_in_image, quota_entity_name};
+use super::{
+    Id, Kind, Object, RecordSubject, TopicNames, find_data_in_image, ids, ids_in_image,
+    quota_entity_name,
+};
 use crate::base::ids::Uuid;
 use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
@@ -39,8 +42,8 @@ pub enum Selector {
     All,
     /// All objects of a kind, and everything that belongs to them.
     Kind(Kind),
-    /// A named object and everything that belongs to it. The name is that of `Id::name`, or its part before or after
-    /// a slash.
+    /// A named object and everything that belongs to it. The name is that of `Id::name`, or its
+    /// part before or after a slash.
     Named(Kind, NamePattern),
     /// A partition of a topic by name or id.
     Partition(NamePattern, i32),
@@ -54,7 +57,8 @@ pub enum Selector {
     Path(Vec<NamePattern>),
 }
 
-/// A name in a selector, possibly with wildcards. It dereferences to the text as typed; `From` takes a text literally.
+/// A name in a selector, possibly with wildcards. It dereferences to the text as typed; `From`
+/// takes a text literally.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NamePattern {
     text: String,
@@ -86,7 +90,9 @@ impl NamePattern {
         let mut splits = name.match_indices('/').map(|(index, _)| name.split_at(index));
         // A wildcard for a resource must not run on into the key.
         ((self.contains('/') || !name.contains('/')) && self.matches(name))
-            || splits.any(|(owner, key)| self.matches(owner) || self.matches(key.get(1..).unwrap_or_default()))
+            || splits.any(|(owner, key)| {
+                self.matches(owner) || self.matches(key.get(1..).unwrap_or_default())
+            })
     }
 }
 
@@ -127,8 +133,12 @@ const OBJECT_TREE_DIRS: &[(&[&str], Kind)] = &[
     (&["static-configs"], Kind::StaticConfig),
 ];
 
-fn object_dirs_along_path(path: &[NamePattern]) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
-    OBJECT_TREE_DIRS.iter().filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
+fn object_dirs_along_path(
+    path: &[NamePattern],
+) -> impl Iterator<Item = &'static (&'static [&'static str], Kind)> {
+    OBJECT_TREE_DIRS
+        .iter()
+        .filter(|(dir, _)| path.iter().zip(*dir).all(|(part, name)| part.matches(name)))
 }
 
 fn is_number_or_wildcard(name: &NamePattern) -> bool {
@@ -143,10 +153,14 @@ impl FromStr for Selector {
         if text.starts_with('/') {
             return Ok(Self::from_path(text));
         }
-        let Some((kind, name)) = text.split_once([':', ' ']).map(|(kind, name)| (kind, name.trim())) else {
+        let Some((kind, name)) =
+            text.split_once([':', ' ']).map(|(kind, name)| (kind, name.trim()))
+        else {
             return Ok(match Kind::from_name(text) {
                 Some(kind) => Self::Kind(kind),
-                None if matches!(text, METADATA_VERSION | KRAFT_VERSION) => Self::Named(Kind::Feature, text.into()),
+                None if matches!(text, METADATA_VERSION | KRAFT_VERSION) => {
+                    Self::Named(Kind::Feature, text.into())
+                }
                 None => Self::Named(Kind::Topic, NamePattern::parse(text)),
             });
         };
@@ -156,42 +170,54 @@ impl FromStr for Selector {
             _ => {}
         }
         let Some(kind) = Kind::from_name(&kind.to_ascii_lowercase()) else {
-            let known = Kind::ALL.iter().filter(|kind| kind.appears_in_diffs()).map(|kind| kind.name());
+            let known =
+                Kind::ALL.iter().filter(|kind| kind.appears_in_diffs()).map(|kind| kind.name());
             let all = known.clone().chain(["user", "client"]);
-            let near = all.filter_map(|known| Some((distance_if_similar(kind, known)?, known))).min();
+            let near =
+                all.filter_map(|known| Some((distance_if_similar(kind, known)?, known))).min();
             return Err(match near {
                 Some((_, near)) => format!("there is no kind {kind}; did you mean {near}:{name}?"),
                 None => format!("there is no kind {kind}; use one of {}", known.format(", ")),
             });
         };
-        let syntax_error = |example: &str| Err(format!("there is no {kind} {name}; write it as in {example}"));
+        let syntax_error =
+            |example: &str| Err(format!("there is no {kind} {name}; write it as in {example}"));
         let parsed = NamePattern::parse(name);
         match kind {
             _ if name.is_empty() => Ok(Self::Kind(kind)),
-            Kind::Partition => match name.rsplit_once(['-', '/']).and_then(|(topic, n)| Some((topic, n.parse().ok()?)))
+            Kind::Partition => match name
+                .rsplit_once(['-', '/'])
+                .and_then(|(topic, n)| Some((topic, n.parse().ok()?)))
             {
                 Some((topic, number)) => Ok(Self::Partition(NamePattern::parse(topic), number)),
                 None if parsed.glob.is_some() => Ok(Self::Named(kind, parsed)),
                 None => syntax_error("partition:orders-3"),
             },
-            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader if !is_number_or_wildcard(&parsed) => {
+            Kind::Broker | Kind::Controller | Kind::Voter | Kind::EpochLeader
+                if !is_number_or_wildcard(&parsed) =>
+            {
                 syntax_error(&format!("{kind}:3"))
             }
             Kind::StaticConfig
-                if !name.split('/').next().is_some_and(|id| is_number_or_wildcard(&NamePattern::parse(id))) =>
+                if !name
+                    .split('/')
+                    .next()
+                    .is_some_and(|id| is_number_or_wildcard(&NamePattern::parse(id))) =>
             {
                 syntax_error("static-config:3/log.dirs")
             }
             Kind::Acl if name != "*" && name.parse::<Uuid>().is_err() => {
                 let resource = name.split_once(':').and_then(|(resource, name)| {
-                    let resource_type = AclResourceType::from_name(&normalize_resource_type(resource))?;
+                    let resource_type =
+                        AclResourceType::from_name(&normalize_resource_type(resource))?;
                     Some(Self::AclsForResource(resource_type, NamePattern::parse(name)))
                 });
                 resource.map_or_else(|| syntax_error("acl:topic:payments"), Ok)
             }
             Kind::Config => {
                 let (resource, rest) = name.split_once(':').unzip();
-                let resource = NamePattern::parse(&normalize_resource_type(resource.unwrap_or(name)));
+                let resource =
+                    NamePattern::parse(&normalize_resource_type(resource.unwrap_or(name)));
                 let types = ConfigResourceType::ALL.iter().filter_map(|known| known.name());
                 let is_type = types.chain(["UNKNOWN"]).any(|known| resource.matches(known));
                 match rest {
@@ -199,7 +225,9 @@ impl FromStr for Selector {
                         Ok(Self::Named(kind, NamePattern::parse(&format!("{}:{rest}", &*resource))))
                     }
                     Some(_) => syntax_error("config:TOPIC:orders"),
-                    None if is_type && parsed.glob.is_none() => syntax_error(&format!("'config:{}:*'", &*resource)),
+                    None if is_type && parsed.glob.is_none() => {
+                        syntax_error(&format!("'config:{}:*'", &*resource))
+                    }
                     None => Ok(Self::Named(kind, parsed)),
                 }
             }
@@ -235,7 +263,8 @@ impl Selector {
             Component::Quoted(name) => NamePattern::from(name),
             Component::Unquoted(name) => NamePattern::parse(&name),
         };
-        let mut path: Vec<_> = split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
+        let mut path: Vec<_> =
+            split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
         // Some objects have several nodes.
         match path.as_slice() {
             [first, ..] if &**first == "decommissioned" => {
@@ -259,30 +288,43 @@ impl Selector {
                 // An empty name clears the ELR of all topics.
                 || (subject.id.is_none() && subject.topic.is_some_and(Text::is_empty))
         };
-        let is_named = |part: Option<&str>, name: &NamePattern| part.is_some_and(|part| name.matches(part));
+        let is_named =
+            |part: Option<&str>, name: &NamePattern| part.is_some_and(|part| name.matches(part));
         match self {
             Self::All => true,
             Self::Kind(wanted) => kind == *wanted || owner_kind(subject) == Some(*wanted),
             Self::Partition(name, number) => {
                 matches!(&subject.id, Some(Id::Partition(_, n)) if n == number) && is_topic(name)
             }
-            Self::Named(wanted, _) if kind != *wanted && owner_kind(subject) != Some(*wanted) => false,
+            Self::Named(wanted, _) if kind != *wanted && owner_kind(subject) != Some(*wanted) => {
+                false
+            }
             Self::Named(wanted, name) => match (wanted, &subject.id) {
-                (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => name.matches(&resource.name),
+                (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => {
+                    name.matches(&resource.name)
+                }
                 (Kind::Topic, _) => is_topic(name),
                 (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
-                (Kind::Controller, Some(Id::EpochLeader(_))) => is_named(subject.principal_or_leader.as_deref(), name),
-                (_, id) => id.as_ref().is_some_and(|id| name.matches_id_name(&id.name(topic().as_deref()))),
+                (Kind::Controller, Some(Id::EpochLeader(_))) => {
+                    is_named(subject.principal_or_leader.as_deref(), name)
+                }
+                (_, id) => {
+                    id.as_ref().is_some_and(|id| name.matches_id_name(&id.name(topic().as_deref())))
+                }
             },
-            Self::AclsForResource(kind, name) => {
-                subject.acl_pattern.is_some_and(|acl| acl.resource_type == *kind && name.is_covered_by(acl))
-            }
+            Self::AclsForResource(kind, name) => subject
+                .acl_pattern
+                .is_some_and(|acl| acl.resource_type == *kind && name.is_covered_by(acl)),
             Self::User(name) => match &subject.id {
                 Some(Id::Scram(_, user)) => name.matches(user),
                 Some(Id::Quota(entity, _)) => is_named(entity.part_name("user").flatten(), name),
-                _ => {
-                    is_named(subject.principal_or_leader.as_deref().and_then(|owner| owner.strip_prefix("User:")), name)
-                }
+                _ => is_named(
+                    subject
+                        .principal_or_leader
+                        .as_deref()
+                        .and_then(|owner| owner.strip_prefix("User:")),
+                    name,
+                ),
             },
             Self::Client(name) => {
                 matches!(&subject.id, Some(Id::Quota(entity, _)) if is_named(entity.part_name("client-id").flatten(), name))
@@ -290,15 +332,17 @@ impl Selector {
             Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
                 let is_below = |topic: Option<&str>| {
                     let mut path = path.iter();
-                    id.visit_path(topic, &mut |name| path.next().is_none_or(|part| part.matches(name)))
-                        && path.next().is_none()
+                    id.visit_path(topic, &mut |name| {
+                        path.next().is_none_or(|part| part.matches(name))
+                    }) && path.next().is_none()
                 };
                 is_below(None) || topic().is_some_and(|topic| is_below(Some(&topic)))
             }),
         }
     }
 
-    /// Whether the selector targets `kind` directly, as opposed to including it as part of another object.
+    /// Whether the selector targets `kind` directly, as opposed to including it as part of another
+    /// object.
     pub(crate) fn targets_directly(&self, kind: Kind) -> bool {
         match self {
             Self::Kind(own) | Self::Named(own, _) => *own == kind,
@@ -325,11 +369,14 @@ impl Selector {
         }
     }
 
-    /// Whether it names particular objects without a wildcard, so that matching none of them suggests a mistake.
+    /// Whether it names particular objects without a wildcard, so that matching none of them
+    /// suggests a mistake.
     pub(crate) fn names_specific_objects(&self) -> bool {
         match self {
             Self::All | Self::Kind(_) => false,
-            Self::Named(_, name) | Self::Partition(name, _) | Self::AclsForResource(_, name) => name.glob.is_none(),
+            Self::Named(_, name) | Self::Partition(name, _) | Self::AclsForResource(_, name) => {
+                name.glob.is_none()
+            }
             Self::User(name) | Self::Client(name) => name.glob.is_none(),
             Self::Path(path) => {
                 path.iter().all(|part| part.glob.is_none())
@@ -342,56 +389,77 @@ impl Selector {
     pub(crate) fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
         kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
-            let object = find_data_in_image(image, id).map(|data| Object::new(image.log(), id.clone(), data));
+            let object = find_data_in_image(image, id)
+                .map(|data| Object::new(image.log(), id.clone(), data));
             object.is_some_and(|object| self.matches(&object.subject_with_id(id.clone())))
         })
     }
 }
 
-/// The tree paths of the objects that a selector such as `topic:orders` names. Empty for kind and path selectors.
+/// The tree paths of the objects that a selector such as `topic:orders` names. Empty for kind and
+/// path selectors.
 pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
     let image = state.image();
-    let topic = |name: &str| image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?));
+    let topic = |name: &str| {
+        image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?))
+    };
     let kinds: &[Kind] = match selector {
         Selector::Named(Kind::Topic, name) if selector.names_specific_objects() => {
-            return topic(name).map(|topic| Id::Topic(topic.id()).path(Some(topic.name()))).into_iter().collect();
+            return topic(name)
+                .map(|topic| Id::Topic(topic.id()).path(Some(topic.name())))
+                .into_iter()
+                .collect();
         }
         Selector::Partition(name, number) if selector.names_specific_objects() => {
             let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
-            let path = topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
+            let path =
+                topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
             return path.into_iter().collect();
         }
         Selector::Named(kind, _) => &[*kind],
         Selector::Partition(..) => &[Kind::Partition],
         Selector::AclsForResource(..) => &[Kind::Acl],
-        Selector::User(_) | Selector::Client(_) => &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token],
+        Selector::User(_) | Selector::Client(_) => {
+            &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token]
+        }
         Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
     };
-    let objects = kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
-    let found = objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
+    let objects =
+        kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
+    let found =
+        objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
     found.map(|object| object.id().path(object.id().topic_name_unless_taken(image))).collect()
 }
 
 /// Suggests up to three similar objects for a selector with no match, in unescaped selector syntax.
-pub(crate) fn suggest_selectors(selector: &Selector, image: &Image, names: &TopicNames<'_>) -> Vec<String> {
+pub(crate) fn suggest_selectors(
+    selector: &Selector,
+    image: &Image,
+    names: &TopicNames<'_>,
+) -> Vec<String> {
     const MAX_SUGGESTIONS: usize = 3;
     let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
     let (kind, wanted, known): (_, _, Vec<String>) = match selector {
-        Selector::Partition(NamePattern { text: topic, .. }, _) => match image.topics().by_name(topic) {
-            Some(found) => {
-                let numbers = found.partitions().iter().take(MAX_SUGGESTIONS);
-                return numbers.map(|p| format!("partition:{topic}-{}", p.id())).collect();
+        Selector::Partition(NamePattern { text: topic, .. }, _) => {
+            match image.topics().by_name(topic) {
+                Some(found) => {
+                    let numbers = found.partitions().iter().take(MAX_SUGGESTIONS);
+                    return numbers.map(|p| format!("partition:{topic}-{}", p.id())).collect();
+                }
+                None => (Kind::Topic, topic.clone(), topics().collect()),
             }
-            None => (Kind::Topic, topic.clone(), topics().collect()),
-        },
+        }
         Selector::Named(Kind::Topic, NamePattern { text: name, .. }) => {
             // Prefer objects of other kinds with this exact name.
             let partition = name.rsplit_once('-').and_then(|(topic, n)| {
                 image.topics().by_name(topic)?.partition(n.parse().ok()?).map(|_| Kind::Partition)
             });
             let id = name.parse::<i32>().ok();
-            let broker = id.filter(|id| image.cluster().brokers().contains_key(id)).map(|_| Kind::Broker);
-            let controller = id.filter(|id| image.cluster().controllers().contains_key(id)).map(|_| Kind::Controller);
+            let broker =
+                id.filter(|id| image.cluster().brokers().contains_key(id)).map(|_| Kind::Broker);
+            let controller = id
+                .filter(|id| image.cluster().controllers().contains_key(id))
+                .map(|_| Kind::Controller);
             let others = [partition, broker, controller].into_iter().flatten();
             let others = others.map(|kind| format!("{kind}:{name}")).collect_vec();
             if !others.is_empty() {
@@ -402,7 +470,9 @@ pub(crate) fn suggest_selectors(selector: &Selector, image: &Image, names: &Topi
         Selector::Named(kind, NamePattern { text: name, .. }) => {
             let by_key = |id: &Id| match id {
                 Id::Config(_, key) if !name.contains(':') => key.to_string(),
-                Id::Config(resource, _) => format!("{}:{}", ConfigResourceType(resource.kind), resource.name),
+                Id::Config(resource, _) => {
+                    format!("{}:{}", ConfigResourceType(resource.kind), resource.name)
+                }
                 Id::Quota(entity, _) => quota_entity_name(entity),
                 Id::Scram(_, user) => user.to_string(),
                 id => id.name(None),
@@ -411,7 +481,8 @@ pub(crate) fn suggest_selectors(selector: &Selector, image: &Image, names: &Topi
         }
         _ => return Vec::new(),
     };
-    let near = known.into_iter().filter_map(|known| Some((distance_if_similar(&wanted, &known)?, known)));
+    let near =
+        known.into_iter().filter_map(|known| Some((distance_if_similar(&wanted, &known)?, known)));
     near.sorted().dedup().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
 }
 
@@ -433,7 +504,10 @@ mod tests {
             ("config:topic:a:b", named(Kind::Config, "TOPIC:a:b")),
             ("config:retention.ms", named(Kind::Config, "retention.ms")),
             ("user:alice", Ok(Selector::User("alice".into()))),
-            ("acl:topic:pay:ments", Ok(Selector::AclsForResource(AclResourceType::TOPIC, "pay:ments".into()))),
+            (
+                "acl:topic:pay:ments",
+                Ok(Selector::AclsForResource(AclResourceType::TOPIC, "pay:ments".into())),
+            ),
             ("/quorum/voters", Ok(Selector::from_path("/quorum/voters"))),
         ] {
             assert_eq!(text.parse(), selector, "{text}");

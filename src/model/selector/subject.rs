@@ -48,7 +48,8 @@ impl std::fmt::Display for AclPattern<'_> {
 pub(crate) struct ObjectKey {
     /// A kind of tables.json.
     pub kind: &'static str,
-    /// In the form that commands accept: `partition:orders-3`, `broker:2`, `config:TOPIC:orders/retention.ms`.
+    /// In the form that commands accept: `partition:orders-3`, `broker:2`,
+    /// `config:TOPIC:orders/retention.ms`.
     pub object: String,
     /// Of a topic, its partitions and its configs. The topic id if the name is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -61,10 +62,12 @@ pub(crate) struct ObjectKey {
     /// Of a config: TOPIC, BROKER, GROUP, ...
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource_type: Option<String>,
-    /// What a config belongs to (empty for the default), the entity of a quota, or the user of a credential.
+    /// What a config belongs to (empty for the default), the entity of a quota, or the user of a
+    /// credential.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The key of a config or quota, a SCRAM mechanism, a feature's name, or the id of an ACL or token.
+    /// The key of a config or quota, a SCRAM mechanism, a feature's name, or the id of an ACL or
+    /// token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
 }
@@ -72,7 +75,8 @@ pub(crate) struct ObjectKey {
 impl ObjectKey {
     /// `topic` is the name of the topic, for a topic or a partition. Nothing is escaped.
     pub(crate) fn new(id: &Id, topic: Option<&str>) -> Self {
-        let mut key = Self { kind: id.kind().name(), object: id.selector_text(topic), ..Self::default() };
+        let mut key =
+            Self { kind: id.kind().name(), object: id.selector_text(topic), ..Self::default() };
         key.topic = id.topic().map(|id| topic.map_or_else(|| id.to_string(), str::to_owned));
         match id {
             Id::Partition(_, number) => key.partition = Some(*number),
@@ -84,13 +88,15 @@ impl ObjectKey {
                 let kind = ConfigResourceType(resource.kind);
                 key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
                 key.resource_type = Some(kind.display_name().into_owned());
-                (key.resource, key.name) = (Some(resource.name.to_string()), Some(name.to_string()));
+                (key.resource, key.name) =
+                    (Some(resource.name.to_string()), Some(name.to_string()));
             }
             Id::Quota(entity, name) => {
                 (key.resource, key.name) = (Some(quota_entity_name(entity)), Some(name.to_string()))
             }
             Id::Scram(mechanism, user) => {
-                (key.resource, key.name) = (Some(user.to_string()), Some(mechanism_dir_name(*mechanism)));
+                (key.resource, key.name) =
+                    (Some(user.to_string()), Some(mechanism_dir_name(*mechanism)));
             }
             Id::Feature(_) | Id::Acl(_) | Id::Token(_) => key.name = Some(id.name(None)),
             _ => {}
@@ -100,12 +106,17 @@ impl ObjectKey {
 }
 
 impl Id {
-    /// The object as commands accept it, unescaped: `partition:orders-3`, `producer-ids`. `topic` is the topic name, if
-    /// known.
+    /// The object as commands accept it, unescaped: `partition:orders-3`, `producer-ids`. `topic`
+    /// is the topic name, if known.
     pub(crate) fn selector_text(&self, topic: Option<&str>) -> String {
         let topic = topic.map(|name| Text::new(name.as_bytes()));
-        RecordSubject { kind: Some(self.kind()), id: Some(self.clone()), topic, ..RecordSubject::default() }
-            .selector_text()
+        RecordSubject {
+            kind: Some(self.kind()),
+            id: Some(self.clone()),
+            topic,
+            ..RecordSubject::default()
+        }
+        .selector_text()
     }
 }
 
@@ -113,10 +124,16 @@ impl RecordSubject<'_> {
     /// The leader of an epoch, with its id if that is known.
     pub(crate) fn from_epoch_leader(epoch: Epoch, leader: Option<NodeId>) -> Self {
         let principal_or_leader = leader.map(|id| id.to_string().into());
-        Self { kind: Some(Kind::EpochLeader), id: Some(Id::EpochLeader(epoch)), principal_or_leader, ..Self::default() }
+        Self {
+            kind: Some(Kind::EpochLeader),
+            id: Some(Id::EpochLeader(epoch)),
+            principal_or_leader,
+            ..Self::default()
+        }
     }
 
-    /// The subject in selector syntax, unescaped: `partition:orders-3`. Empty if there is no subject.
+    /// The subject in selector syntax, unescaped: `partition:orders-3`. Empty if there is no
+    /// subject.
     pub(crate) fn selector_text(&self) -> String {
         let Some(kind) = self.kind else { return String::new() };
         let mut notation = String::with_capacity(64);
@@ -157,14 +174,23 @@ impl Object<'_> {
     /// Describes the object for a selector to match, under `id`, which is its current or former id.
     pub(crate) fn subject_with_id(&self, id: Id) -> RecordSubject<'_> {
         let RecordSubject { principal_or_leader, acl_pattern, .. } = match (self.data(), &id) {
-            (ObjectData::EpochLeader(leader), _) => RecordSubject::from_epoch_leader(leader.epoch, Some(leader.leader)),
-            (_, Id::Acl(_) | Id::Token(_)) => {
-                self.record().map(|record| TopicNames::default().record_subject(record)).unwrap_or_default()
+            (ObjectData::EpochLeader(leader), _) => {
+                RecordSubject::from_epoch_leader(leader.epoch, Some(leader.leader))
             }
+            (_, Id::Acl(_) | Id::Token(_)) => self
+                .record()
+                .map(|record| TopicNames::default().record_subject(record))
+                .unwrap_or_default(),
             _ => RecordSubject::default(),
         };
         let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
-        RecordSubject { kind: Some(id.kind()), topic, id: Some(id), principal_or_leader, acl_pattern }
+        RecordSubject {
+            kind: Some(id.kind()),
+            topic,
+            id: Some(id),
+            principal_or_leader,
+            acl_pattern,
+        }
     }
 }
 
@@ -188,7 +214,8 @@ impl<'l> TopicNames<'l> {
         }
     }
 
-    /// Records a name only if none is known yet, such as for a topic whose creation was never applied.
+    /// Records a name only if none is known yet, such as for a topic whose creation was never
+    /// applied.
     pub(crate) fn insert_if_absent(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record
             && self.name(topic.topic_id).is_none()
@@ -220,17 +247,25 @@ impl<'l> TopicNames<'l> {
 
     /// The subject of a control record written in `epoch`.
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
-    pub(crate) fn control_subject(&self, record: &ControlRecord<'l>, epoch: Epoch) -> RecordSubject<'l> {
+    pub(crate) fn control_subject(
+        &self,
+        record: &ControlRecord<'l>,
+        epoch: Epoch,
+    ) -> RecordSubject<'l> {
         match record {
             ControlRecord::LeaderChange(change) => {
                 RecordSubject::from_epoch_leader(epoch, Some(NodeId(change.leader_id)))
             }
             ControlRecord::KRaftVersion(_) => self.subject(Id::Feature(KRAFT_VERSION.into())),
-            ControlRecord::Voters(_) => RecordSubject { kind: Some(Kind::Voter), ..RecordSubject::default() },
-            ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => RecordSubject::default(),
-            ControlRecord::Abort { .. } | ControlRecord::Commit { .. } | ControlRecord::Unknown { .. } => {
+            ControlRecord::Voters(_) => {
+                RecordSubject { kind: Some(Kind::Voter), ..RecordSubject::default() }
+            }
+            ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => {
                 RecordSubject::default()
             }
+            ControlRecord::Abort { .. }
+            | ControlRecord::Commit { .. }
+            | ControlRecord::Unknown { .. } => RecordSubject::default(),
         }
     }
 
@@ -238,8 +273,10 @@ impl<'l> TopicNames<'l> {
     #[deny(clippy::wildcard_enum_match_arm, reason = "every record type must be handled")]
     pub(crate) fn record_subject(&self, record: &MetadataRecord<'l>) -> RecordSubject<'l> {
         use MetadataRecord as R;
-        let with_owner =
-            |id: Id, owner: Text<'l>| RecordSubject { principal_or_leader: Some(owner.to_str()), ..self.subject(id) };
+        let with_owner = |id: Id, owner: Text<'l>| RecordSubject {
+            principal_or_leader: Some(owner.to_str()),
+            ..self.subject(id)
+        };
         let kind = |kind| RecordSubject { kind: Some(kind), ..RecordSubject::default() };
         match record {
             R::RegisterBroker(r) => self.subject(Id::Broker(r.broker_id)),
@@ -249,22 +286,38 @@ impl<'l> TopicNames<'l> {
             R::BrokerRegistrationChange(r) => self.subject(Id::Broker(r.broker_id)),
             R::RegisterController(r) => self.subject(Id::Controller(r.controller_id)),
             R::UnregisterController(r) => self.subject(Id::Controller(r.controller_id)),
-            R::Topic(r) => RecordSubject { topic: Some(r.name), ..self.subject(Id::Topic(r.topic_id)) },
+            R::Topic(r) => {
+                RecordSubject { topic: Some(r.name), ..self.subject(Id::Topic(r.topic_id)) }
+            }
             R::RemoveTopic(r) => self.subject(Id::Topic(r.topic_id)),
             R::ClearElr(r) => RecordSubject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
-            R::MirrorTopicStateChange(r) => RecordSubject { topic: Some(r.topic_name), ..kind(Kind::Topic) },
+            R::MirrorTopicStateChange(r) => {
+                RecordSubject { topic: Some(r.topic_name), ..kind(Kind::Topic) }
+            }
             R::Partition(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::PartitionChange(r) => self.subject(Id::Partition(r.topic_id, r.partition_id)),
             R::Config(r) => {
-                let resource = ConfigResource { kind: r.resource_type, name: r.resource_name.to_str().into() };
+                let resource =
+                    ConfigResource { kind: r.resource_type, name: r.resource_name.to_str().into() };
                 self.subject(Id::Config(resource, r.name.to_str().into()))
             }
-            R::ClientQuota(r) => self.subject(Id::Quota(QuotaEntity::from_record(r), r.key.to_str().into())),
-            R::UserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
-            R::RemoveUserScramCredential(r) => self.subject(Id::Scram(r.mechanism, r.name.to_str().into())),
+            R::ClientQuota(r) => {
+                self.subject(Id::Quota(QuotaEntity::from_record(r), r.key.to_str().into()))
+            }
+            R::UserScramCredential(r) => {
+                self.subject(Id::Scram(r.mechanism, r.name.to_str().into()))
+            }
+            R::RemoveUserScramCredential(r) => {
+                self.subject(Id::Scram(r.mechanism, r.name.to_str().into()))
+            }
             R::AccessControlEntry(r) => {
-                let (resource_type, pattern_type) = (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
-                let acl_pattern = Some(AclPattern { resource_type, pattern_type, resource_name: r.resource_name });
+                let (resource_type, pattern_type) =
+                    (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
+                let acl_pattern = Some(AclPattern {
+                    resource_type,
+                    pattern_type,
+                    resource_name: r.resource_name,
+                });
                 RecordSubject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
             R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),
@@ -273,7 +326,9 @@ impl<'l> TopicNames<'l> {
             R::FeatureLevel(r) => self.subject(Id::Feature(r.name.to_str().into())),
             R::ProducerIds(_) => self.subject(Id::ProducerIds),
             R::ZkMigrationState(_) => self.subject(Id::ZkMigration),
-            R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => kind(Kind::Transaction),
+            R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => {
+                kind(Kind::Transaction)
+            }
             R::AccessControl(_) | R::NoOp(_) => RecordSubject::default(),
         }
     }

@@ -1,7 +1,7 @@
 //! Field values.
 //!
-//! A field writes its value to a [`ValueSink`], which prints or stores it. A [`Value`] is the stored form, used for
-//! comparing, sorting and showing a single object.
+//! A field writes its value to a [`ValueSink`], which prints or stores it. A [`Value`] is the
+//! stored form, used for comparing, sorting and showing a single object.
 
 pub(super) mod writer;
 
@@ -30,7 +30,8 @@ pub enum Value {
     Real(f64),
     /// Milliseconds since 1970. Negative means no time.
     Time(Timestamp),
-    /// At or before this time, which is that of a snapshot. JSON and CSV have null, so that no script takes it for exact.
+    /// At or before this time, which is that of a snapshot. JSON and CSV have null, so that no
+    /// script takes it for exact.
     TimeAtOrBefore(Timestamp),
     /// The id of a topic, an ACL or an incarnation.
     Uuid(Uuid),
@@ -107,7 +108,10 @@ impl dyn ValueSink + '_ {
     }
 
     /// Writes a group of named values.
-    pub(crate) fn put_named(&mut self, values: impl Iterator<Item = (impl AsRef<str>, impl Borrow<Value>)>) {
+    pub(crate) fn put_named(
+        &mut self,
+        values: impl Iterator<Item = (impl AsRef<str>, impl Borrow<Value>)>,
+    ) {
         self.begin_fields();
         for (name, value) in values {
             self.write_field_name(name.as_ref());
@@ -206,7 +210,9 @@ impl ValueBuilder {
     fn add(&mut self, value: Value) {
         match self.open_collections.last_mut() {
             Some(Value::List(list)) => list.push(value),
-            Some(Value::Fields(fields)) => fields.add(self.pending_names.pop().unwrap_or_default(), value),
+            Some(Value::Fields(fields)) => {
+                fields.add(self.pending_names.pop().unwrap_or_default(), value)
+            }
             _ => self.result = Some(value),
         }
     }
@@ -306,8 +312,12 @@ impl PartialEq for Value {
             (Self::Bool(a), Self::Bool(b)) => a == b,
             (Self::Int(a), Self::Int(b)) => a == b,
             (Self::Count(a), Self::Count(b)) | (Self::Size(a), Self::Size(b)) => a == b,
-            (Self::Real(a), Self::Real(b)) => a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan()),
-            (Self::Time(a), Self::Time(b)) | (Self::TimeAtOrBefore(a), Self::TimeAtOrBefore(b)) => a == b,
+            (Self::Real(a), Self::Real(b)) => {
+                a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan())
+            }
+            (Self::Time(a), Self::Time(b)) | (Self::TimeAtOrBefore(a), Self::TimeAtOrBefore(b)) => {
+                a == b
+            }
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
             (Self::LevelRange(a, b), Self::LevelRange(c, d)) => (a, b) == (c, d),
             (Self::Endpoint(a, b, c), Self::Endpoint(d, e, f)) => (a, b, c) == (d, e, f),
@@ -345,7 +355,11 @@ impl Fields {
         Self::default()
     }
 
-    pub(crate) fn with(mut self, name: impl Into<Cow<'static, str>>, value: impl Into<Value>) -> Self {
+    pub(crate) fn with(
+        mut self,
+        name: impl Into<Cow<'static, str>>,
+        value: impl Into<Value>,
+    ) -> Self {
         self.add(name, value);
         self
     }
@@ -356,7 +370,9 @@ impl Fields {
 
     /// Converts secrets to plain text.
     pub(crate) fn revealed(self) -> Self {
-        self.into_iter().map(|NamedValue { name, value }| NamedValue { name, value: value.revealed() }).collect()
+        self.into_iter()
+            .map(|NamedValue { name, value }| NamedValue { name, value: value.revealed() })
+            .collect()
     }
 
     /// Appends `others`.
@@ -373,8 +389,8 @@ impl Fields {
         self.0.is_empty()
     }
 
-    /// Lines of unescaped text: each name with its value, nested fields indented below theirs. An element of a list has
-    /// no name.
+    /// Lines of unescaped text: each name with its value, nested fields indented below theirs. An
+    /// element of a list has no name.
     pub fn labeled_lines(&self) -> Vec<(String, String)> {
         let mut lines = Vec::new();
         for NamedValue { name, value } in &self.0 {
@@ -385,7 +401,10 @@ impl Fields {
                 }
                 _ => Vec::new(),
             };
-            lines.push((name.to_string(), if nested.is_empty() { value.to_line() } else { String::new() }));
+            lines.push((
+                name.to_string(),
+                if nested.is_empty() { value.to_line() } else { String::new() },
+            ));
             lines.extend(nested.into_iter().map(|(label, text)| (format!("  {label}"), text)));
         }
         lines
@@ -455,11 +474,21 @@ mod tests {
             .with("leaderEpoch", 7)
             .with("rack", None::<&str>)
             .with("records", 12_345u64)
-            .with("directories", Value::List(vec![Value::Directory(Uuid::LOST), Value::Directory(Uuid::ZERO)]))
+            .with(
+                "directories",
+                Value::List(vec![Value::Directory(Uuid::LOST), Value::Directory(Uuid::ZERO)]),
+            )
             .with("incarnationId", Uuid::ZERO)
-            .with("endpoints", Fields::new().with("TLS", Value::Endpoint("::1".into(), 9093, Some(1))))
+            .with(
+                "endpoints",
+                Fields::new().with("TLS", Value::Endpoint("::1".into(), 9093, Some(1))),
+            )
             .with("features", Fields::new().with("x", Value::LevelRange(0, i16::MAX)));
-        let text: Vec<_> = fields.labeled_lines().iter().map(|(label, value)| format!("{label}|{value}")).collect();
+        let text: Vec<_> = fields
+            .labeled_lines()
+            .iter()
+            .map(|(label, value)| format!("{label}|{value}"))
+            .collect();
         assert_eq!(
             text,
             [
@@ -477,10 +506,13 @@ mod tests {
         let collection = Value::from(fields);
         assert_eq!(
             collection.format(ValueFormat::Cell),
-            "leaderEpoch 7,rack -,records 12,345,directories LOST,MIGRATING,incarnationId AAAAAAAAAAAAAAAAAAAAAA,\
-             endpoints TLS [::1]:9093 SSL,features x 0+"
+            "leaderEpoch 7,rack -,records 12,345,directories LOST,MIGRATING,incarnationId \
+             AAAAAAAAAAAAAAAAAAAAAA,endpoints TLS [::1]:9093 SSL,features x 0+"
         );
-        assert_eq!(collection.format(ValueFormat::Json), serde_json::to_string(&collection).unwrap());
+        assert_eq!(
+            collection.format(ValueFormat::Json),
+            serde_json::to_string(&collection).unwrap()
+        );
         assert_eq!(
             serde_json::to_value(&collection).unwrap()["endpoints"],
             serde_json::json!({"TLS": {"host": "::1", "port": 9093, "securityProtocol": "SSL"}})

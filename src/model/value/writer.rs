@@ -26,7 +26,8 @@ pub(crate) struct ValueWriter<'t> {
     reveal: bool,
     /// Whether text is written without escaping.
     skips_escaping: bool,
-    // Bit stacks with one bit per open collection, innermost in the lowest bit. Nesting never reaches 64.
+    // Bit stacks with one bit per open collection, innermost in the lowest bit. Nesting never
+    // reaches 64.
     /// Whether the collection has any elements yet.
     has_elements_bits: u64,
     /// Whether a name was just written.
@@ -38,7 +39,15 @@ pub(crate) struct ValueWriter<'t> {
 impl<'t> ValueWriter<'t> {
     /// Creates a writer that appends to `out`.
     pub(crate) fn new(out: &'t mut String, format: ValueFormat, reveal: bool) -> Self {
-        Self { out, format, reveal, skips_escaping: false, has_elements_bits: 0, after_name_bits: 0, is_map_bits: 0 }
+        Self {
+            out,
+            format,
+            reveal,
+            skips_escaping: false,
+            has_elements_bits: 0,
+            after_name_bits: 0,
+            is_map_bits: 0,
+        }
     }
 
     #[inline(always)]
@@ -90,7 +99,10 @@ impl Value {
     /// Formats the value on one line, unescaped and with secrets masked.
     pub fn to_line(&self) -> String {
         let mut out = String::new();
-        self.put(&mut ValueWriter { skips_escaping: true, ..ValueWriter::new(&mut out, ValueFormat::Inline, false) });
+        self.put(&mut ValueWriter {
+            skips_escaping: true,
+            ..ValueWriter::new(&mut out, ValueFormat::Inline, false)
+        });
         out
     }
 
@@ -106,29 +118,40 @@ impl ValueSink for ValueWriter<'_> {
     fn scalar(&mut self, value: &Value) {
         self.write_separator();
         let format = self.format;
-        let is_machine_readable = matches!(format, ValueFormat::MachineReadable | ValueFormat::Json);
+        let is_machine_readable =
+            matches!(format, ValueFormat::MachineReadable | ValueFormat::Json);
         let out = &mut *self.out;
         match value {
             Value::Int(number) => out.add_number(*number),
             Value::Bool(flag) => write_bool(*flag, is_machine_readable, out),
-            Value::Count(number) | Value::Size(number) if is_machine_readable => out.add_number(*number),
-            Value::Time(time) if time.0 >= 0 => quote_if_json(format, out, |out| out.add_rfc3339(*time)),
+            Value::Count(number) | Value::Size(number) if is_machine_readable => {
+                out.add_number(*number)
+            }
+            Value::Time(time) if time.0 >= 0 => {
+                quote_if_json(format, out, |out| out.add_rfc3339(*time))
+            }
             Value::Uuid(id) => quote_if_json(format, out, |out| out.add_uuid(*id)),
             Value::Directory(id) => match reserved_directory_name(*id) {
                 Some(name) if !is_machine_readable => out.add(name),
                 _ => quote_if_json(format, out, |out| out.add_uuid(*id)),
             },
-            Value::TimeAtOrBefore(time) if time.0 >= 0 && !is_machine_readable => out.add("before ").add_rfc3339(*time),
+            Value::TimeAtOrBefore(time) if time.0 >= 0 && !is_machine_readable => {
+                out.add("before ").add_rfc3339(*time)
+            }
             Value::Null | Value::Time(_) | Value::TimeAtOrBefore(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {
                 self.push_json(value);
                 &mut *self.out
             }
             Value::Count(number) => out.add(&Thousands(*number).to_string()),
-            Value::Size(bytes) if format == ValueFormat::Cell => out.add(&format!("{:#}", ByteSize(*bytes))),
+            Value::Size(bytes) if format == ValueFormat::Cell => {
+                out.add(&format!("{:#}", ByteSize(*bytes)))
+            }
             Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
             // Quotas are doubles, but people set whole numbers.
-            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => out.add(&n.to_string()),
+            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => {
+                out.add(&n.to_string())
+            }
             Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
             Value::LevelRange(min, max) => out.add(&format_version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {
@@ -137,11 +160,15 @@ impl ValueSink for ValueWriter<'_> {
                 self.push_text(host);
                 let out = self.out.add(close).add_number(*port);
                 match protocol {
-                    Some(code) => out.add(&format!(" {}", codes::SecurityProtocol(*code).display_name())),
+                    Some(code) => {
+                        out.add(&format!(" {}", codes::SecurityProtocol(*code).display_name()))
+                    }
                     None => out,
                 }
             }
-            Value::Text(_) | Value::Secret(_) | Value::List(_) | Value::Fields(_) => write_null(format, out),
+            Value::Text(_) | Value::Secret(_) | Value::List(_) | Value::Fields(_) => {
+                write_null(format, out)
+            }
         };
     }
 
@@ -152,7 +179,11 @@ impl ValueSink for ValueWriter<'_> {
 
     fn bool(&mut self, flag: bool) {
         self.write_separator();
-        write_bool(flag, matches!(self.format, ValueFormat::MachineReadable | ValueFormat::Json), self.out);
+        write_bool(
+            flag,
+            matches!(self.format, ValueFormat::MachineReadable | ValueFormat::Json),
+            self.out,
+        );
     }
 
     fn int(&mut self, number: i64) {
@@ -221,7 +252,11 @@ impl ValueSink for ValueWriter<'_> {
 }
 
 /// Calls `write`, and quotes its output if the format is JSON.
-fn quote_if_json(format: ValueFormat, out: &mut String, write: impl FnOnce(&mut String) -> &mut String) -> &mut String {
+fn quote_if_json(
+    format: ValueFormat,
+    out: &mut String,
+    write: impl FnOnce(&mut String) -> &mut String,
+) -> &mut String {
     if format != ValueFormat::Json {
         return write(out);
     }

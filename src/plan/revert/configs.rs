@@ -1,7 +1,9 @@
 //! Dynamic configs and quotas.
 
 use super::RevertPhase::{Configs, Quotas};
-use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, RevertStep, TEMP_FILE_VARIABLE};
+use super::{
+    Difference, RevertCommand, RevertPhase, RevertPlanner, RevertStep, TEMP_FILE_VARIABLE,
+};
 use crate::base::sort::sort_by;
 use crate::base::text::JavaDouble;
 use crate::image::{ConfigResource, QuotaEntity};
@@ -26,14 +28,25 @@ pub(super) struct ConfigEdits {
 }
 
 impl RevertPlanner<'_> {
-    pub(super) fn restore_config(&mut self, difference: &Difference, resource: &ConfigResource, key: &Arc<str>) {
+    pub(super) fn restore_config(
+        &mut self,
+        difference: &Difference,
+        resource: &ConfigResource,
+        key: &Arc<str>,
+    ) {
         let kind = ConfigResourceType(resource.kind);
-        if kind == ConfigResourceType::TOPIC && self.before.topics().by_name(&resource.name).is_none() {
+        if kind == ConfigResourceType::TOPIC
+            && self.before.topics().by_name(&resource.name).is_none()
+        {
             // The topic is new, and deleting it also deletes its configs.
             return;
         }
         let Some(target) = config_entity(resource) else {
-            return self.add_note(Configs, difference, "Kafka's tools do not support this resource type");
+            return self.add_note(
+                Configs,
+                difference,
+                "Kafka's tools do not support this resource type",
+            );
         };
         // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
         let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'$' | b'.' | b'_' | b'-');
@@ -54,10 +67,13 @@ impl RevertPlanner<'_> {
             }
             Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
-                let has_data =
-                    kind != ConfigResourceType::TOPIC || self.after.topics().by_name(&resource.name).is_some();
+                let has_data = kind != ConfigResourceType::TOPIC
+                    || self.after.topics().by_name(&resource.name).is_some();
                 if has_data && (key.contains("retention.") || key.ends_with("cleanup.policy")) {
-                    self.config_edits.entry((Configs, target.clone())).or_default().may_delete_records = true;
+                    self.config_edits
+                        .entry((Configs, target.clone()))
+                        .or_default()
+                        .may_delete_records = true;
                 }
                 return self.add_config_edit(Configs, target, key, Some(value.clone()));
             }
@@ -66,15 +82,29 @@ impl RevertPlanner<'_> {
         self.add_note(Configs, difference, reason);
     }
 
-    pub(super) fn restore_quota(&mut self, difference: &Difference, entity: &QuotaEntity, key: &Arc<str>) {
+    pub(super) fn restore_quota(
+        &mut self,
+        difference: &Difference,
+        entity: &QuotaEntity,
+        key: &Arc<str>,
+    ) {
         let Some(target) = quota_entity(entity) else {
-            return self.add_note(Quotas, difference, "Kafka's tools do not support this entity type");
+            return self.add_note(
+                Quotas,
+                difference,
+                "Kafka's tools do not support this entity type",
+            );
         };
         // Kafka: QuotaConfig of 4.4.0.
         let known: &[&str] = if target.iter().any(|(kind, _)| *kind == "ips") {
             &["connection_creation_rate"]
         } else {
-            &["consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage"]
+            &[
+                "consumer_byte_rate",
+                "controller_mutation_rate",
+                "producer_byte_rate",
+                "request_percentage",
+            ]
         };
         if !known.contains(&&**key) {
             return self.add_note(Quotas, difference, "Kafka 4.4 has no such quota");
@@ -84,12 +114,20 @@ impl RevertPlanner<'_> {
             Some(Some(Value::Real(value))) if value.is_finite() => {
                 self.add_config_edit(Quotas, target, key, Some(JavaDouble(*value).to_string()));
             }
-            Some(Some(_)) => self.add_note(Quotas, difference, "Kafka's tools accept only finite numbers"),
+            Some(Some(_)) => {
+                self.add_note(Quotas, difference, "Kafka's tools accept only finite numbers")
+            }
             None => {}
         }
     }
 
-    fn add_config_edit(&mut self, phase: RevertPhase, target: ConfigEntity, key: &Arc<str>, value: Option<String>) {
+    fn add_config_edit(
+        &mut self,
+        phase: RevertPhase,
+        target: ConfigEntity,
+        key: &Arc<str>,
+        value: Option<String>,
+    ) {
         let edits = self.config_edits.entry((phase, target)).or_default();
         match value {
             Some(value) => drop(edits.to_set.insert(key.clone(), value)),
@@ -120,10 +158,15 @@ pub(super) fn alter_configs_step(
     target: &[(&'static str, Option<String>)],
     ConfigEdits { to_set, to_delete, may_delete_records }: &ConfigEdits,
 ) -> RevertStep {
-    let file = (!to_set.values().all(|value| fits_add_config_option(value))).then(|| format_properties(to_set));
+    let file = (!to_set.values().all(|value| fits_add_config_option(value)))
+        .then(|| format_properties(to_set));
     let change = ConfigChange {
         entity: target.to_vec(),
-        set: to_set.iter().filter(|_| file.is_none()).map(|(key, value)| (key.to_string(), value.clone())).collect(),
+        set: to_set
+            .iter()
+            .filter(|_| file.is_none())
+            .map(|(key, value)| (key.to_string(), value.clone()))
+            .collect(),
         add_config_file: file.as_ref().map(|_| TEMP_FILE_VARIABLE.to_owned()),
         delete: to_delete.iter().map(ToString::to_string).collect(),
         is_sent_to_controllers: false,
@@ -135,15 +178,16 @@ pub(super) fn alter_configs_step(
     })
 }
 
-/// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets and trims
-/// whitespace.
+/// Whether `--add-config` preserves a value. It splits at commas and equals signs, strips brackets
+/// and trims whitespace.
 // Kafka: ConfigCommand.parseConfigsToBeAdded.
 fn fits_add_config_option(value: &str) -> bool {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b",.-_:;/*+@".contains(&b);
     value.bytes().all(plain) && !value.starts_with(',') && !value.ends_with(',')
 }
 
-/// Builds a properties file. `Properties.load` reads Latin-1, so everything but printable ASCII is escaped.
+/// Builds a properties file. `Properties.load` reads Latin-1, so everything but printable ASCII is
+/// escaped.
 fn format_properties(set: &BTreeMap<Arc<str>, String>) -> String {
     let escape = |(index, unit): (usize, u16)| match unit {
         0x5c => "\\\\".to_owned(),

@@ -1,8 +1,8 @@
-//! Generates the admin commands that revert a cluster from the second state to the first, and lists what cannot be
-//! restored.
+//! Generates the admin commands that revert a cluster from the second state to the first, and lists
+//! what cannot be restored.
 //!
-//! Commands target Kafka 4.4's tools. Anything a tool cannot accept, such as a name it would misparse, becomes a note
-//! rather than a guess.
+//! Commands target Kafka 4.4's tools. Anything a tool cannot accept, such as a name it would
+//! misparse, becomes a note rather than a guess.
 
 mod configs;
 mod nodes;
@@ -38,10 +38,14 @@ impl RevertCommand {
         let argv = self.admin.argv(&[CONNECTION]);
         // A name may look like a placeholder, but it follows the connection and precedes the file.
         let connection = argv.iter().position(|word| word == CONNECTION);
-        let file = self.file_content.as_ref().and_then(|_| argv.iter().rposition(|word| word == TEMP_FILE_VARIABLE));
+        let file = self
+            .file_content
+            .as_ref()
+            .and_then(|_| argv.iter().rposition(|word| word == TEMP_FILE_VARIABLE));
         let is_placeholder = |index| [connection, file].contains(&Some(index));
-        let quote =
-            |(index, word): (_, &String)| if is_placeholder(index) { word.clone() } else { shell_quote(word).into() };
+        let quote = |(index, word): (_, &String)| {
+            if is_placeholder(index) { word.clone() } else { shell_quote(word).into() }
+        };
         argv.iter().enumerate().map(quote).collect::<Vec<_>>().join(" ")
     }
 }
@@ -99,7 +103,8 @@ pub(crate) struct RevertPlanner<'a> {
 }
 
 impl<'a> RevertPlanner<'a> {
-    /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveals_secrets` is set.
+    /// Starts an empty plan. Commands include the log's plaintext secrets only if `reveals_secrets`
+    /// is set.
     pub(crate) fn new(before: &'a State, after: &'a State, reveals_secrets: bool) -> Self {
         Self {
             before: before.image(),
@@ -116,18 +121,31 @@ impl<'a> RevertPlanner<'a> {
     }
 
     fn add_destructive(&mut self, phase: RevertPhase, admin: AdminCommand) {
-        self.add_step(phase, RevertStep::Run(RevertCommand { admin, file_content: None, is_destructive: true }));
+        self.add_step(
+            phase,
+            RevertStep::Run(RevertCommand { admin, file_content: None, is_destructive: true }),
+        );
     }
 
-    fn add_note(&mut self, phase: RevertPhase, difference: &Difference, message: impl Into<String>) {
+    fn add_note(
+        &mut self,
+        phase: RevertPhase,
+        difference: &Difference,
+        message: impl Into<String>,
+    ) {
         self.add_step(phase, RevertStep::Note { path: difference.path(), message: message.into() });
     }
 
     pub(crate) fn add_difference(&mut self, difference: &Difference) {
         match &difference.id {
             Id::Topic(id) => {
-                if difference.action == Action::Changed && difference.field("mirrorName").is_some() {
-                    self.add_note(Unrestorable, difference, "its cluster mirror, which no tool of Kafka 4.4 sets");
+                if difference.action == Action::Changed && difference.field("mirrorName").is_some()
+                {
+                    self.add_note(
+                        Unrestorable,
+                        difference,
+                        "its cluster mirror, which no tool of Kafka 4.4 sets",
+                    );
                 }
                 self.topics.add_topic(difference, *id);
             }
@@ -142,8 +160,14 @@ impl<'a> RevertPlanner<'a> {
             Id::Controller(id) => self.restore_controller(difference, *id),
             Id::Voter(id) => self.restore_voter(difference, *id),
             Id::StaticConfig(id, key) => self.restore_static_config(difference, *id, key),
-            Id::ProducerIds => self.add_note(Unrestorable, difference, "producer ids are never reused"),
-            Id::ZkMigration => self.add_note(Unrestorable, difference, "a migration from ZooKeeper cannot be reversed"),
+            Id::ProducerIds => {
+                self.add_note(Unrestorable, difference, "producer ids are never reused")
+            }
+            Id::ZkMigration => self.add_note(
+                Unrestorable,
+                difference,
+                "a migration from ZooKeeper cannot be reversed",
+            ),
             Id::Provenance | Id::EpochLeader(_) => {}
             _ => self.add_note(Unrestorable, difference, "there is no known command to restore it"),
         }
@@ -164,10 +188,14 @@ fn replace_nul_command_with_note(step: &mut RevertStep) {
     let RevertStep::Run(command) = step else { return };
     let argv = command.admin.argv(&[]);
     if argv.iter().any(|word| word.contains('\0')) {
-        // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name short.
-        let quoted: Vec<_> = argv.iter().map(|word| shell_quote(&escape(word)).into_owned()).collect();
-        *step =
-            RevertStep::Note { path: quoted.join(" "), message: "a command argument cannot contain NUL".to_owned() };
+        // Someone may paste it all the same. The NUL stays escaped, or bash would cut the name
+        // short.
+        let quoted: Vec<_> =
+            argv.iter().map(|word| shell_quote(&escape(word)).into_owned()).collect();
+        *step = RevertStep::Note {
+            path: quoted.join(" "),
+            message: "a command argument cannot contain NUL".to_owned(),
+        };
     }
 }
 

@@ -6,7 +6,9 @@ use crate::base::text::capitalize;
 use crate::diff::Action;
 use crate::image::Image;
 use crate::kafka::admin_commands::{AclBinding, AdminCommand, ConfigChange};
-use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism};
+use crate::kafka::codes::{
+    AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism,
+};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 
@@ -16,7 +18,9 @@ impl RevertPlanner<'_> {
             return;
         }
         match difference.before_record.map(|record| acl_binding(self.before, record)) {
-            Some(Ok(acl)) => self.add_step(AddAcls, RevertStep::from_command(AdminCommand::AddAcl(acl))),
+            Some(Ok(acl)) => {
+                self.add_step(AddAcls, RevertStep::from_command(AdminCommand::AddAcl(acl)))
+            }
             Some(Err(reason)) => self.add_note(AddAcls, difference, reason),
             None => {}
         }
@@ -27,7 +31,12 @@ impl RevertPlanner<'_> {
         }
     }
 
-    pub(super) fn restore_credential(&mut self, difference: &Difference, mechanism: i8, user: &str) {
+    pub(super) fn restore_credential(
+        &mut self,
+        difference: &Difference,
+        mechanism: i8,
+        user: &str,
+    ) {
         let Some(name) = ScramMechanism(mechanism).name() else {
             return self.add_note(Unrestorable, difference, "Kafka has no such mechanism");
         };
@@ -37,7 +46,8 @@ impl RevertPlanner<'_> {
                 AdminCommand::AlterConfigs(ConfigChange::delete("users", Some(user), name)),
             );
         } else {
-            let message = "the password, of which the log has only a hash; set it again with kafka-configs.sh";
+            let message = "the password, of which the log has only a hash; set it again with \
+                 kafka-configs.sh";
             self.add_note(Unrestorable, difference, message);
         }
     }
@@ -98,9 +108,16 @@ fn supported_operation_name(kind: AclResourceType, operation: AclOperation) -> O
     use AclOperation as O;
     use AclResourceType as R;
     let supported: &[O] = match kind {
-        R::TOPIC => {
-            &[O::READ, O::WRITE, O::CREATE, O::DELETE, O::ALTER, O::DESCRIBE, O::DESCRIBE_CONFIGS, O::ALTER_CONFIGS]
-        }
+        R::TOPIC => &[
+            O::READ,
+            O::WRITE,
+            O::CREATE,
+            O::DELETE,
+            O::ALTER,
+            O::DESCRIBE,
+            O::DESCRIBE_CONFIGS,
+            O::ALTER_CONFIGS,
+        ],
         R::GROUP => &[O::READ, O::DELETE, O::DESCRIBE, O::DESCRIBE_CONFIGS, O::ALTER_CONFIGS],
         R::CLUSTER => &[
             O::CREATE,
@@ -116,6 +133,8 @@ fn supported_operation_name(kind: AclResourceType, operation: AclOperation) -> O
         R::USER => &[O::CREATE_TOKENS, O::DESCRIBE_TOKENS],
         _ => &[],
     };
-    let name = operation.name().filter(|_| operation == O::ALL_OPERATIONS || supported.contains(&operation))?;
+    let name = operation
+        .name()
+        .filter(|_| operation == O::ALL_OPERATIONS || supported.contains(&operation))?;
     Some(name.to_lowercase().split('_').map(capitalize).collect())
 }

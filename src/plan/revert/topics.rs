@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Internal topics, which brokers create on demand.
 // Kafka: org.apache.kafka.common.internals.Topic.INTERNAL_TOPICS.
-const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+const INTERNAL_TOPICS: [&str; 3] =
+    ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// The collected topic differences.
 #[derive(Debug, Default)]
@@ -63,16 +64,17 @@ impl TopicChanges {
             Action::Removed => change.has_removed_partitions = true,
             Action::Added => change.added_partition_count += 1,
             _ => {
-                change
-                    .moved_partitions
-                    .extend(differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number));
+                change.moved_partitions.extend(
+                    differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number),
+                );
                 change.partitions_with_new_leader.extend(differs(&["leader"]).then_some(number));
             }
         }
     }
 }
 
-/// The JSON file that a tool reads its partitions from. It is built as one text, because there can be millions.
+/// The JSON file that a tool reads its partitions from. It is built as one text, because there can
+/// be millions.
 struct PartitionsFile {
     text: String,
     is_empty: bool,
@@ -86,25 +88,40 @@ impl PartitionsFile {
     /// The name must be a legal one, which needs no escaping.
     fn add(&mut self, topic: &str, partition: i32, more_fields: &str) {
         let separator = if std::mem::take(&mut self.is_empty) { "" } else { ",\n" };
-        self.text += &format!("{separator}{{\"topic\":\"{topic}\",\"partition\":{partition}{more_fields}}}");
+        self.text +=
+            &format!("{separator}{{\"topic\":\"{topic}\",\"partition\":{partition}{more_fields}}}");
     }
 
     fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RevertStep> {
-        let (admin, file_content) = (command(TEMP_FILE_VARIABLE.to_owned()), Some(self.text + "\n]}\n"));
-        (!self.is_empty).then_some(RevertStep::Run(RevertCommand { admin, file_content, is_destructive: false }))
+        let (admin, file_content) =
+            (command(TEMP_FILE_VARIABLE.to_owned()), Some(self.text + "\n]}\n"));
+        (!self.is_empty).then_some(RevertStep::Run(RevertCommand {
+            admin,
+            file_content,
+            is_destructive: false,
+        }))
     }
 }
 
 impl RevertPlanner<'_> {
     pub(super) fn restore_topics(&mut self) {
-        let TopicChanges { by_name, ambiguous_topic_paths, has_partition_changes } = std::mem::take(&mut self.topics);
+        let TopicChanges { by_name, ambiguous_topic_paths, has_partition_changes } =
+            std::mem::take(&mut self.topics);
         for path in ambiguous_topic_paths {
-            self.add_unrestorable_note(&path, "two topics share this name, and Kafka's tools can address only one");
+            self.add_unrestorable_note(
+                &path,
+                "two topics share this name, and Kafka's tools can address only one",
+            );
         }
-        let (mut moves, mut elections) = (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
+        let (mut moves, mut elections) =
+            (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
         for (name, change) in by_name {
-            let (old, current) = (self.before.topics().by_name(&name), self.after.topics().by_name(&name));
-            let Some(path) = current.or(old).map(|topic| Id::Topic(topic.id()).path(Some(&name))) else { continue };
+            let (old, current) =
+                (self.before.topics().by_name(&name), self.after.topics().by_name(&name));
+            let Some(path) = current.or(old).map(|topic| Id::Topic(topic.id()).path(Some(&name)))
+            else {
+                continue;
+            };
             match old {
                 _ if !is_legal_topic_name(&name) => {
                     self.add_unrestorable_note(&path, "Kafka's tools reject this topic name")
@@ -119,26 +136,35 @@ impl RevertPlanner<'_> {
                 None if !change.has_topic_level_change => {}
                 None if INTERNAL_TOPICS.contains(&&*name) => self.add_unrestorable_note(
                     &path,
-                    "the brokers have created this internal topic since: it stays with its configs, as clients need it",
+                    "the brokers have created this internal topic since: it stays with its \
+                     configs, as clients need it",
                 ),
                 None => self.add_destructive(DeleteTopics, AdminCommand::DeleteTopic(name)),
             }
         }
-        if let Some(step) = moves.into_step(|json_file| AdminCommand::ReassignPartitions { json_file }) {
+        if let Some(step) =
+            moves.into_step(|json_file| AdminCommand::ReassignPartitions { json_file })
+        {
             self.add_step(MoveReplicas, step);
         }
-        if let Some(step) = elections.into_step(|json_file| AdminCommand::ElectPreferred { json_file }) {
+        if let Some(step) =
+            elections.into_step(|json_file| AdminCommand::ElectPreferred { json_file })
+        {
             self.add_step(ElectLeaders, step);
         }
         if has_partition_changes {
-            let message = "the ISR, ELR, recovery state and log directories of partitions, and the leaders of those \
-                           that are created, moved or were offline: the controller and the brokers decide these";
+            let message = "the ISR, ELR, recovery state and log directories of partitions, and the \
+                 leaders of those that are created, moved or were offline: the controller \
+                 and the brokers decide these";
             self.add_unrestorable_note("/image/topics", message);
         }
     }
 
     fn add_unrestorable_note(&mut self, path: &str, message: &str) {
-        self.add_step(Unrestorable, RevertStep::Note { path: path.to_owned(), message: message.to_owned() });
+        self.add_step(
+            Unrestorable,
+            RevertStep::Note { path: path.to_owned(), message: message.to_owned() },
+        );
     }
 
     /// Creates what is gone of a topic of the first state, and moves its replicas back.
@@ -155,22 +181,28 @@ impl RevertPlanner<'_> {
             self.add_unrestorable_note(path, &format!("its id {} and its data", old.id()));
         }
         if current.is_none() || change.has_removed_partitions {
-            let message = "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
+            let message =
+                "its partitions are not numbered 0, 1, 2 and so on, or one has no replica";
             let note = || RevertStep::Note { path: path.into(), message: message.into() };
             let step = creation_step(self.before, old, current.is_none(), &mut to_reassign);
             self.add_step(CreateTopics, step.unwrap_or_else(note));
         }
         if change.added_partition_count > 0 {
             let more = counted(change.added_partition_count, "partition", "partitions");
-            self.add_unrestorable_note(path, &format!("it has gained {more}, and Kafka cannot remove partitions"));
+            self.add_unrestorable_note(
+                path,
+                &format!("it has gained {more}, and Kafka cannot remove partitions"),
+            );
         }
         for partition in to_reassign.into_iter().filter_map(|number| old.partition(number)) {
-            let replicas = serde_json::Value::from(self.before.partition_view(partition).target_replicas());
+            let replicas =
+                serde_json::Value::from(self.before.partition_view(partition).target_replicas());
             moves.add(old.name(), partition.id(), &format!(",\"replicas\":{replicas}"));
         }
     }
 
-    /// Elects the former leaders where a preferred leader election does that. The others get one note per topic.
+    /// Elects the former leaders where a preferred leader election does that. The others get one
+    /// note per topic.
     fn restore_leaders(
         &mut self,
         path: &str,
@@ -182,10 +214,14 @@ impl RevertPlanner<'_> {
         let name = old.name();
         let (mut not_preferred, mut out_of_sync) = (Vec::new(), Vec::new());
         for &number in &change.partitions_with_new_leader {
-            let Some((old, current)) = old.partition(number).zip(current.partition(number)) else { continue };
+            let Some((old, current)) = old.partition(number).zip(current.partition(number)) else {
+                continue;
+            };
             if old.is_offline() {
                 continue;
-            } else if self.before.partition_view(old).target_replicas().first() != Some(&old.leader().0) {
+            } else if self.before.partition_view(old).target_replicas().first()
+                != Some(&old.leader().0)
+            {
                 not_preferred.push(number.into());
             } else if self.after.partition_view(current).isr.iter().any(|id| id == old.leader().0) {
                 elections.add(name, number, "");
@@ -200,27 +236,43 @@ impl RevertPlanner<'_> {
             if !numbers.is_empty() {
                 self.add_unrestorable_note(
                     path,
-                    &format!("the former leader of {}: {reason}", format_ids("partition", &numbers)),
+                    &format!(
+                        "the former leader of {}: {reason}",
+                        format_ids("partition", &numbers)
+                    ),
                 );
             }
         }
     }
 }
 
-/// The command that creates a topic or its missing partitions, or `None` if no tool can. Partitions that still need a
-/// reassignment afterwards are added to `to_move`.
-fn creation_step(image: &Image, topic: &Topic, is_deleted: bool, to_move: &mut BTreeSet<i32>) -> Option<RevertStep> {
-    let all: Vec<_> = topic.partitions().iter().map(|p| image.partition_view(p).target_replicas()).collect();
-    let is_numbered = (0..).zip(topic.partitions()).all(|(number, partition)| partition.id() == number);
+/// The command that creates a topic or its missing partitions, or `None` if no tool can. Partitions
+/// that still need a reassignment afterwards are added to `to_move`.
+fn creation_step(
+    image: &Image,
+    topic: &Topic,
+    is_deleted: bool,
+    to_move: &mut BTreeSet<i32>,
+) -> Option<RevertStep> {
+    let all: Vec<_> =
+        topic.partitions().iter().map(|p| image.partition_view(p).target_replicas()).collect();
+    let is_numbered =
+        (0..).zip(topic.partitions()).all(|(number, partition)| partition.id() == number);
     // Kafka: TopicCommand.parseReplicaAssignment rejects unequal replica counts.
-    let replicas = all.iter().map(Vec::len).min().filter(|replicas| *replicas > 0 && is_numbered)?;
-    let lists = all.iter().map(|ids| ids[..replicas].iter().map(i32::to_string).collect::<Vec<_>>().join(":"));
-    let assignment = Some(lists.collect::<Vec<_>>().join(",")).filter(|text| text.len() <= MAX_ARGUMENT_LEN);
-    let unassigned = (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
+    let replicas =
+        all.iter().map(Vec::len).min().filter(|replicas| *replicas > 0 && is_numbered)?;
+    let lists = all
+        .iter()
+        .map(|ids| ids[..replicas].iter().map(i32::to_string).collect::<Vec<_>>().join(":"));
+    let assignment =
+        Some(lists.collect::<Vec<_>>().join(",")).filter(|text| text.len() <= MAX_ARGUMENT_LEN);
+    let unassigned =
+        (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
     to_move.extend(unassigned.map(|(number, _): (i32, _)| number));
     let (topic, partitions) = (topic.name().to_string(), all.len());
     Some(RevertStep::from_command(if is_deleted {
-        let layout = assignment.map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);
+        let layout = assignment
+            .map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);
         AdminCommand::CreateTopic(topic, layout)
     } else {
         AdminCommand::AddPartitions { topic, total_partitions: partitions, assignment }

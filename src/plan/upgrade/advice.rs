@@ -9,8 +9,8 @@ use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION, format_level};
 use crate::predict::upgrade::{
-    BlockingNode, ClusterFeatures, DowngradeLoss, FeatureChange, FeatureVerdict, Refusal, Request, Retirement,
-    RetirementKind, RetirementOutcome, UpgradeType, format_nodes,
+    BlockingNode, ClusterFeatures, DowngradeLoss, FeatureChange, FeatureVerdict, Refusal, Request,
+    Retirement, RetirementKind, RetirementOutcome, UpgradeType, format_nodes,
 };
 use std::collections::BTreeMap;
 
@@ -27,36 +27,46 @@ enum NodeTask {
 }
 
 impl FeatureVerdict {
-    /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block it.
+    /// Why the change is refused whatever the nodes run, as a clause; `None` if only nodes block
+    /// it.
     pub(crate) fn describe_non_node_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
-        let (from, to) = (format_level(feature, self.current_level), format_level(feature, self.change.level));
+        let (from, to) =
+            (format_level(feature, self.current_level), format_level(feature, self.change.level));
         let draft = features::feature(feature).is_some_and(|known| !known.is_released());
         if draft && self.refusals.iter().any(Refusal::is_about_node) {
             return Some(format!("no release of Kafka supports {feature} {to} yet"));
         }
         // The direction can be corrected, so any other reason comes first.
         let reasons = self.refusals.iter().filter(|refusal| !refusal.is_about_node());
-        Some(match reasons.min_by_key(|refusal| matches!(refusal, Refusal::IsDowngrade | Refusal::IsUpgrade))? {
-            Refusal::NoMetadataVersion => "the files have no metadata.version".to_owned(),
-            Refusal::Negative => format!("{feature} cannot be below 0"),
-            Refusal::IsDowngrade => format!("{feature} is at {from}, so {to} is a downgrade"),
-            Refusal::IsUpgrade => format!("{feature} is at {from}, so {to} is an upgrade"),
-            Refusal::NotALevel => format!("{feature} has no level {}", self.change.level),
-            Refusal::CrossesMetadataChange { .. } => format!(
-                "{feature} cannot be downgraded from {from} to {to}. Metadata records changed at {}, and no release \
-                 can downgrade past that",
-                DowngradeLoss::lowest_downgrade_target(self.current_level)?
-            ),
-            Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
-            Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
-            Refusal::Requires { feature: other, required_level, level_after_request } => format!(
-                "{feature} {to} needs {other} {} or later, which is at {}",
-                format_level(other, *required_level),
-                format_level(other, *level_after_request)
-            ),
-            Refusal::Unsupported { .. } | Refusal::NotRegistered { .. } | Refusal::VoterTooOld { .. } => return None,
-        })
+        Some(
+            match reasons.min_by_key(|refusal| {
+                matches!(refusal, Refusal::IsDowngrade | Refusal::IsUpgrade)
+            })? {
+                Refusal::NoMetadataVersion => "the files have no metadata.version".to_owned(),
+                Refusal::Negative => format!("{feature} cannot be below 0"),
+                Refusal::IsDowngrade => format!("{feature} is at {from}, so {to} is a downgrade"),
+                Refusal::IsUpgrade => format!("{feature} is at {from}, so {to} is an upgrade"),
+                Refusal::NotALevel => format!("{feature} has no level {}", self.change.level),
+                Refusal::CrossesMetadataChange { .. } => format!(
+                    "{feature} cannot be downgraded from {from} to {to}. Metadata records \
+                     changed at {}, and no release can downgrade past that",
+                    DowngradeLoss::lowest_downgrade_target(self.current_level)?
+                ),
+                Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
+                Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
+                Refusal::Requires { feature: other, required_level, level_after_request } => {
+                    format!(
+                        "{feature} {to} needs {other} {} or later, which is at {}",
+                        format_level(other, *required_level),
+                        format_level(other, *level_after_request)
+                    )
+                }
+                Refusal::Unsupported { .. }
+                | Refusal::NotRegistered { .. }
+                | Refusal::VoterTooOld { .. } => return None,
+            },
+        )
     }
 }
 
@@ -69,39 +79,63 @@ pub(super) struct Adviser<'a> {
 }
 
 impl Adviser<'_> {
-    /// The commands that send the request, as the remedy has edited it; none if they would fail or change nothing.
-    pub(super) fn feature_commands(&self, remedy: Option<&Remedy>, verdicts: &[FeatureVerdict]) -> Vec<Command> {
+    /// The commands that send the request, as the remedy has edited it; none if they would fail or
+    /// change nothing.
+    pub(super) fn feature_commands(
+        &self,
+        remedy: Option<&Remedy>,
+        verdicts: &[FeatureVerdict],
+    ) -> Vec<Command> {
         let changes = match remedy {
             None if verdicts.iter().all(FeatureVerdict::changes_nothing) => return Vec::new(),
             None => self.request.changes.clone(),
             // The operator has not seen yet what a downgrade loses.
-            Some(remedy) if remedy.actions.is_empty() || remedy.changes_request_to_downgrade() => return Vec::new(),
-            Some(remedy) => simulate_actions(&remedy.actions, self.cluster, &self.request.changes).1,
+            Some(remedy) if remedy.actions.is_empty() || remedy.changes_request_to_downgrade() => {
+                return Vec::new();
+            }
+            Some(remedy) => {
+                simulate_actions(&remedy.actions, self.cluster, &self.request.changes).1
+            }
         };
-        let only_metadata_version = self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
+        let only_metadata_version =
+            self.request.uses_pre_4_0_tool(self.cluster.active_controller.release);
         let command = |update: UpgradeType| {
             let levels = changes.iter().filter(|change| change.kind == update);
-            let levels: Vec<_> = levels.map(|FeatureChange { feature, level, .. }| (feature.clone(), *level)).collect();
-            let command = match self.request.release_as_typed.clone().filter(|_| changes == self.request.changes) {
+            let levels: Vec<_> = levels
+                .map(|FeatureChange { feature, level, .. }| (feature.clone(), *level))
+                .collect();
+            let command = match self
+                .request
+                .release_as_typed
+                .clone()
+                .filter(|_| changes == self.request.changes)
+            {
                 _ if levels.is_empty() => return None,
-                Some(version) => AdminCommand::UpdateFeaturesToRelease { update, version, only_metadata_version },
+                Some(version) => {
+                    AdminCommand::UpdateFeaturesToRelease { update, version, only_metadata_version }
+                }
                 None => AdminCommand::UpdateFeatures(update, levels),
             };
             Some(command.command(self.endpoints))
         };
-        let order = [UpgradeType::SafeDowngrade, UpgradeType::UnsafeDowngrade, UpgradeType::Upgrade];
+        let order =
+            [UpgradeType::SafeDowngrade, UpgradeType::UnsafeDowngrade, UpgradeType::Upgrade];
         order.into_iter().filter_map(command).collect()
     }
 
     /// The remedy's actions in order, with one fix for those that differ only in the node.
     pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[FeatureVerdict]) -> Vec<Fix> {
         if remedy.changes_request_to_downgrade() {
-            return vec![Fix::new("add --downgrade to see whether that is possible, and what would be lost")];
+            return vec![Fix::new(
+                "add --downgrade to see whether that is possible, and what would be lost",
+            )];
         }
         let cluster = self.cluster;
         let mut fixes = Vec::new();
         let mut tasks: BTreeMap<NodeTask, Vec<BlockingNode>> = BTreeMap::new();
-        let mut add = |task, node| tasks.entry(task).or_default().push(cluster.resolve_active_controller(node));
+        let mut add = |task, node| {
+            tasks.entry(task).or_default().push(cluster.resolve_active_controller(node))
+        };
         let mut needed_release = String::new();
         let voters = cluster.all_voters();
         for action in &remedy.actions {
@@ -113,32 +147,44 @@ impl Adviser<'_> {
                         BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
                             add(NodeTask::StartToRegister, *node)
                         }
-                        BlockingNode::Controller(id) if !voters.is_empty() && !voters.contains(&id) => {
+                        BlockingNode::Controller(id)
+                            if !voters.is_empty() && !voters.contains(&id) =>
+                        {
                             add(NodeTask::StartOnceToReregister, *node);
                         }
                         _ => add(NodeTask::Upgrade, *node),
                     }
                 }
-                RemedyAction::UnregisterBroker { id } => add(NodeTask::UnregisterBroker, BlockingNode::Broker(*id)),
+                RemedyAction::UnregisterBroker { id } => {
+                    add(NodeTask::UnregisterBroker, BlockingNode::Broker(*id))
+                }
                 RemedyAction::UnregisterController { id } => {
                     add(NodeTask::UnregisterController, BlockingNode::Controller(*id))
                 }
-                RemedyAction::Decommission { id } => add(NodeTask::Decommission, BlockingNode::Controller(*id)),
+                RemedyAction::Decommission { id } => {
+                    add(NodeTask::Decommission, BlockingNode::Controller(*id))
+                }
                 RemedyAction::LeaveStaticVoters { id } => {
                     add(NodeTask::LeaveStaticVoters, BlockingNode::Controller(*id))
                 }
-                RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => fixes.push(Fix::new(
-                    "finish the migration from ZooKeeper on the current release: `kraftlens audit` shows what is \
-                     missing",
-                )),
+                RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => {
+                    fixes.push(Fix::new(
+                        "finish the migration from ZooKeeper on the current release: `kraftlens \
+                     audit` shows what is missing",
+                    ))
+                }
                 RemedyAction::FinishMigration => {
                     fixes.extend(cluster.zk_brokers_after_migration.iter().map(|id| {
-                        Fix::new(format!("restart broker {id} in KRaft mode, or unregister it if it is gone"))
+                        Fix::new(format!(
+                            "restart broker {id} in KRaft mode, or unregister it if it is gone"
+                        ))
                     }))
                 }
                 RemedyAction::IntermediateUpgrade { release, needs_node_upgrade } => {
                     if *needs_node_upgrade {
-                        fixes.push(Fix::new(format!("upgrade all nodes to Kafka {release}, and no further")));
+                        fixes.push(Fix::new(format!(
+                            "upgrade all nodes to Kafka {release}, and no further"
+                        )));
                     }
                     let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");
                     fixes.push(self.fix_with_command(
@@ -148,17 +194,27 @@ impl Adviser<'_> {
                 }
                 RemedyAction::ChangeUpgradeType { .. } => {}
                 RemedyAction::AddFeature { feature, level } => {
-                    fixes.push(Fix::new(format!("raise {feature} to {} as well", format_level(feature, *level))));
+                    fixes.push(Fix::new(format!(
+                        "raise {feature} to {} as well",
+                        format_level(feature, *level)
+                    )));
                 }
                 RemedyAction::DropFeature { feature } => {
-                    let verdict = verdicts.iter().find(|verdict| verdict.change.feature == *feature);
-                    let reason =
-                        verdict.and_then(FeatureVerdict::describe_non_node_refusal).map(|reason| format!(": {reason}"));
-                    fixes.push(Fix::new(format!("leave out {feature}{}", reason.unwrap_or_default())));
+                    let verdict =
+                        verdicts.iter().find(|verdict| verdict.change.feature == *feature);
+                    let reason = verdict
+                        .and_then(FeatureVerdict::describe_non_node_refusal)
+                        .map(|reason| format!(": {reason}"));
+                    fixes.push(Fix::new(format!(
+                        "leave out {feature}{}",
+                        reason.unwrap_or_default()
+                    )));
                 }
             }
         }
-        fixes.extend(tasks.iter().flat_map(|(task, nodes)| self.task_fixes(*task, nodes, &needed_release)));
+        fixes.extend(
+            tasks.iter().flat_map(|(task, nodes)| self.task_fixes(*task, nodes, &needed_release)),
+        );
         fixes
     }
 
@@ -168,11 +224,17 @@ impl Adviser<'_> {
         let action = match task {
             NodeTask::Upgrade => format!("upgrade {names} to {release}"),
             NodeTask::StartOnceToReregister => {
-                format!("start {names} once on {release}, on any machine, so that {registers} again")
+                format!(
+                    "start {names} once on {release}, on any machine, so that {registers} again"
+                )
             }
             NodeTask::StartToRegister => format!("start {names} on {release}, so that {registers}"),
-            NodeTask::LeaveStaticVoters => format!("take {names} out of controller.quorum.voters on every node"),
-            NodeTask::UnregisterBroker | NodeTask::UnregisterController | NodeTask::Decommission => {
+            NodeTask::LeaveStaticVoters => {
+                format!("take {names} out of controller.quorum.voters on every node")
+            }
+            NodeTask::UnregisterBroker
+            | NodeTask::UnregisterController
+            | NodeTask::Decommission => {
                 return self.removal_fixes(task, nodes);
             }
         };
@@ -187,16 +249,24 @@ impl Adviser<'_> {
             NodeTask::UnregisterBroker => {
                 let remove = match self.count_replicas(id) {
                     0 => "remove it (no replica is there)".to_owned(),
-                    replicas => format!("move {} away and remove it", counted(replicas, "replica", "replicas")),
+                    replicas => format!(
+                        "move {} away and remove it",
+                        counted(replicas, "replica", "replicas")
+                    ),
                 };
-                let action = format!("start broker {id} on the new release; if it is gone, {remove}");
+                let action =
+                    format!("start broker {id} on the new release; if it is gone, {remove}");
                 self.fix_with_command(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
             NodeTask::Decommission => self.retirement_fix(RetirementKind::Decommission, id),
             _ => self.retirement_fix(RetirementKind::Unregister, id),
         });
         let more = (!others.is_empty()).then(|| {
-            let replicas = if task == NodeTask::UnregisterBroker { ", after moving any replicas away" } else { "" };
+            let replicas = if task == NodeTask::UnregisterBroker {
+                ", after moving any replicas away"
+            } else {
+                ""
+            };
             Fix::new(format!("do the same for {}{replicas}", format_nodes(others.iter().copied())))
         });
         fixes.chain(more).collect()
@@ -206,27 +276,40 @@ impl Adviser<'_> {
     pub(super) fn retirement_steps(&self, retirement: &Retirement) -> Vec<Fix> {
         let Retirement { kind, id, outcome, .. } = *retirement;
         let mut steps = Vec::new();
-        if outcome == RetirementOutcome::LevelTooLow && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION) {
-            steps.push(Fix::new(format!("patched Kafka can decommission it instead: check with --decommission {id}")));
+        if outcome == RetirementOutcome::LevelTooLow
+            && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION)
+        {
+            steps.push(Fix::new(format!(
+                "patched Kafka can decommission it instead: check with --decommission {id}"
+            )));
         }
         if retirement.is_impossible() {
             return steps;
         }
         if self.cluster.all_voters().into_iter().eq([id]) {
-            steps.push(Fix::new("it is the only voter: add another controller to the quorum, and remove this one"));
+            steps.push(Fix::new(
+                "it is the only voter: add another controller to the quorum, and remove this one",
+            ));
         } else {
             let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
             steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
                 let action = format!("remove controller {id} from the voters, and stop it");
                 self.fix_with_command(
                     action,
-                    AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id },
+                    AdminCommand::RemoveController {
+                        id: voter.id,
+                        directory_id: voter.directory_id,
+                    },
                 )
             }));
-            let edit = format!("take controller {id} out of controller.quorum.voters on every node, and stop it");
+            let edit = format!(
+                "take controller {id} out of controller.quorum.voters on every node, and stop it"
+            );
             steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));
         }
-        steps.extend((outcome != RetirementOutcome::Unchanged).then(|| self.retirement_fix(kind, id)));
+        steps.extend(
+            (outcome != RetirementOutcome::Unchanged).then(|| self.retirement_fix(kind, id)),
+        );
         steps
     }
 
@@ -243,7 +326,10 @@ impl Adviser<'_> {
     }
 
     fn count_replicas(&self, broker: i32) -> usize {
-        let (records, partitions) = (self.image.records(), self.image.topics().iter().flat_map(|t| t.partitions()));
-        partitions.filter(|partition| records.is_broker_in_list(partition, BrokerList::Replicas, broker)).count()
+        let (records, partitions) =
+            (self.image.records(), self.image.topics().iter().flat_map(|t| t.partitions()));
+        partitions
+            .filter(|partition| records.is_broker_in_list(partition, BrokerList::Replicas, broker))
+            .count()
     }
 }

@@ -1,5 +1,6 @@
-//! The answer of `preflight`: what Kafka would do with a feature update or the retirement of a controller, and the steps
-//! that get it accepted. The decision itself is in [`crate::predict::upgrade`].
+//! The answer of `preflight`: what Kafka would do with a feature update or the retirement of a
+//! controller, and the steps that get it accepted. The decision itself is in
+//! [`crate::predict::upgrade`].
 
 mod advice;
 mod remedy;
@@ -15,8 +16,8 @@ use crate::log::ServerProperties;
 use crate::model::nodes::admin_endpoints;
 use crate::predict::upgrade::{
     Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange, FeatureVerdict,
-    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, Note, Request, Retirement, StaticConfigCheck, UpgradeType,
-    collect_notes, decide_updates, find_blockers, find_downgrade_losses,
+    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, Note, Request, Retirement, StaticConfigCheck,
+    UpgradeType, collect_notes, decide_updates, find_blockers, find_downgrade_losses,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy};
@@ -26,8 +27,8 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Preflight {
-    /// Whether Kafka carries out the whole request, by the first of `variants`; null if records that could not be
-    /// applied may change a yes.
+    /// Whether Kafka carries out the whole request, by the first of `variants`; null if records
+    /// that could not be applied may change a yes.
     pub accepted: Option<bool>,
     /// False if a voter would be retired, or a node would not start on the target release.
     #[serde(rename = "safe")]
@@ -45,7 +46,8 @@ pub(crate) struct Preflight {
     pub losses: Vec<DowngradeLoss>,
     /// Notes for the operator that do not affect the decision.
     pub notes: Vec<Note>,
-    /// Everything to do, in order. A step that only stock or only patched Kafka needs says so in `when`.
+    /// Everything to do, in order. A step that only stock or only patched Kafka needs says so in
+    /// `when`.
     pub steps: Vec<Fix>,
 }
 
@@ -77,7 +79,8 @@ impl Preflight {
         self.accepted == Some(true) && self.keeps_nodes_running
     }
 
-    /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores it.
+    /// Whether kraft.version was asked for by name, from a release that accepts it and then ignores
+    /// it.
     pub(crate) fn is_kraft_version_ignored(&self) -> bool {
         self.request.release_metadata_version.is_none()
             && self.raises_kraft_version()
@@ -86,7 +89,9 @@ impl Preflight {
 
     /// Whether the request turns a static quorum into a dynamic one.
     pub(crate) fn raises_kraft_version(&self) -> bool {
-        let is_raise = |c: &FeatureChange| c.feature == KRAFT_VERSION && c.level == 1 && c.kind == UpgradeType::Upgrade;
+        let is_raise = |c: &FeatureChange| {
+            c.feature == KRAFT_VERSION && c.level == 1 && c.kind == UpgradeType::Upgrade
+        };
         self.cluster.kraft_version == 0 && self.request.changes.iter().any(is_raise)
     }
 
@@ -95,16 +100,24 @@ impl Preflight {
         let Some(first) = self.variant_verdicts.first() else { return Vec::new() };
         let mut steps = Vec::new();
         if self.is_kraft_version_ignored() {
-            steps.push(Fix::new(format!("upgrade every node to Kafka {KRAFT_VERSION_UPGRADE_SINCE} or later")));
+            steps.push(Fix::new(format!(
+                "upgrade every node to Kafka {KRAFT_VERSION_UPGRADE_SINCE} or later"
+            )));
         }
-        let is_shared = |fix: &&Fix| self.variant_verdicts.iter().all(|answer| answer.fixes.contains(fix));
+        let is_shared =
+            |fix: &&Fix| self.variant_verdicts.iter().all(|answer| answer.fixes.contains(fix));
         steps.extend(first.fixes.iter().filter(is_shared).cloned());
         for answer in &self.variant_verdicts {
             let own = answer.fixes.iter().filter(|fix| !is_shared(fix));
             steps.extend(own.map(|fix| fix.clone().when(answer.variant.label())));
         }
         if self.accepted.is_some() {
-            steps.extend(first.commands.iter().map(|command| Fix::new("update the features").command(command.clone())));
+            steps.extend(
+                first
+                    .commands
+                    .iter()
+                    .map(|command| Fix::new("update the features").command(command.clone())),
+            );
         }
         steps
     }
@@ -112,8 +125,8 @@ impl Preflight {
 
 /// Checks whether a request would be accepted in this state.
 ///
-/// The first of `variants` determines the result. `files` are the nodes' `server.properties`, which are checked against
-/// the target release in place of the static configs that brokers reported.
+/// The first of `variants` determines the result. `files` are the nodes' `server.properties`, which
+/// are checked against the target release in place of the static configs that brokers reported.
 pub(crate) fn preflight(
     state: &State,
     request: &Request,
@@ -125,16 +138,23 @@ pub(crate) fn preflight(
     let endpoints = &admin_endpoints(image);
     let mut cluster = ClusterFeatures::from_image(image, overrides);
     let request = request.clone().adjust_for_features_tool(cluster.active_controller.release);
-    let retirements: Vec<_> =
-        request.retirements.iter().map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster)).collect();
+    let retirements: Vec<_> = request
+        .retirements
+        .iter()
+        .map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster))
+        .collect();
     let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
-    let steps = retirements.iter().flat_map(|retirement| adviser.retirement_steps(retirement)).collect();
+    let steps =
+        retirements.iter().flat_map(|retirement| adviser.retirement_steps(retirement)).collect();
     let notes = collect_notes(image, &cluster, &request, variants);
-    let variants: Vec<_> = variants.iter().map(|&variant| decide_for_variant(&adviser, variant)).collect();
+    let variants: Vec<_> =
+        variants.iter().map(|&variant| decide_for_variant(&adviser, variant)).collect();
     let configs = StaticConfigCheck::new(image, &cluster, &request, files);
 
-    let accepted = retirements.iter().all(Retirement::is_accepted) && variants.first().is_none_or(|a| a.accepted);
-    let keeps_nodes_running = configs.refused.is_empty() && !retirements.iter().any(Retirement::retires_voter);
+    let accepted = retirements.iter().all(Retirement::is_accepted)
+        && variants.first().is_none_or(|a| a.accepted);
+    let keeps_nodes_running =
+        configs.refused.is_empty() && !retirements.iter().any(Retirement::retires_voter);
     let losses = find_downgrade_losses(image, &cluster, &request);
     let mut preflight = Preflight {
         accepted: None,
@@ -162,7 +182,8 @@ fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVe
     let accepted = verdicts.iter().all(FeatureVerdict::is_accepted);
     let skips = variant == KafkaVariant::Patched && cluster.checks_controller_ranges();
     let leader = cluster.active_controller.id();
-    let skipped = cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != leader);
+    let skipped =
+        cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != leader);
     let remedy = (!accepted).then(|| find_remedy(cluster, request, variant));
     VariantVerdict {
         variant,

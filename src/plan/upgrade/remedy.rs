@@ -1,14 +1,15 @@
 //! The smallest set of actions that makes a refused request pass.
 //!
-//! One action fixes one node, whatever blocks it, and every action is necessary. The tests check this by applying the
-//! actions to a simulated cluster.
+//! One action fixes one node, whatever blocks it, and every action is necessary. The tests check
+//! this by applying the actions to a simulated cluster.
 
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::{
-    BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, Refusal,
-    RegisteredNode, Request, UpgradeType, decide_updates, supported_ranges_of_release,
+    BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE,
+    KafkaVariant, Refusal, RegisteredNode, Request, UpgradeType, decide_updates,
+    supported_ranges_of_release,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,8 +27,8 @@ pub(crate) enum RemedyAction {
     },
     /// Finish the migration from ZooKeeper, which 4.0 and later cannot do.
     FinishMigration,
-    /// Raise metadata.version with an older release first, because no release that supports the request starts at the
-    /// current level.
+    /// Raise metadata.version with an older release first, because no release that supports the
+    /// request starts at the current level.
     #[serde(rename = "raise-first")]
     IntermediateUpgrade {
         /// The newest release that starts at the current level.
@@ -69,20 +70,25 @@ pub(crate) struct Remedy {
 }
 
 /// Finds the actions that make stock or patched Kafka accept a request.
-pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: KafkaVariant) -> Remedy {
+pub(crate) fn find_remedy(
+    start: &ClusterFeatures,
+    request: &Request,
+    variant: KafkaVariant,
+) -> Remedy {
     let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
     let mut actions = Vec::new();
     let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);
     let needed_release = upgrades.filter_map(FeatureChange::first_supporting_release).max();
-    if cluster.has_unfinished_migration && needed_release.is_some_and(|release| release.major >= 4) {
+    if cluster.has_unfinished_migration && needed_release.is_some_and(|release| release.major >= 4)
+    {
         actions.push(RemedyAction::FinishMigration);
     }
     if let Some(action) = find_intermediate_upgrade(&cluster, needed_release) {
         action.apply(&mut cluster, &mut changes);
         actions.push(action);
     }
-    // Fix the request first, since it determines what the nodes must support. Each required feature adds one change,
-    // and requirements are never nested.
+    // Fix the request first, since it determines what the nodes must support. Each required feature
+    // adds one change, and requirements are never nested.
     const MAX_ROUNDS: usize = 8;
     for _ in 0..MAX_ROUNDS {
         let verdicts = decide_updates(&cluster, &changes, variant);
@@ -99,7 +105,9 @@ pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: K
         }
     }
     // Dropping every change is no remedy.
-    if !changes.is_empty() && decide_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted) {
+    if !changes.is_empty()
+        && decide_updates(&cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
+    {
         remove_needless_edits(&mut actions, start, &request.changes, variant);
     } else {
         actions.clear();
@@ -108,16 +116,22 @@ pub(crate) fn find_remedy(start: &ClusterFeatures, request: &Request, variant: K
 }
 
 /// The intermediate upgrade for a cluster that is too old for 4.x to start on.
-fn find_intermediate_upgrade(cluster: &ClusterFeatures, needed_release: Option<Release>) -> Option<RemedyAction> {
+fn find_intermediate_upgrade(
+    cluster: &ClusterFeatures,
+    needed_release: Option<Release>,
+) -> Option<RemedyAction> {
     let is_old = cluster.metadata_version.is_some_and(|level| level < levels::MIN_LEVEL_FOR_4X);
-    let (release, level) = levels::latest_level_by_release().filter(|(release, _)| release.major < 4).last()?;
+    let (release, level) =
+        levels::latest_level_by_release().filter(|(release, _)| release.major < 4).last()?;
     let lacks = |node: &RegisteredNode| node.supported_range(METADATA_VERSION).1 < level;
-    let needs_node_upgrade = cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
+    let needs_node_upgrade =
+        cluster.active_controller.release < Some(release) || cluster.brokers.values().any(lacks);
     (is_old && needed_release > Some(release))
         .then_some(RemedyAction::IntermediateUpgrade { release, needs_node_upgrade })
 }
 
-/// Removes request edits that the node actions make unnecessary: upgraded software may support a dropped feature.
+/// Removes request edits that the node actions make unnecessary: upgraded software may support a
+/// dropped feature.
 fn remove_needless_edits(
     actions: &mut Vec<RemedyAction>,
     cluster: &ClusterFeatures,
@@ -132,7 +146,9 @@ fn remove_needless_edits(
     while let Some(action) = actions.get(index) {
         let edits_request = matches!(
             action,
-            RemedyAction::ChangeUpgradeType { .. } | RemedyAction::AddFeature { .. } | RemedyAction::DropFeature { .. }
+            RemedyAction::ChangeUpgradeType { .. }
+                | RemedyAction::AddFeature { .. }
+                | RemedyAction::DropFeature { .. }
         );
         if edits_request {
             let action = actions.remove(index);
@@ -167,7 +183,11 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
             use Refusal as R;
             matches!(
                 refusal,
-                R::Negative | R::NotALevel | R::NotAFeature | R::DowngradeUnsupported | R::CrossesMetadataChange { .. }
+                R::Negative
+                    | R::NotALevel
+                    | R::NotAFeature
+                    | R::DowngradeUnsupported
+                    | R::CrossesMetadataChange { .. }
             )
         });
         let corrected_kind = verdict.refusals.iter().find_map(|refusal| match refusal {
@@ -175,16 +195,21 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
             Refusal::IsUpgrade => Some(UpgradeType::Upgrade),
             _ => None,
         });
-        // A release implies features that the user may not want; only metadata.version is essential.
+        // A release implies features that the user may not want; only metadata.version is
+        // essential.
         let is_optional = request.changes.len() > 1 && feature != METADATA_VERSION;
-        if is_optional && (is_unfixable || corrected_kind.is_some() && request.release_metadata_version.is_some()) {
+        if is_optional
+            && (is_unfixable
+                || corrected_kind.is_some() && request.release_metadata_version.is_some())
+        {
             actions.push(RemedyAction::DropFeature { feature });
             continue;
         }
         if is_unfixable {
             continue;
         }
-        actions.extend(corrected_kind.map(|kind| RemedyAction::ChangeUpgradeType { feature, kind }));
+        actions
+            .extend(corrected_kind.map(|kind| RemedyAction::ChangeUpgradeType { feature, kind }));
         if verdict.change.kind != UpgradeType::Upgrade {
             continue;
         }
@@ -195,7 +220,9 @@ fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<Rem
             }
         }
     }
-    let also = required.into_iter().map(|(feature, level)| RemedyAction::AddFeature { feature: feature.into(), level });
+    let also = required
+        .into_iter()
+        .map(|(feature, level)| RemedyAction::AddFeature { feature: feature.into(), level });
     actions.into_iter().chain(also).collect()
 }
 
@@ -229,11 +256,15 @@ fn find_node_actions(
 
     let down = cluster.down_brokers();
     let nodes = blocked.into_iter().map(|node| match node {
-        BlockingNode::Broker(id) if down.contains(&id) => Some(RemedyAction::UnregisterBroker { id }),
+        BlockingNode::Broker(id) if down.contains(&id) => {
+            Some(RemedyAction::UnregisterBroker { id })
+        }
         BlockingNode::Controller(id) if !cluster.is_voter(id) && removable => {
             Some(RemedyAction::UnregisterController { id })
         }
-        BlockingNode::Controller(id) if !cluster.is_voter(id) && variant == KafkaVariant::Patched => {
+        BlockingNode::Controller(id)
+            if !cluster.is_voter(id) && variant == KafkaVariant::Patched =>
+        {
             Some(RemedyAction::Decommission { id })
         }
         node => run(node),
@@ -250,23 +281,27 @@ fn find_node_actions(
     nodes.chain(voters).flatten().collect()
 }
 
-/// The first release that supports all requested levels, and all finalized ones, which a node needs in order to start.
+/// The first release that supports all requested levels, and all finalized ones, which a node needs
+/// in order to start.
 fn min_required_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) -> Option<Release> {
     let finalized = cluster.finalized_levels().chain([(KRAFT_VERSION, cluster.kraft_version)]);
     let wanted = changes.iter().map(|c| (&*c.feature, c.level));
     let all: Vec<(&str, i16)> = finalized.chain(wanted).collect();
     // A leader before 4.1 ignores kraft.version, which is fine if a release merely implies it.
-    let raises_kraft = changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
-        && (cluster.active_controller.release >= Some(KRAFT_VERSION_UPGRADE_SINCE)
-            || changes.iter().all(|c| c.feature != METADATA_VERSION));
+    let raises_kraft =
+        changes.iter().any(|c| c.feature == KRAFT_VERSION && c.level > cluster.kraft_version)
+            && (cluster.active_controller.release >= Some(KRAFT_VERSION_UPGRADE_SINCE)
+                || changes.iter().all(|c| c.feature != METADATA_VERSION));
     let releases = levels::latest_levels_with_upcoming().map(|(release, _)| release);
-    releases.filter(|release| !raises_kraft || *release >= KRAFT_VERSION_UPGRADE_SINCE).find(|&release| {
-        let supports = |&(name, level): &(&str, i16)| {
-            let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));
-            (min..=max).contains(&level)
-        };
-        all.iter().all(supports)
-    })
+    releases.filter(|release| !raises_kraft || *release >= KRAFT_VERSION_UPGRADE_SINCE).find(
+        |&release| {
+            let supports = |&(name, level): &(&str, i16)| {
+                let (min, max) = features::supported_range(name, release).unwrap_or((0, 0));
+                (min..=max).contains(&level)
+            };
+            all.iter().all(supports)
+        },
+    )
 }
 
 impl Remedy {
@@ -289,18 +324,26 @@ impl RemedyAction {
                         cluster.active_controller.supported_ranges = ranges;
                         cluster.active_controller.release = Some(*release);
                     }
-                    BlockingNode::Broker(id) => cluster.brokers.entry(id).or_default().supported_ranges = ranges,
+                    BlockingNode::Broker(id) => {
+                        cluster.brokers.entry(id).or_default().supported_ranges = ranges
+                    }
                     BlockingNode::Controller(id) => {
-                        cluster
-                            .controllers
-                            .insert(id, RegisteredNode { id, supported_ranges: ranges, ..RegisteredNode::default() });
+                        cluster.controllers.insert(
+                            id,
+                            RegisteredNode {
+                                id,
+                                supported_ranges: ranges,
+                                ..RegisteredNode::default()
+                            },
+                        );
                     }
                 }
             }
             Self::IntermediateUpgrade { release, needs_node_upgrade } => {
                 cluster.metadata_version = levels::latest_production_level(*release);
                 if *needs_node_upgrade {
-                    cluster.active_controller.supported_ranges = supported_ranges_of_release(*release);
+                    cluster.active_controller.supported_ranges =
+                        supported_ranges_of_release(*release);
                     cluster.active_controller.release = Some(*release);
                     for broker in cluster.brokers.values_mut() {
                         broker.supported_ranges = supported_ranges_of_release(*release);
@@ -310,7 +353,9 @@ impl RemedyAction {
             Self::FinishMigration => cluster.has_unfinished_migration = false,
             Self::UnregisterBroker { id } => drop(cluster.brokers.remove(id)),
             Self::UnregisterController { id } => drop(cluster.controllers.remove(id)),
-            Self::Decommission { id } => cluster.controllers.entry(*id).or_default().decommissioned = true,
+            Self::Decommission { id } => {
+                cluster.controllers.entry(*id).or_default().decommissioned = true
+            }
             Self::LeaveStaticVoters { id } => cluster.static_voters.ids.retain(|i| i != id),
             Self::ChangeUpgradeType { feature, kind } => {
                 for change in changes.iter_mut().filter(|c| c.feature == *feature) {
@@ -319,7 +364,11 @@ impl RemedyAction {
             }
             Self::AddFeature { feature, level } => {
                 changes.retain(|c| c.feature != *feature);
-                changes.push(FeatureChange { feature: feature.clone(), level: *level, kind: UpgradeType::Upgrade });
+                changes.push(FeatureChange {
+                    feature: feature.clone(),
+                    level: *level,
+                    kind: UpgradeType::Upgrade,
+                });
             }
             Self::DropFeature { feature } => changes.retain(|c| c.feature != *feature),
         }

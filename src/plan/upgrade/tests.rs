@@ -5,19 +5,25 @@ use crate::predict::upgrade::tests::*;
 use crate::predict::upgrade::*;
 use std::sync::Arc;
 
-fn remedy_for(cluster: &ClusterFeatures, changes: Vec<FeatureChange>, variant: KafkaVariant) -> Remedy {
+fn remedy_for(
+    cluster: &ClusterFeatures,
+    changes: Vec<FeatureChange>,
+    variant: KafkaVariant,
+) -> Remedy {
     let request = Request { changes, ..Request::default() };
     find_remedy(cluster, &request, variant)
 }
 
-/// Controllers: decommission-controller (patched Kafka) below level 33, unregister-controller from 33 on; remove the id
-/// from controller.quorum.voters first. Brokers: unregister.
+/// Controllers: decommission-controller (patched Kafka) below level 33, unregister-controller from
+/// 33 on; remove the id from controller.quorum.voters first. Brokers: unregister.
 #[test]
 fn remedy_depends_on_level_and_variant() {
-    let stale = |level| with_controller(level, node_with_ranges(9, supported_ranges_of_release(R43)));
+    let stale =
+        |level| with_controller(level, node_with_ranges(9, supported_ranges_of_release(R43)));
     let asked = || upgrade("share.version", 2);
     let run = |node| RemedyAction::RunRelease { node, release: R44 };
-    let actions = |cluster: &ClusterFeatures, variant| remedy_for(cluster, asked(), variant).actions;
+    let actions =
+        |cluster: &ClusterFeatures, variant| remedy_for(cluster, asked(), variant).actions;
     let ninth = BlockingNode::Controller(9);
     assert_eq!(actions(&stale(32), KafkaVariant::Stock), [run(ninth)]);
     assert_eq!(actions(&stale(32), KafkaVariant::Patched), [RemedyAction::Decommission { id: 9 }]);
@@ -30,9 +36,13 @@ fn remedy_depends_on_level_and_variant() {
     assert_eq!(actions(&voter, KafkaVariant::Patched), [run(ninth)]);
     let mut listed = with_controller(33, decommissioned(9, supported_ranges_of_release(R44)));
     listed.static_voters.ids = vec![9];
-    assert_eq!(actions(&listed, KafkaVariant::Patched), [RemedyAction::LeaveStaticVoters { id: 9 }]);
+    assert_eq!(
+        actions(&listed, KafkaVariant::Patched),
+        [RemedyAction::LeaveStaticVoters { id: 9 }]
+    );
     let mut gone = cluster(33);
-    let broker = RegisteredNode { fenced: true, ..node_with_ranges(5, supported_ranges_of_release(R43)) };
+    let broker =
+        RegisteredNode { fenced: true, ..node_with_ranges(5, supported_ranges_of_release(R43)) };
     gone.brokers.insert(5, broker);
     assert_eq!(actions(&gone, KafkaVariant::Stock), [RemedyAction::UnregisterBroker { id: 5 }]);
     gone.brokers.get_mut(&5).unwrap().fenced = false;
@@ -91,7 +101,10 @@ impl Random {
         for id in 4..8 {
             let release = self.pick(&releases);
             let fenced = self.below(2) == 0;
-            let broker = RegisteredNode { fenced, ..node_with_ranges(id, supported_ranges_of_release(release)) };
+            let broker = RegisteredNode {
+                fenced,
+                ..node_with_ranges(id, supported_ranges_of_release(release))
+            };
             cluster.brokers.insert(id, broker);
         }
         for id in 2..10 {
@@ -101,7 +114,10 @@ impl Random {
                 1 => Arc::default(),
                 _ => supported_ranges_of_release(release),
             };
-            let controller = RegisteredNode { decommissioned: self.below(3) == 0, ..node_with_ranges(id, ranges) };
+            let controller = RegisteredNode {
+                decommissioned: self.below(3) == 0,
+                ..node_with_ranges(id, ranges)
+            };
             cluster.controllers.insert(id, controller);
         }
         for id in 1..12 {
@@ -124,7 +140,8 @@ impl Random {
     }
 
     fn request(&mut self) -> Request {
-        let kind = self.pick(&[UpgradeType::Upgrade, UpgradeType::Upgrade, UpgradeType::SafeDowngrade]);
+        let kind =
+            self.pick(&[UpgradeType::Upgrade, UpgradeType::Upgrade, UpgradeType::SafeDowngrade]);
         let args: &[&str] = self.pick(&[
             &["4.4"][..],
             &["4.1"],
@@ -165,7 +182,11 @@ fn remedy_is_sufficient_and_minimal() {
                 for action in &found.actions[n + 1..] {
                     action.apply(&mut without, &mut asked);
                 }
-                assert_ne!(refusals(&without, &asked, variant), NO_REFUSALS, "round {round}: {spared:?} is not needed");
+                assert_ne!(
+                    refusals(&without, &asked, variant),
+                    NO_REFUSALS,
+                    "round {round}: {spared:?} is not needed"
+                );
                 spared.apply(&mut done, &mut changes);
             }
             assert_eq!(refusals(&done, &changes, variant), NO_REFUSALS, "round {round}: {found:?}");

@@ -28,7 +28,8 @@ impl FromStr for Component {
 
     /// Parses `3` (a node), `broker:3`, `controller:3001`, `rack:a` or `directory:ID`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let invalid = || "expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned();
+        let invalid =
+            || "expected ID, broker:ID, controller:ID, rack:NAME or directory:ID".to_owned();
         let id = |text: &str| text.parse().ok().filter(|id| *id >= 0).ok_or_else(invalid);
         match text.split_once(':') {
             None => id(text).map(Self::Node),
@@ -82,12 +83,15 @@ impl FailedComponents {
     /// # Errors
     /// If a part does not exist. The message lists those that do.
     pub fn resolve(image: &Image, components: &[Component]) -> Result<Self, String> {
-        let mut failed =
-            Self { requested_names: components.iter().map(ToString::to_string).collect(), ..Self::default() };
+        let mut failed = Self {
+            requested_names: components.iter().map(ToString::to_string).collect(),
+            ..Self::default()
+        };
         let voters: BTreeSet<i32> = voter_ids(image).into_iter().collect();
         let cluster = image.cluster();
         let is_broker = |id: &i32| cluster.brokers().contains_key(id);
-        let is_controller = |id: &i32| cluster.controllers().contains_key(id) || voters.contains(id);
+        let is_controller =
+            |id: &i32| cluster.controllers().contains_key(id) || voters.contains(id);
         for component in components {
             let found = match component {
                 Component::Node(id) => {
@@ -105,7 +109,8 @@ impl FailedComponents {
                     is_controller(id)
                 }
                 Component::Rack(name) => {
-                    let in_rack = broker_racks(image).filter(|(_, rack)| rack.as_ref() == Some(name));
+                    let in_rack =
+                        broker_racks(image).filter(|(_, rack)| rack.as_ref() == Some(name));
                     let ids: Vec<i32> = in_rack.map(|(id, _)| id).collect();
                     failed.brokers.extend(&ids);
                     // A combined node is in the rack of its broker.
@@ -117,13 +122,17 @@ impl FailedComponents {
                     failed.directories.extend(is_log_dir.then_some(*id));
                     let voter = find_voter_by_directory(image, *id);
                     failed.controllers.extend(voter);
-                    // Kafka: ReplicaManager.handleLogDirFailure halts the process that has its metadata there.
+                    // Kafka: ReplicaManager.handleLogDirFailure halts the process that has its
+                    // metadata there.
                     failed.brokers.extend(voter.filter(is_broker));
                     is_log_dir || voter.is_some()
                 }
             };
             if !found {
-                return Err(format!("there is no {component}{}", list_known_components(image, component)));
+                return Err(format!(
+                    "there is no {component}{}",
+                    list_known_components(image, component)
+                ));
             }
         }
         // Kafka: LogManager.handleLogDirFailure halts a broker without any log directory.
@@ -142,7 +151,8 @@ impl FailedComponents {
         let is_rack = |component: &Component| matches!(component, Component::Rack(_));
         if components.iter().any(is_rack) && !components.iter().any(names_controllers) {
             let has_known_rack = |id: &i32| is_broker(id) || failed.controllers.contains(id);
-            failed.voters_with_unknown_rack = voters.into_iter().filter(|id| !has_known_rack(id)).collect();
+            failed.voters_with_unknown_rack =
+                voters.into_iter().filter(|id| !has_known_rack(id)).collect();
         }
         Ok(failed)
     }
@@ -167,7 +177,8 @@ fn find_voter_by_directory(image: &Image, directory: Uuid) -> Option<i32> {
     (!directory.is_reserved()).then_some(voter.id.0)
 }
 
-/// The voters from the log. In a static quorum, those of the last leader change, or else of quorum-state.
+/// The voters from the log. In a static quorum, those of the last leader change, or else of
+/// quorum-state.
 pub(super) fn voter_ids(image: &Image) -> Vec<i32> {
     image.quorum().voter_ids().iter().map(|id| id.0).collect()
 }
@@ -193,7 +204,8 @@ fn list_known_components(image: &Image, component: &Component) -> String {
         Component::Broker(_) => brokers(),
         Component::Controller(_) => voters(),
         Component::Rack(_) => {
-            let names: BTreeSet<String> = broker_racks(image).filter_map(|(_, rack)| rack).collect();
+            let names: BTreeSet<String> =
+                broker_racks(image).filter_map(|(_, rack)| rack).collect();
             list("racks", names.into_iter().collect())
         }
         Component::Directory(_) => {

@@ -1,8 +1,9 @@
-//! Simulates the loss of parts of a cluster: which partitions lose their leader or fall below min.insync.replicas,
-//! which replicas can lead instead, and whether the quorum survives.
+//! Simulates the loss of parts of a cluster: which partitions lose their leader or fall below
+//! min.insync.replicas, which replicas can lead instead, and whether the quorum survives.
 //!
-//! Follows what the controller does when brokers are fenced or directories fail (`ReplicationControlManager`,
-//! `PartitionChangeBuilder`), in one pass over the partitions and without copying the image.
+//! Follows what the controller does when brokers are fenced or directories fail
+//! (`ReplicationControlManager`, `PartitionChangeBuilder`), in one pass over the partitions and
+//! without copying the image.
 
 mod component;
 
@@ -10,7 +11,9 @@ pub use component::{Component, FailedComponents};
 
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::availability::{LeaderCandidates, MinIsrResolver, ReplicaSet, UncleanElectionPolicy};
+use crate::model::availability::{
+    LeaderCandidates, MinIsrResolver, ReplicaSet, UncleanElectionPolicy,
+};
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use serde::Serialize;
 use std::cmp::Ordering;
@@ -22,7 +25,8 @@ use std::sync::Arc;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Impact {
-    /// unclean.leader.election.enable lets an out-of-sync replica lead. Records that only the others had are lost.
+    /// unclean.leader.election.enable lets an out-of-sync replica lead. Records that only the
+    /// others had are lost.
     #[serde(rename = "loss")]
     UncleanElection,
     /// No replica can lead, so it can be neither written nor read.
@@ -30,7 +34,8 @@ pub enum Impact {
     /// It is already offline, and loses all the complete replicas that it is waiting for.
     #[serde(rename = "last-copy")]
     LosesLastReplica,
-    /// It has a leader, but fewer in-sync replicas than min.insync.replicas: producers with acks=all are rejected.
+    /// It has a leader, but fewer in-sync replicas than min.insync.replicas: producers with
+    /// acks=all are rejected.
     UnderMinIsr,
 }
 
@@ -109,7 +114,8 @@ pub struct Outage<'a> {
     /// How many partitions each broker takes over.
     #[cfg_attr(test, schemars(with = "BTreeMap<String, u64>"))]
     pub new_leaders_by_broker: BTreeMap<i32, u64>,
-    /// Affected partitions, worst first, then by topic and number. A leader change alone does not count.
+    /// Affected partitions, worst first, then by topic and number. A leader change alone does not
+    /// count.
     #[serde(skip)]
     pub affected_partitions: Vec<AffectedPartition<'a>>,
     /// What becomes of the quorum.
@@ -133,12 +139,17 @@ impl<'a> Outage<'a> {
         outage
     }
 
-    /// Simulates the loss of each broker separately, in a single pass over the partitions. Keyed by broker id.
+    /// Simulates the loss of each broker separately, in a single pass over the partitions. Keyed by
+    /// broker id.
     pub fn simulate_each_broker(configs: EffectiveConfigs<'a>) -> BTreeMap<i32, Self> {
         let image = configs.image;
         let ids = image.cluster().brokers().keys();
-        let outage =
-            |id: &i32| Some((*id, Self::new(configs, FailedComponents::resolve(image, &[Component::Node(*id)]).ok()?)));
+        let outage = |id: &i32| {
+            Some((
+                *id,
+                Self::new(configs, FailedComponents::resolve(image, &[Component::Node(*id)]).ok()?),
+            ))
+        };
         let mut all: BTreeMap<i32, Self> = ids.filter_map(outage).collect();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
@@ -198,35 +209,50 @@ impl<'a> Outage<'a> {
                 None => Impact::NoLeader,
                 Some(_) if outcome.is_unclean => Impact::UncleanElection,
                 // A partition that was already below the minimum is no worse off.
-                Some(_) if is_under_min_isr(outcome.isr.len()) && !is_under_min_isr(partition.isr_count()) => {
+                Some(_)
+                    if is_under_min_isr(outcome.isr.len())
+                        && !is_under_min_isr(partition.isr_count()) =>
+                {
                     Impact::UnderMinIsr
                 }
                 Some(_) => return,
             }
         };
         *self.counts_by_impact.entry(impact).or_default() += 1;
-        self.affected_partitions.push(AffectedPartition { topic, partition, impact, leader_after, min_isr });
+        self.affected_partitions.push(AffectedPartition {
+            topic,
+            partition,
+            impact,
+            leader_after,
+            min_isr,
+        });
     }
 
     /// Whether all replicas that may lead a partition without loss are gone.
     fn loses_last_replica(&self, view: &PartitionView<'a>, candidates: &LeaderCandidates) -> bool {
         let complete = candidates.electable.iter().chain(&candidates.electable_once_active);
-        let complete: BTreeSet<i32> = complete.chain(&candidates.last_known_leader).copied().collect();
+        let complete: BTreeSet<i32> =
+            complete.chain(&candidates.last_known_leader).copied().collect();
         let mut replicas = self.replica_failures(view).filter(|(id, _)| complete.contains(id));
         // The last running member of the ELR is the only one that can be elected now.
         let eligible = ReplicaSet::new(view.elr);
-        let is_up = |id: &i32| self.image.cluster().brokers().get(id).is_some_and(|broker| !broker.fenced);
-        let is_running = |(id, _): &(i32, bool)| self.elr_enabled && eligible.contains(*id) && is_up(id);
+        let is_up =
+            |id: &i32| self.image.cluster().brokers().get(id).is_some_and(|broker| !broker.fenced);
+        let is_running =
+            |(id, _): &(i32, bool)| self.elr_enabled && eligible.contains(*id) && is_up(id);
         let mut running = self.replica_failures(view).filter(is_running).peekable();
         !complete.is_empty() && replicas.all(|(_, lost)| lost)
-            || candidates.electable.is_empty() && running.peek().is_some() && running.all(|(_, lost)| lost)
+            || candidates.electable.is_empty()
+                && running.peek().is_some()
+                && running.all(|(_, lost)| lost)
     }
 
     /// Each replica, and whether it is gone.
     fn replica_failures(&self, view: &PartitionView<'a>) -> impl Iterator<Item = (i32, bool)> {
         let replicas = view.replicas.iter().zip(view.directories.iter());
         replicas.map(|(id, directory)| {
-            let lost = self.failed.brokers.contains(&id) || self.failed.directories.contains(&directory);
+            let lost =
+                self.failed.brokers.contains(&id) || self.failed.directories.contains(&directory);
             (id, lost)
         })
     }
@@ -236,18 +262,26 @@ impl<'a> Outage<'a> {
         self.elect_leader(topic, &self.image.partition_view(partition))
     }
 
-    // Kafka: ReplicationControlManager.generateLeaderAndIsrUpdates and PartitionChangeBuilder.tryElection.
+    // Kafka: ReplicationControlManager.generateLeaderAndIsrUpdates and
+    // PartitionChangeBuilder.tryElection.
     fn elect_leader(&self, topic: &Topic, view: &PartitionView<'a>) -> ElectionOutcome {
         let left = self.replica_failures(view).filter(|(_, lost)| !lost);
         let left: Vec<i32> = left.map(|(id, _)| id).collect();
         // Only a malicious log has this many replicas.
         let many: Option<BTreeSet<i32>> = (left.len() > 32).then(|| left.iter().copied().collect());
-        let is_left = |id| many.as_ref().map_or_else(|| left.contains(&id), |many| many.contains(&id));
+        let is_left =
+            |id| many.as_ref().map_or_else(|| left.contains(&id), |many| many.contains(&id));
         let brokers = self.image.cluster().brokers();
-        let active = |id| is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown);
-        let candidates = LeaderCandidates::with_failed_brokers(view, self.elr_enabled, active, |id| !is_left(id));
+        let active = |id| {
+            is_left(id) && brokers.get(&id).is_some_and(|b| !b.fenced && !b.in_controlled_shutdown)
+        };
+        let candidates =
+            LeaderCandidates::with_failed_brokers(view, self.elr_enabled, active, |id| {
+                !is_left(id)
+            });
         let before = view.partition.leader().0;
-        let clean = if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
+        let clean =
+            if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
         let unclean = candidates.out_of_sync_active.first().copied();
         let unclean = unclean.filter(|_| clean.is_none() && self.unclean_policy.is_enabled(topic));
         let in_sync = ReplicaSet::new(view.isr);
@@ -256,11 +290,17 @@ impl<'a> Outage<'a> {
         if let Some(elected) = clean.or(unclean).filter(|id| !isr.contains(id)) {
             isr = vec![elected];
         }
-        ElectionOutcome { leader: clean.or(unclean), is_unclean: unclean.is_some(), isr, candidates }
+        ElectionOutcome {
+            leader: clean.or(unclean),
+            is_unclean: unclean.is_some(),
+            isr,
+            candidates,
+        }
     }
 
-    /// How many of the complete replicas that failed together are electable when they return. Brokers are fenced
-    /// one at a time, and one that leaves while enough others are in sync no longer counts as complete.
+    /// How many of the complete replicas that failed together are electable when they return.
+    /// Brokers are fenced one at a time, and one that leaves while enough others are in sync no
+    /// longer counts as complete.
     pub(crate) fn count_electable_on_return(
         &self,
         affected: &AffectedPartition<'_>,
@@ -277,7 +317,10 @@ impl<'a> Outage<'a> {
 
     /// Whether a failed broker is fenced already.
     pub(crate) fn includes_fenced_broker(&self) -> bool {
-        self.failed.brokers.iter().any(|id| self.image.cluster().brokers().get(id).is_some_and(|broker| broker.fenced))
+        self.failed
+            .brokers
+            .iter()
+            .any(|id| self.image.cluster().brokers().get(id).is_some_and(|broker| broker.fenced))
     }
 
     /// Whether the failed brokers run, and can be switched off without harm.
@@ -294,9 +337,13 @@ fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> 
 // Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
 fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
     let all = component::voter_ids(image);
-    let remaining: Vec<i32> = all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
-    let voters_with_unknown_rack: Vec<i32> =
-        remaining.iter().copied().filter(|id| failed.voters_with_unknown_rack.contains(id)).collect();
+    let remaining: Vec<i32> =
+        all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
+    let voters_with_unknown_rack: Vec<i32> = remaining
+        .iter()
+        .copied()
+        .filter(|id| failed.voters_with_unknown_rack.contains(id))
+        .collect();
     let majority = if all.is_empty() { 0 } else { all.len() / 2 + 1 };
     let has_majority = match remaining.len() {
         _ if all.is_empty() => None,

@@ -1,4 +1,5 @@
-//! Predicts how a replica without a directory recovers its records once the broker has recreated it.
+//! Predicts how a replica without a directory recovers its records once the broker has recreated
+//! it.
 
 use crate::evidence::log_dirs::LogDir;
 use crate::image::{BrokerState, Image, PartitionView, Topic};
@@ -17,8 +18,8 @@ pub enum ReplicaRecovery {
     /// There is no leader. They are copied once one of these brokers leads.
     #[serde(rename = "later")]
     WaitsForBrokers(Vec<i32>),
-    /// There is no leader. The empty replica is elected if its broker starts before these brokers, which have the
-    /// records.
+    /// There is no leader. The empty replica is elected if its broker starts before these brokers,
+    /// which have the records.
     #[serde(rename = "raced")]
     DependsOnStartOrder(Vec<i32>, ElectionRisk),
     /// No other replica is known to have them.
@@ -49,10 +50,12 @@ pub(super) struct BrokerRestart<'a> {
 impl<'a> BrokerRestart<'a> {
     pub(super) fn new(image: &'a Image, broker_id: i32, dirs: &[LogDir]) -> Self {
         // Kafka: ClusterControlManager.registerBroker checks the previous broker epoch, which
-        // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have it.
+        // LogManager.readBrokerEpochFromCleanShutdownFiles returns only if all log directories have
+        // it.
         let epoch = image.cluster().brokers().get(&broker_id).map(|b| b.epoch);
-        let clean =
-            |dir: &LogDir| dir.clean_shutdown_broker_epoch.is_some() && dir.clean_shutdown_broker_epoch == epoch;
+        let clean = |dir: &LogDir| {
+            dir.clean_shutdown_broker_epoch.is_some() && dir.clean_shutdown_broker_epoch == epoch
+        };
         Self {
             image,
             broker_id,
@@ -62,29 +65,40 @@ impl<'a> BrokerRestart<'a> {
         }
     }
 
-    // Kafka: ReplicationControlManager.handleBrokerShutdown when it registers, handleBrokerUnfenced when it is up.
-    pub(super) fn predict_recovery(&self, topic: &Topic, view: &PartitionView<'_>) -> ReplicaRecovery {
+    // Kafka: ReplicationControlManager.handleBrokerShutdown when it registers, handleBrokerUnfenced
+    // when it is up.
+    pub(super) fn predict_recovery(
+        &self,
+        topic: &Topic,
+        view: &PartitionView<'_>,
+    ) -> ReplicaRecovery {
         let leader = view.partition.leader().0;
         if leader != -1 && leader != self.broker_id {
             return ReplicaRecovery::Copied;
         }
-        let others = |all: Array<'_, i32>| -> Vec<i32> { all.iter().filter(|id| *id != self.broker_id).collect() };
+        let others = |all: Array<'_, i32>| -> Vec<i32> {
+            all.iter().filter(|id| *id != self.broker_id).collect()
+        };
         let has = |all: Array<'_, i32>| all.iter().any(|id| id == self.broker_id);
         // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
         let in_sync = others(view.isr);
         let (stays_eligible, holders) = match (in_sync.is_empty(), self.elr_enabled) {
             (false, _) => (false, in_sync),
             (true, false) => (has(view.isr), Vec::new()),
-            (true, true) => (self.was_clean_shutdown && (has(view.isr) || has(view.elr)), others(view.elr)),
+            (true, true) => {
+                (self.was_clean_shutdown && (has(view.isr) || has(view.elr)), others(view.elr))
+            }
         };
         let brokers = self.image.cluster().brokers();
-        let is_active = |id: &i32| brokers.get(id).is_some_and(|broker| broker.state() == BrokerState::Active);
+        let is_active =
+            |id: &i32| brokers.get(id).is_some_and(|broker| broker.state() == BrokerState::Active);
         if holders.iter().any(is_active) {
             return ReplicaRecovery::Copied;
         }
         // If this replica was not known to be complete either, the others may have just as much.
         let was_complete = has(view.isr) || has(view.elr) || has(view.last_known_elr);
-        let sources = if holders.is_empty() && !was_complete { others(view.replicas) } else { holders };
+        let sources =
+            if holders.is_empty() && !was_complete { others(view.replicas) } else { holders };
         if sources.is_empty() {
             ReplicaRecovery::Lost
         } else if stays_eligible {

@@ -1,7 +1,8 @@
-//! Compares a node's partition directories with the metadata, and finds replicas without a directory.
+//! Compares a node's partition directories with the metadata, and finds replicas without a
+//! directory.
 //!
-//! Follows broker startup: `LogManager.loadLog` with the stray rule of `BrokerMetadataPublisher`, then
-//! `recoverAbandonedFutureLogs`, then `ReplicaManager`, which creates missing replicas.
+//! Follows broker startup: `LogManager.loadLog` with the stray rule of `BrokerMetadataPublisher`,
+//! then `recoverAbandonedFutureLogs`, then `ReplicaManager`, which creates missing replicas.
 
 mod missing_replica;
 
@@ -10,7 +11,9 @@ pub use missing_replica::{ElectionRisk, ReplicaRecovery};
 use crate::base::ids::Uuid;
 use crate::base::text::named;
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs};
+use crate::evidence::log_dirs::{
+    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
+};
 use crate::image::{BrokerList, Image, Partition, PartitionView};
 use crate::log::EMPTY_FILE_MESSAGE;
 use missing_replica::BrokerRestart;
@@ -86,7 +89,8 @@ pub struct DirClassification {
     pub class: DirClass,
     /// What the broker does with it.
     pub action: DirStartupAction,
-    /// The id that the metadata expects: the current id of the topic with this name, or the assigned directory.
+    /// The id that the metadata expects: the current id of the topic with this name, or the
+    /// assigned directory.
     pub expected_topic_or_dir_id: Option<Uuid>,
 }
 
@@ -135,8 +139,8 @@ pub struct ReplicaInventory {
     pub missing: Vec<MissingReplica>,
     /// By directory id.
     pub(crate) replicas_by_absent_log_dir: BTreeMap<Uuid, AbsentLogDirReplicas>,
-    /// Partitions, as topic id and index, whose only complete replica should be on this node and is not, while other
-    /// brokers have incomplete ones.
+    /// Partitions, as topic id and index, whose only complete replica should be on this node and is
+    /// not, while other brokers have incomplete ones.
     pub lost_last_replicas: Vec<(Uuid, i32)>,
 }
 
@@ -147,28 +151,41 @@ fn classification(class: DirClass, action: DirStartupAction) -> DirClassificatio
 /// Classifies a directory without the metadata, if possible.
 fn classify_without_metadata(partition_dir: &PartitionDir) -> DirClassification {
     let (class, action) = match (&partition_dir.topic_id, partition_dir.suffix) {
-        (TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink, _) => (DirClass::Unreadable, DirStartupAction::Unknown),
-        // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory. An empty file stops
-        // the broker.
+        (TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink, _) => {
+            (DirClass::Unreadable, DirStartupAction::Unknown)
+        }
+        // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory.
+        // An empty file stops the broker.
         (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
             (DirClass::BadTopicId, DirStartupAction::RefusesToStart)
         }
         (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirStartupAction::FailsLogDir),
         (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirStartupAction::Ignores),
         (_, Some(DirSuffix::Delete)) => (DirClass::Delete, DirStartupAction::Deletes),
-        // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a stray.
-        (TopicIdFile::Missing, Some(DirSuffix::Future)) => (DirClass::Future, DirStartupAction::RenamesToStray),
+        // Kafka: BrokerMetadataPublisher.initializeManagers treats a log without a topic id as a
+        // stray.
+        (TopicIdFile::Missing, Some(DirSuffix::Future)) => {
+            (DirClass::Future, DirStartupAction::RenamesToStray)
+        }
         (TopicIdFile::Missing, None) => (DirClass::NoTopicId, DirStartupAction::RenamesToStray),
         (TopicIdFile::Valid(_), _) => (DirClass::Unclassified, DirStartupAction::Unknown),
     };
     classification(class, action)
 }
 
-fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image, node: i32) -> DirClassification {
+fn classify(
+    partition_dir: &PartitionDir,
+    directory: Option<Uuid>,
+    image: &Image,
+    node: i32,
+) -> DirClassification {
     let named = || image.topics().by_name(partition_dir.topic()).map(|topic| topic.id());
     let classified = classify_without_metadata(partition_dir);
-    let (DirClass::Unclassified, &TopicIdFile::Valid(id)) = (classified.class, &partition_dir.topic_id) else {
-        let expected_topic_or_dir_id = if classified.class == DirClass::NoTopicId { named() } else { None };
+    let (DirClass::Unclassified, &TopicIdFile::Valid(id)) =
+        (classified.class, &partition_dir.topic_id)
+    else {
+        let expected_topic_or_dir_id =
+            if classified.class == DirClass::NoTopicId { named() } else { None };
         return DirClassification { expected_topic_or_dir_id, ..classified };
     };
     let is_future = partition_dir.suffix == Some(DirSuffix::Future);
@@ -193,7 +210,11 @@ fn classify(partition_dir: &PartitionDir, directory: Option<Uuid>, image: &Image
     };
     let is_assigned_here = directory == Some(assigned);
     if is_future {
-        let action = if is_assigned_here { DirStartupAction::Promotes } else { DirStartupAction::ContinuesCopying };
+        let action = if is_assigned_here {
+            DirStartupAction::Promotes
+        } else {
+            DirStartupAction::ContinuesCopying
+        };
         return classification(DirClass::Future, action);
     }
     if **topic.name() != *partition_dir.topic() {
@@ -228,7 +249,9 @@ impl ReplicaInventory {
         let mut report = Self { classifications: classifications.collect(), ..Self::default() };
         report.mark_failed_log_dirs();
         report.mark_duplicates(&node.log_dirs);
-        if let Some((image, id)) = known.filter(|(image, id)| image.cluster().brokers().contains_key(id)) {
+        if let Some((image, id)) =
+            known.filter(|(image, id)| image.cluster().brokers().contains_key(id))
+        {
             report.find_missing(image, id, &node.log_dirs);
         }
         report
@@ -240,24 +263,37 @@ impl ReplicaInventory {
         dirs: &'a [LogDir],
     ) -> impl Iterator<Item = (&'a LogDir, &'a PartitionDir, &DirClassification)> {
         let dirs = dirs.iter().zip(&self.classifications);
-        dirs.flat_map(|(dir, all)| dir.partitions.iter().zip(all).map(move |(partition, own)| (dir, partition, own)))
+        dirs.flat_map(|(dir, all)| {
+            dir.partitions.iter().zip(all).map(move |(partition, own)| (dir, partition, own))
+        })
     }
 
-    /// Marks replicas as lost if all brokers that they would be copied from lack them too. `reports` has broker ids.
+    /// Marks replicas as lost if all brokers that they would be copied from lack them too.
+    /// `reports` has broker ids.
     pub(crate) fn mark_lost_if_no_source(reports: &mut [(i32, &mut Self)], image: &Image) {
         let mut lacking = HashSet::new();
-        for (id, report) in
-            reports.iter().filter(|(_, report)| report.classifications.iter().any(|all| !all.is_empty()))
+        for (id, report) in reports
+            .iter()
+            .filter(|(_, report)| report.classifications.iter().any(|all| !all.is_empty()))
         {
-            let missing =
-                report.missing.iter().filter(|replica| replica.is_in_offset_checkpoints && !replica.has_future_replica);
+            let missing = report
+                .missing
+                .iter()
+                .filter(|replica| replica.is_in_offset_checkpoints && !replica.has_future_replica);
             lacking.extend(missing.map(|replica| (replica.topic_id, replica.partition, *id)));
         }
-        for replica in
-            reports.iter_mut().flat_map(|(_, report)| &mut report.missing).filter(|own| own.is_in_offset_checkpoints)
+        for replica in reports
+            .iter_mut()
+            .flat_map(|(_, report)| &mut report.missing)
+            .filter(|own| own.is_in_offset_checkpoints)
         {
-            let partition = image.topics().by_id(replica.topic_id).and_then(|topic| topic.partition(replica.partition));
-            let Some(view) = partition.map(|partition| image.partition_view(partition)) else { continue };
+            let partition = image
+                .topics()
+                .by_id(replica.topic_id)
+                .and_then(|topic| topic.partition(replica.partition));
+            let Some(view) = partition.map(|partition| image.partition_view(partition)) else {
+                continue;
+            };
             let mut complete = view.isr.iter().chain(view.elr.iter()).peekable();
             if complete.peek().is_some()
                 && complete.all(|id| lacking.contains(&(replica.topic_id, replica.partition, id)))
@@ -271,9 +307,11 @@ impl ReplicaInventory {
     // Kafka: LogDirFailureChannel, ReplicaManager.handleLogDirFailure.
     fn mark_failed_log_dirs(&mut self) {
         for all in &mut self.classifications {
-            let fails = |classified: &DirClassification| classified.action == DirStartupAction::FailsLogDir;
+            let fails =
+                |classified: &DirClassification| classified.action == DirStartupAction::FailsLogDir;
             if all.iter().any(fails) {
-                all.iter_mut().for_each(|classified| classified.action = DirStartupAction::FailsLogDir);
+                all.iter_mut()
+                    .for_each(|classified| classified.action = DirStartupAction::FailsLogDir);
             }
         }
     }
@@ -286,7 +324,9 @@ impl ReplicaInventory {
             for (partition_dir, classified) in dir.partitions.iter().zip(all) {
                 let opened = matches!(
                     classified.action,
-                    DirStartupAction::Opens | DirStartupAction::Promotes | DirStartupAction::ContinuesCopying
+                    DirStartupAction::Opens
+                        | DirStartupAction::Promotes
+                        | DirStartupAction::ContinuesCopying
                 );
                 if !opened {
                     continue;
@@ -310,20 +350,33 @@ impl ReplicaInventory {
     fn find_missing(&mut self, image: &Image, node: i32, dirs: &[LogDir]) {
         /// The maximum number of last copies listed per directory.
         const MAX_LISTED: usize = 5;
-        let (mut present, mut named, mut futures) = (HashSet::new(), HashSet::new(), HashSet::new());
+        let (mut present, mut named, mut futures) =
+            (HashSet::new(), HashSet::new(), HashSet::new());
         let mut renamed_dirs = HashMap::new();
         let mut incomplete = HashSet::new();
         for (dir, partition_dir, classified) in self.classified_dirs(dirs) {
             match (&partition_dir.topic_id, classified.class) {
                 (TopicIdFile::Valid(id), DirClass::Stray | DirClass::Delete) => {
                     let suffix = partition_dir.suffix.unwrap_or(DirSuffix::Stray);
-                    renamed_dirs.insert((*id, partition_dir.partition), (dir.path.join(&*partition_dir.name), suffix));
+                    renamed_dirs.insert(
+                        (*id, partition_dir.partition),
+                        (dir.path.join(&*partition_dir.name), suffix),
+                    );
                 }
-                (TopicIdFile::Valid(id), DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate) => {
-                    let set = if partition_dir.ends_before_checkpoint { &mut incomplete } else { &mut present };
+                (
+                    TopicIdFile::Valid(id),
+                    DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate,
+                ) => {
+                    let set = if partition_dir.ends_before_checkpoint {
+                        &mut incomplete
+                    } else {
+                        &mut present
+                    };
                     set.insert((*id, partition_dir.partition));
                 }
-                (TopicIdFile::Valid(id), DirClass::Future) if classified.action == DirStartupAction::Promotes => {
+                (TopicIdFile::Valid(id), DirClass::Future)
+                    if classified.action == DirStartupAction::Promotes =>
+                {
                     futures.insert((*id, partition_dir.partition));
                 }
                 // Counts as present by name; its problem is reported separately.
@@ -336,7 +389,8 @@ impl ReplicaInventory {
         let found_dirs: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.directory_id()).collect();
         let registered_dirs = registered_dirs(image, node);
         let restart = BrokerRestart::new(image, node, dirs);
-        let is_replica = |own: &&Partition| image.records().is_broker_in_list(own, BrokerList::Replicas, node);
+        let is_replica =
+            |own: &&Partition| image.records().is_broker_in_list(own, BrokerList::Replicas, node);
         // A topic named like the metadata log never gets its directory.
         for topic in image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC) {
             for partition in topic.partitions().iter().filter(is_replica) {
@@ -349,7 +403,10 @@ impl ReplicaInventory {
                     continue;
                 }
                 let recovery = restart.predict_recovery(topic, &view);
-                if recovery == ReplicaRecovery::Lost && view.replicas.len() > 1 && !futures.contains(&key) {
+                if recovery == ReplicaRecovery::Lost
+                    && view.replicas.len() > 1
+                    && !futures.contains(&key)
+                {
                     self.lost_last_replicas.push(key);
                 }
                 if !incomplete.contains(&key)
@@ -358,14 +415,22 @@ impl ReplicaInventory {
                 {
                     let absent_dir = self.replicas_by_absent_log_dir.entry(directory).or_default();
                     absent_dir.count += 1;
-                    if absent_dir.first_lost_partitions.len() < MAX_LISTED && recovery == ReplicaRecovery::Lost {
-                        absent_dir.first_lost_partitions.push(format!("{}-{}", topic.name(), partition.id()));
+                    if absent_dir.first_lost_partitions.len() < MAX_LISTED
+                        && recovery == ReplicaRecovery::Lost
+                    {
+                        absent_dir.first_lost_partitions.push(format!(
+                            "{}-{}",
+                            topic.name(),
+                            partition.id()
+                        ));
                     }
                     continue;
                 }
                 let name = (topic.name().to_string(), partition.id());
                 self.missing.push(MissingReplica {
-                    is_in_offset_checkpoints: dirs.iter().any(|dir| dir.checkpointed_offsets.contains_key(&name)),
+                    is_in_offset_checkpoints: dirs
+                        .iter()
+                        .any(|dir| dir.checkpointed_offsets.contains_key(&name)),
                     topic: name.0,
                     topic_id: topic.id(),
                     partition: partition.id(),

@@ -1,4 +1,5 @@
-//! Predicts what Kafka would do with a node's metadata at its next start, given all its defects together.
+//! Predicts what Kafka would do with a node's metadata at its next start, given all its defects
+//! together.
 
 mod read_loop;
 mod reapplied_records;
@@ -42,7 +43,12 @@ pub struct StartupEvent {
 }
 
 impl StartupEvent {
-    pub(super) fn new(effect: StartupEffect, code: Code, location: Location, description: String) -> Self {
+    pub(super) fn new(
+        effect: StartupEffect,
+        code: Code,
+        location: Location,
+        description: String,
+    ) -> Self {
         Self { effect, code, location, description, lost: None }
     }
 
@@ -50,11 +56,15 @@ impl StartupEvent {
         Self::new(effect, defect.code, defect.location.clone(), description.into())
     }
 
-    /// Whether the node does not come up, or comes up without a part of its state, because of its metadata directory.
+    /// Whether the node does not come up, or comes up without a part of its state, because of its
+    /// metadata directory.
     fn makes_log_unusable(&self) -> bool {
         use StartupEffect::{DropsLog, StartsEmpty, Truncates};
-        let is_identity = self.location.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
-        !matches!(self.effect, Truncates | DropsLog | StartsEmpty) && !is_identity && !self.code.depends_on_release()
+        let is_identity =
+            self.location.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
+        !matches!(self.effect, Truncates | DropsLog | StartsEmpty)
+            && !is_identity
+            && !self.code.depends_on_release()
     }
 }
 
@@ -62,15 +72,22 @@ impl StartupPrediction {
     /// Predicts the next start of a node from its files.
     pub fn predict(node: &Node) -> Self {
         let recovery = node.log.simulate_recovery().and_then(Result::ok);
-        let events =
-            startup_events(&node.log, node.defects(), recovery.as_ref().is_some_and(|log| log.is_dropped_for_snapshot));
+        let events = startup_events(
+            &node.log,
+            node.defects(),
+            recovery.as_ref().is_some_and(|log| log.is_dropped_for_snapshot),
+        );
         let (epoch, end) = match recovery {
             Some(recovery) if node.log.cutoff_offset().is_none() => (recovery.epoch, recovery.end),
             _ => node.log_end(),
         };
-        // Without an index Kafka keeps the segments after a truncated one, but cannot read past the missing records.
+        // Without an index Kafka keeps the segments after a truncated one, but cannot read past the
+        // missing records.
         let end = truncated_ranges(&events).map(|(first, _)| first).fold(end, Offset::min);
-        let epoch = node.log.trusted_batch_at(end.plus(-1)).map_or(epoch, |batch| batch.header.epoch.min(epoch));
+        let epoch = node
+            .log
+            .trusted_batch_at(end.plus(-1))
+            .map_or(epoch, |batch| batch.header.epoch.min(epoch));
         Self { events, recovered_log_end: (epoch, end) }
     }
 
@@ -83,22 +100,36 @@ impl StartupPrediction {
     pub(crate) fn applied_end_offset(&self) -> Offset {
         let is_at_record = |event: &&StartupEvent| {
             event.makes_log_unusable()
-                && matches!(event.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch)
+                && matches!(
+                    event.effect,
+                    StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch
+                )
         };
         let in_log = |event: &&StartupEvent| {
-            event.location.file.as_ref().is_some_and(|file| file.extension().is_some_and(|end| end == "log"))
+            event
+                .location
+                .file
+                .as_ref()
+                .is_some_and(|file| file.extension().is_some_and(|end| end == "log"))
         };
         let events = self.events.iter().filter(is_at_record).filter(in_log);
         events.filter_map(|event| event.location.offset).fold(self.recovered_log_end.1, Offset::min)
     }
 
-    /// The events that keep the node from starting, or cost it records. `problems` are those of its files.
-    pub(crate) fn harmful_events<'a>(&'a self, problems: &'a [Problem]) -> impl Iterator<Item = &'a StartupEvent> {
+    /// The events that keep the node from starting, or cost it records. `problems` are those of its
+    /// files.
+    pub(crate) fn harmful_events<'a>(
+        &'a self,
+        problems: &'a [Problem],
+    ) -> impl Iterator<Item = &'a StartupEvent> {
         self.events.iter().filter(|event| {
-            let mut here = problems.iter().filter(|problem| problem.location == event.location).peekable();
+            let mut here =
+                problems.iter().filter(|problem| problem.location == event.location).peekable();
             match event.effect {
                 StartupEffect::Truncates => event.lost.is_some(),
-                StartupEffect::DropsLog => event.lost.is_some() || here.any(|problem| problem.lost.is_some()),
+                StartupEffect::DropsLog => {
+                    event.lost.is_some() || here.any(|problem| problem.lost.is_some())
+                }
                 // Below error severity, only some releases stop.
                 StartupEffect::FailsAtRecord => {
                     here.peek().is_none() || here.any(|problem| problem.severity == Severity::Error)
@@ -117,26 +148,41 @@ pub(crate) fn truncated_ranges(events: &[StartupEvent]) -> impl Iterator<Item = 
     truncations.filter_map(|event| event.lost.as_ref()?.first_and_last_offset)
 }
 
-/// Returns what Kafka would do with a log that has these defects, in order. `drops_log` is from [`Log::simulate_recovery`].
-// Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and RecordsIterator.
+/// Returns what Kafka would do with a log that has these defects, in order. `drops_log` is from
+/// [`Log::simulate_recovery`].
+// Kafka: KafkaRaftLog.createLog and recoverSnapshots, then RecordsSnapshotReader and
+// RecordsIterator.
 fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
     if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::LoneSegment) {
         return Vec::new();
     }
     let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
-    let mut events: Vec<_> =
-        refusals.map(|defect| StartupEvent::from_defect(StartupEffect::Refuses, defect, "refuses to start")).collect();
+    let mut events: Vec<_> = refusals
+        .map(|defect| StartupEvent::from_defect(StartupEffect::Refuses, defect, "refuses to start"))
+        .collect();
     for effect in [StartupEffect::Hangs, StartupEffect::SwapsSegment] {
-        events.extend(defects.stored().iter().filter(|defect| defect.startup_effect == Some(effect)).map(|defect| {
-            let description = defect.kafka_behavior.clone().unwrap_or_default();
-            StartupEvent { lost: defect.lost.clone(), ..StartupEvent::from_defect(effect, defect, description) }
-        }));
+        events.extend(
+            defects.stored().iter().filter(|defect| defect.startup_effect == Some(effect)).map(
+                |defect| {
+                    let description = defect.kafka_behavior.clone().unwrap_or_default();
+                    StartupEvent {
+                        lost: defect.lost.clone(),
+                        ..StartupEvent::from_defect(effect, defect, description)
+                    }
+                },
+            ),
+        );
     }
     events.extend(predict_truncation(log, defects));
     let latest = latest_snapshot_by_name(log);
     let is_dropped = drops_log && !log.segments().is_empty();
-    events.extend(latest.as_ref().filter(|_| is_dropped).map(|(_, end, path)| dropped_log_event(log, *end, path)));
+    events.extend(
+        latest
+            .as_ref()
+            .filter(|_| is_dropped)
+            .map(|(_, end, path)| dropped_log_event(log, *end, path)),
+    );
     if let Some((_, _, path)) = &latest {
         events.extend(predict_snapshot_load(log, path, defects));
     }
@@ -157,7 +203,9 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let description = match log.snapshot() {
         Some(snapshot) => {
             let end = snapshot.kind.snapshot_end()?;
-            format!("silently begins an empty log at offset {end}; what came after the snapshot is lost")
+            format!(
+                "silently begins an empty log at offset {end}; what came after the snapshot is lost"
+            )
         }
         None => "silently starts an empty cluster".to_owned(),
     };
@@ -170,7 +218,9 @@ fn prevents_start(log: &Log, defect: &Defect) -> bool {
         Code::BadSideFile | Code::NoMetaProperties => true,
         Code::MisnamedFile => defect.severity == Severity::Error,
         // Kafka checks only the names, so even a damaged snapshot that covers the log start passes.
-        Code::NoBaseSnapshot => latest_snapshot_by_name(log).is_none() && log.cutoff_offset().is_none(),
+        Code::NoBaseSnapshot => {
+            latest_snapshot_by_name(log).is_none() && log.cutoff_offset().is_none()
+        }
         Code::SideFileMismatch => {
             defect.location.file.as_ref().is_some_and(|file| file.ends_with("partition.metadata"))
         }
@@ -183,36 +233,51 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let truncation = log.startup_truncation()?;
     let location = &truncation.location;
     let position = location.position.unwrap_or_default();
-    let last = log.segments().iter().flat_map(|file| log.file_batches(file)).rfind(Batch::has_valid_crc);
-    // Batches found only by scanning damaged bytes are lost too, but records that a snapshot covers are not.
+    let last =
+        log.segments().iter().flat_map(|file| log.file_batches(file)).rfind(Batch::has_valid_crc);
+    // Batches found only by scanning damaged bytes are lost too, but records that a snapshot covers
+    // are not.
     let (first_salvageable, salvageable_end) = salvageable_range(log, defects).unzip();
     let snapshot_end = latest_snapshot_by_name(log).map_or(Offset(0), |(_, end, _)| end);
     let from = location.offset.or(first_salvageable).map(|from| from.max(snapshot_end));
     let lost = from.zip(last.map(|batch| batch.header.next_offset()).max(salvageable_end));
-    let lost = lost.filter(|(from, end)| from < end).map(|(from, end)| DataLoss::from_offsets(from..end));
-    let leaves_nothing = position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
+    let lost =
+        lost.filter(|(from, end)| from < end).map(|(from, end)| DataLoss::from_offsets(from..end));
+    let leaves_nothing =
+        position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
     let loss = match lost.as_ref().and_then(|lost| lost.first_and_last_offset) {
         Some((first, last)) if first == last => format!(": offset {first} is lost"),
         Some((first, last)) => format!(": offsets {first} to {last} are lost"),
         None if leaves_nothing => ": the log is then empty, as on a new node".to_owned(),
         None => ", and loses no whole batch".to_owned(),
     };
-    // Kafka: LogLoader recovers a segment that has no index separately, before it recovers the whole log.
+    // Kafka: LogLoader recovers a segment that has no index separately, before it recovers the
+    // whole log.
     let index = location.file.as_ref().map(|file| file.with_extension("index"));
-    let index = index.filter(|index| truncation.deleted_segment_count > 0 && !log.storage().is_file(index));
+    let index =
+        index.filter(|index| truncation.deleted_segment_count > 0 && !log.storage().is_file(index));
     let exception = index.map_or_else(String::new, |index| {
-        format!(" (without {}, as here, it keeps the later segments, after missing records)", file_name(&index))
+        format!(
+            " (without {}, as here, it keeps the later segments, after missing records)",
+            file_name(&index)
+        )
     });
     let deletions = truncation.describe_deletions();
     let name = location.file.as_deref().map(file_name).unwrap_or_default();
     let description = format!("truncates {name} at byte {position}{deletions}{loss}{exception}");
-    let event = StartupEvent::new(StartupEffect::Truncates, Code::CrcMismatch, location.clone(), description);
+    let event = StartupEvent::new(
+        StartupEffect::Truncates,
+        Code::CrcMismatch,
+        location.clone(),
+        description,
+    );
     Some(StartupEvent { lost, ..event })
 }
 
 /// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
 fn salvageable_range(log: &Log, defects: &Defects) -> Option<(Offset, Offset)> {
-    let in_log = |defect: &&Defect| defect.location.file.as_ref().is_some_and(|file| log.has_segment(file));
+    let in_log =
+        |defect: &&Defect| defect.location.file.as_ref().is_some_and(|file| log.has_segment(file));
     let damaged = defects.stored().iter().filter(|defect| defect.code == Code::NotABatch);
     let salvageable = damaged.filter(in_log).flat_map(|defect| &defect.salvageable_batches);
     let spans = salvageable.filter(|o| o.verified_crc.is_some()).map(|o| o.first_and_last_offset);
@@ -235,50 +300,78 @@ fn latest_snapshot_by_name(log: &Log) -> Option<(Epoch, Offset, Arc<Path>)> {
 
 /// The event for a snapshot that ends at `end`, and is ahead of what recovery leaves of the log.
 fn dropped_log_event(log: &Log, end: Offset, snapshot: &Path) -> StartupEvent {
-    let lost = log.segments_end().filter(|log_end| *log_end > end).map(|log_end| DataLoss::from_offsets(end..log_end));
+    let lost = log
+        .segments_end()
+        .filter(|log_end| *log_end > end)
+        .map(|log_end| DataLoss::from_offsets(end..log_end));
     let location = Location::file(snapshot);
     let name = file_name(snapshot);
-    let description =
-        format!("deletes the whole log and begins it again at offset {end}: {name} is ahead of what is left");
-    StartupEvent { effect: StartupEffect::DropsLog, code: Code::SnapshotAhead, location, description, lost }
+    let description = format!(
+        "deletes the whole log and begins it again at offset {end}: {name} is ahead of what is left"
+    );
+    StartupEvent {
+        effect: StartupEffect::DropsLog,
+        code: Code::SnapshotAhead,
+        location,
+        description,
+        lost,
+    }
 }
 
 /// The event for a snapshot that fails to load, or loads only in part.
 fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Option<StartupEvent> {
-    use Code::{CrcMismatch, EmptySnapshot, NoFooter, NoHeader, NotABatch, UnreadableFile, UnsupportedMagic, ZeroTail};
+    use Code::{
+        CrcMismatch, EmptySnapshot, NoFooter, NoHeader, NotABatch, UnreadableFile,
+        UnsupportedMagic, ZeroTail,
+    };
     let first = |codes: &[Code]| {
-        let mut own = defects.stored().iter().filter(|defect| defect.location.file.as_ref() == Some(path));
+        let mut own =
+            defects.stored().iter().filter(|defect| defect.location.file.as_ref() == Some(path));
         own.find(|defect| {
-            codes.contains(&defect.code) && defect.startup_effect != Some(StartupEffect::LoadsPartialSnapshot)
+            codes.contains(&defect.code)
+                && defect.startup_effect != Some(StartupEffect::LoadsPartialSnapshot)
         })
     };
     let file = file_name(path);
     let fails = |defect| {
-        StartupEvent::from_defect(StartupEffect::FailsInSnapshot, defect, format!("stops while it loads {file}"))
+        StartupEvent::from_defect(
+            StartupEffect::FailsInSnapshot,
+            defect,
+            format!("stops while it loads {file}"),
+        )
     };
-    if let Some(defect) = first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader]) {
+    if let Some(defect) =
+        first(&[CrcMismatch, ZeroTail, NotABatch, UnsupportedMagic, UnreadableFile, NoHeader])
+    {
         return Some(fails(defect));
     }
     let part = first(&[EmptySnapshot, NoFooter])?;
-    let loads = |description| StartupEvent::from_defect(StartupEffect::LoadsPartialSnapshot, part, description);
+    let loads = |description| {
+        StartupEvent::from_defect(StartupEffect::LoadsPartialSnapshot, part, description)
+    };
     let event = if part.code == NoFooter && part.location.position == Some(Position(0)) {
         fails(part)
     } else if part.startup_effect == Some(StartupEffect::FailsInSnapshot) {
-        StartupEvent::from_defect(StartupEffect::FailsInSnapshot, part, part.kafka_behavior.clone().unwrap_or_default())
+        StartupEvent::from_defect(
+            StartupEffect::FailsInSnapshot,
+            part,
+            part.kafka_behavior.clone().unwrap_or_default(),
+        )
     } else if part.code == EmptySnapshot {
         loads(format!("silently loads {file} as an empty state"))
     } else {
         let count = |log: Log| State::read(Arc::new(log)).image().topics().len();
         let counts = log.reopen_as_kafka().ok().map(|loaded| (count(loaded), count(log.clone())));
-        let topics =
-            counts.filter(|(loaded, all)| loaded < all).map(|(loaded, all)| format!(": {loaded} of {all} topics"));
+        let topics = counts
+            .filter(|(loaded, all)| loaded < all)
+            .map(|(loaded, all)| format!(": {loaded} of {all} topics"));
         loads(format!("silently loads what is there of {file}{}", topics.unwrap_or_default()))
     };
     Some(StartupEvent { lost: part.lost.clone(), ..event })
 }
 
-/// The events for the first batch and record that stop a node before the truncation point. `drops_log` means that
-/// Kafka deletes the whole log.
+/// The events for the first batch and record that stop a node before the truncation point.
+/// `drops_log` means that Kafka deletes the whole log.
 fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     let truncation = log.startup_truncation().map(|truncation| &truncation.location);
     let is_segment = |file: &Arc<Path>| log.has_segment(file);
@@ -289,7 +382,8 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     // Recovery truncates one segment and deletes those after it. Their names sort by offset.
     let is_reached = |defect: &&Defect| {
         let is_cut_off = truncation.is_some_and(|truncation| {
-            (&defect.location.file, defect.location.position) >= (&truncation.file, truncation.position)
+            (&defect.location.file, defect.location.position)
+                >= (&truncation.file, truncation.position)
         });
         let file = defect.location.file.as_ref();
         file.is_none_or(|file| !(is_unread(file) || (drops_log || is_cut_off) && is_segment(file)))
@@ -299,46 +393,67 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         defect.location.file.as_ref().is_some_and(is_segment)
             && defect.location.offset.is_none_or(|offset| offset >= log.first_applied_offset())
     };
-    let is_undecodable = |defect: &Defect| defect.startup_effect == Some(StartupEffect::FailsAtBatch);
+    let is_undecodable =
+        |defect: &Defect| defect.startup_effect == Some(StartupEffect::FailsAtBatch);
     let stops_reader = |defect: &&Defect| match defect.code {
-        Code::UnsupportedMagic | Code::BadCompression | Code::UnexpectedRecordForm | Code::BadControlRecord => {
-            is_in_log(defect)
-        }
+        Code::UnsupportedMagic
+        | Code::BadCompression
+        | Code::UnexpectedRecordForm
+        | Code::BadControlRecord => is_in_log(defect),
         // A wrong count or delta alone does not stop the reader.
-        Code::BadRecordFrame | Code::RecordCountMismatch => defect.lost.is_some() && is_in_log(defect),
+        Code::BadRecordFrame | Code::RecordCountMismatch => {
+            defect.lost.is_some() && is_in_log(defect)
+        }
         _ => is_undecodable(defect) && defect.severity > Severity::Info,
     };
     let all = || reached.iter().copied();
     let describe_offset = |defect: &Defect| {
-        defect.location.offset.map_or_else(|| "a record".to_owned(), |offset| format!("offset {offset}"))
+        defect
+            .location
+            .offset
+            .map_or_else(|| "a record".to_owned(), |offset| format!("offset {offset}"))
     };
     let mut events = Vec::new();
     if let Some(defect) = all().filter(stops_reader).min_by_key(|defect| defect.location.offset) {
-        let description = format!("stops reading at {}: no node starts on this log", describe_offset(defect));
+        let description =
+            format!("stops reading at {}: no node starts on this log", describe_offset(defect));
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtBatch, defect, description));
     }
     if let Some(defect) = all().find(|defect| defect.code == Code::NoMetadataVersion) {
-        events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, "stops as a controller of 4.x"));
+        events.push(StartupEvent::from_defect(
+            StartupEffect::FailsAtRecord,
+            defect,
+            "stops as a controller of 4.x",
+        ));
     }
     for defect in all() {
         let is_open = defect.code == Code::OpenTransaction && defect.severity == Severity::Error;
-        let description = if defect.startup_effect == Some(StartupEffect::FailsAfterLoading) && !drops_log {
-            "resigns whenever it becomes the active controller"
-        } else if defect.code == Code::UnrepresentableState || is_open {
-            "stops as a controller after loading the log"
-        } else {
-            continue;
-        };
-        events.push(StartupEvent::from_defect(StartupEffect::FailsAfterLoading, defect, description));
+        let description =
+            if defect.startup_effect == Some(StartupEffect::FailsAfterLoading) && !drops_log {
+                "resigns whenever it becomes the active controller"
+            } else if defect.code == Code::UnrepresentableState || is_open {
+                "stops as a controller after loading the log"
+            } else {
+                continue;
+            };
+        events.push(StartupEvent::from_defect(
+            StartupEffect::FailsAfterLoading,
+            defect,
+            description,
+        ));
     }
     // Report records that only some releases reject separately from those that all reject.
-    let is_by_release = |defect: &&Defect| matches!(defect.code, Code::UnsupportedLevel | Code::DraftVersion);
+    let is_by_release =
+        |defect: &&Defect| matches!(defect.code, Code::UnsupportedLevel | Code::DraftVersion);
     if let Some(defect) = all().find(is_by_release) {
-        let description =
-            format!("stops as a controller at {} unless its release supports it", describe_offset(defect));
+        let description = format!(
+            "stops as a controller at {} unless its release supports it",
+            describe_offset(defect)
+        );
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, description));
     }
-    if let Some(defect) = all().find(|p| p.loads_if_record_skipped.is_some() && !is_by_release(p) && !is_undecodable(p))
+    if let Some(defect) = all()
+        .find(|p| p.loads_if_record_skipped.is_some() && !is_by_release(p) && !is_undecodable(p))
     {
         let rest = if defect.loads_if_record_skipped == Some(true) {
             "the rest would load"

@@ -1,19 +1,22 @@
-//! Detects a segment that Kafka reads in an endless loop, because its last batch ends at a lower offset than an earlier
-//! one.
+//! Detects a segment that Kafka reads in an endless loop, because its last batch ends at a lower
+//! offset than an earlier one.
 
 use super::StartupEvent;
 use crate::base::problem::{Code, StartupEffect};
 use crate::log::{Log, file_name};
 
 /// Finds the first such segment, which prevents the node from starting.
-// Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets the rest of the
-// same segment again. In the last segment, that offset is the end of the log.
+// Kafka: KRaftControlRecordStateMachine.handleLog reads on from the end of the last batch, and gets
+// the rest of the same segment again. In the last segment, that offset is the end of the log.
 pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
-    let truncation = log.startup_truncation().and_then(|truncation| truncation.location.file.as_ref());
+    let truncation =
+        log.startup_truncation().and_then(|truncation| truncation.location.file.as_ref());
     let later = log.segments().iter().skip(1);
     let mut pairs = log.segments().iter().zip(later.filter_map(|file| file.kind.base_offset()));
     pairs.find_map(|(file, next)| {
-        if next <= log.first_applied_offset() || truncation.is_some_and(|truncation| file.path >= *truncation) {
+        if next <= log.first_applied_offset()
+            || truncation.is_some_and(|truncation| file.path >= *truncation)
+        {
             return None;
         }
         let last = log.file_batches(file).next_back()?;
@@ -22,12 +25,17 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         let reread = reread.filter(|_| next_read < next)?;
         let name = file_name(&file.path);
         let description = format!(
-            "reads the end of {name} in a loop, and does not come up: its last batch ends at offset {}, and the \
-             one at byte {} at {}",
+            "reads the end of {name} in a loop, and does not come up: its last batch ends at \
+             offset {}, and the one at byte {} at {}",
             next_read.plus(-1),
             reread.position(),
             reread.header.last_offset(),
         );
-        Some(StartupEvent::new(StartupEffect::FailsAtBatch, Code::OffsetOverlap, last.location(), description))
+        Some(StartupEvent::new(
+            StartupEffect::FailsAtBatch,
+            Code::OffsetOverlap,
+            last.location(),
+            description,
+        ))
     })
 }

@@ -34,8 +34,8 @@ fn object_effect(record: &MetadataRecord<'_>) -> Option<(Id, ObjectEffect)> {
 }
 
 /// Finds the first record that cannot be applied twice and so stops a controller.
-// Kafka: the Raft client delivers whole batches, starting with the one that contains the snapshot's end. The control
-// managers throw if an object already exists or is gone.
+// Kafka: the Raft client delivers whole batches, starting with the one that contains the snapshot's
+// end. The control managers throw if an object already exists or is gone.
 pub(super) fn find_reapply_failure(log: &Log) -> Option<StartupEvent> {
     let end = log.first_applied_offset();
     log.snapshot()?;
@@ -68,13 +68,19 @@ pub(super) fn find_reapply_failure(log: &Log) -> Option<StartupEvent> {
         }
         let name = type_name(api_key);
         let description = format!(
-            "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} cannot apply twice",
+            "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} \
+             cannot apply twice",
             record.offset,
             batch.header.base_offset,
             end.plus(-1),
         );
         let location = batch.record_location(&record);
-        return Some(StartupEvent::new(StartupEffect::FailsAtRecord, Code::SnapshotInsideBatch, location, description));
+        return Some(StartupEvent::new(
+            StartupEffect::FailsAtRecord,
+            Code::SnapshotInsideBatch,
+            location,
+            description,
+        ));
     }
     None
 }

@@ -21,7 +21,8 @@ pub(crate) struct Blocker {
     pub cause: BlockerCause,
     /// The first feature that it blocks.
     pub feature: String,
-    /// The levels of that feature that it supports; null if it lists none, which Kafka reads as 0 to 0.
+    /// The levels of that feature that it supports; null if it lists none, which Kafka reads as 0
+    /// to 0.
     #[cfg_attr(test, schemars(with = "Option<[i16; 2]>"))]
     pub range: Option<(i16, i16)>,
     /// The oldest release with its ranges.
@@ -69,7 +70,9 @@ pub(crate) fn find_blockers(
     let (voters, down) = (cluster.all_voters(), cluster.down_brokers());
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
-    for (verdict, refusal) in verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal))) {
+    for (verdict, refusal) in
+        verdicts.iter().flat_map(|v| v.refusals.iter().map(move |refusal| (v, refusal)))
+    {
         let (refused_by, cause) = match *refusal {
             Refusal::Unsupported { node: BlockingNode::ActiveController, .. }
                 if cluster.is_leader_check_redundant() =>
@@ -85,7 +88,9 @@ pub(crate) fn find_blockers(
             Refusal::NotRegistered { id, decommissioned: false } => {
                 (BlockingNode::Controller(id), BlockerCause::NotRegistered)
             }
-            Refusal::NotRegistered { id, .. } => (BlockingNode::Controller(id), BlockerCause::DecommissionedVoter),
+            Refusal::NotRegistered { id, .. } => {
+                (BlockingNode::Controller(id), BlockerCause::DecommissionedVoter)
+            }
             Refusal::VoterTooOld { id } => (BlockingNode::Controller(id), BlockerCause::TooOld),
             _ => continue,
         };
@@ -97,7 +102,10 @@ pub(crate) fn find_blockers(
         let (ranges, release) = if refused_by == BlockingNode::ActiveController {
             (Some(&cluster.active_controller.supported_ranges), cluster.active_controller.release)
         } else {
-            (registered.map(|own| &own.supported_ranges), registered.and_then(|own| own.inferred_release()))
+            (
+                registered.map(|own| &own.supported_ranges),
+                registered.and_then(|own| own.inferred_release()),
+            )
         };
         let status = match (node, registered) {
             (BlockingNode::Broker(id), _) if down.contains(&id) => Some(NodeStatus::Down),
@@ -110,7 +118,8 @@ pub(crate) fn find_blockers(
             _ => None,
         };
         let registration = registered.and_then(|registered| registered.registration);
-        let addresses = registration.into_iter().flat_map(|record| image.records().listener_addresses(record));
+        let addresses =
+            registration.into_iter().flat_map(|record| image.records().listener_addresses(record));
         blockers.push(Blocker {
             variant,
             node,
@@ -120,7 +129,10 @@ pub(crate) fn find_blockers(
             release,
             status,
             endpoints: addresses.map(|(host, port)| format!("{host}:{port}")).collect(),
-            registered: registration.and_then(|record| image.log().origin(record)).as_ref().map(EventTime::from),
+            registered: registration
+                .and_then(|record| image.log().origin(record))
+                .as_ref()
+                .map(EventTime::from),
         });
     }
     blockers

@@ -14,7 +14,8 @@ pub(crate) struct DowngradeLoss {
     pub feature: String,
     /// What each level above the target introduced, highest first.
     pub capabilities: Vec<&'static str>,
-    /// Objects that the downgrade deletes. Empty for metadata.version: Kafka refuses a downgrade that could lose any.
+    /// Objects that the downgrade deletes. Empty for metadata.version: Kafka refuses a downgrade
+    /// that could lose any.
     pub objects: Vec<LostObjects>,
 }
 
@@ -39,15 +40,25 @@ const CAPABILITY_BY_LEVEL: &[(&str, i16, &str)] = &[
 ];
 
 /// Returns the loss for each change that lowers a feature.
-pub(crate) fn find_downgrade_losses(image: &Image, cluster: &ClusterFeatures, request: &Request) -> Vec<DowngradeLoss> {
-    let lowered = request.changes.iter().filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
+pub(crate) fn find_downgrade_losses(
+    image: &Image,
+    cluster: &ClusterFeatures,
+    request: &Request,
+) -> Vec<DowngradeLoss> {
+    let lowered = request
+        .changes
+        .iter()
+        .filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
     let loss = |FeatureChange { feature, level: target, .. }: &FeatureChange| {
         let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
         let capabilities = if feature == METADATA_VERSION {
             let lost = levels::LEVELS.iter().rev().filter(|row| is_lost(row.level));
             lost.map(|row| row.description).filter(|text| !text.starts_with("nothing")).collect()
         } else {
-            let lost = CAPABILITY_BY_LEVEL.iter().rev().filter(|(name, level, _)| name == feature && is_lost(*level));
+            let lost = CAPABILITY_BY_LEVEL
+                .iter()
+                .rev()
+                .filter(|(name, level, _)| name == feature && is_lost(*level));
             lost.map(|&(.., text)| text).collect()
         };
         let objects = if feature == ELR_VERSION { count_partitions_with_elr(image) } else { None };
@@ -60,7 +71,8 @@ pub(crate) fn find_downgrade_losses(image: &Image, cluster: &ClusterFeatures, re
 fn count_partitions_with_elr(image: &Image) -> Option<LostObjects> {
     let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
     let count = partitions.filter(|partition| partition.has_elr_or_last_known()).count();
-    (count > 0).then_some(LostObjects { description: "partitions with eligible leader replicas", count })
+    (count > 0)
+        .then_some(LostObjects { description: "partitions with eligible leader replicas", count })
 }
 
 impl DowngradeLoss {
@@ -73,14 +85,20 @@ impl DowngradeLoss {
 }
 
 /// What a request adds: new kinds of metadata, and the levels of other features.
-pub(crate) fn gained_capabilities(cluster: &ClusterFeatures, request: &Request) -> Vec<&'static str> {
+pub(crate) fn gained_capabilities(
+    cluster: &ClusterFeatures,
+    request: &Request,
+) -> Vec<&'static str> {
     let metadata_gates = levels::LEVELS
         .iter()
         .filter(|row| row.changes_metadata)
         .map(|row| (METADATA_VERSION, row.level, row.description));
     let is_reached = |feature: &str, level| {
         cluster.level(feature) < level
-            && request.changes.iter().any(|change| *change.feature == *feature && change.level >= level)
+            && request
+                .changes
+                .iter()
+                .any(|change| *change.feature == *feature && change.level >= level)
     };
     let gates = metadata_gates.chain(CAPABILITY_BY_LEVEL.iter().copied());
     gates.filter(|(feature, level, _)| is_reached(feature, *level)).map(|(.., what)| what).collect()

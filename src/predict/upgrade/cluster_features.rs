@@ -1,7 +1,9 @@
-//! The input of a feature update: finalized levels, each registration's supported ranges, the active controller, and
-//! the static voters that must be registered.
+//! The input of a feature update: finalized levels, each registration's supported ranges, the
+//! active controller, and the static voters that must be registered.
 
-use super::node::{BlockingNode, RegisteredNode, SupportedRanges, parse_registration, supported_ranges_of_release};
+use super::node::{
+    BlockingNode, RegisteredNode, SupportedRanges, parse_registration, supported_ranges_of_release,
+};
 use crate::base::ids::{Epoch, NodeId};
 use crate::image::Image;
 use crate::kafka::codes::ZkMigrationState;
@@ -142,7 +144,8 @@ pub struct ClusterFeatures {
     pub static_voters: StaticVoters,
     /// The ids of the voters in the log; `None` in a static quorum.
     pub live_voters: Option<Vec<i32>>,
-    /// Whether a migration from ZooKeeper has begun and is not finished, or has left a broker behind.
+    /// Whether a migration from ZooKeeper has begun and is not finished, or has left a broker
+    /// behind.
     #[serde(rename = "migrates")]
     pub has_unfinished_migration: bool,
     /// Brokers that are still in ZooKeeper mode although the migration is over.
@@ -155,22 +158,31 @@ impl ClusterFeatures {
     pub fn from_image(image: &Image, overrides: &ClusterOverrides) -> Self {
         let records = image.records();
         let metadata_version = image.features().metadata_version().map(|(level, _)| level);
-        let (mut brokers, mut controllers, mut zk_brokers) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        let (mut brokers, mut controllers, mut zk_brokers) =
+            (BTreeMap::new(), BTreeMap::new(), Vec::new());
         for (&id, broker) in image.cluster().brokers() {
             let record = records.broker_record(broker.registration);
-            zk_brokers.extend(record.filter(|record| record.is_migrating_zk_broker.value()).map(|_| id));
+            zk_brokers
+                .extend(record.filter(|record| record.is_migrating_zk_broker.value()).map(|_| id));
             let features = record.iter().flat_map(|record| record.features.iter());
-            let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
+            let listed =
+                features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
             brokers.insert(id, parse_registration(id, broker.registration, broker.fenced, listed));
         }
         for (&id, controller) in image.cluster().controllers() {
-            let features =
-                records.controller_record(controller.registration).into_iter().flat_map(|r| r.features.iter());
-            let listed = features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
+            let features = records
+                .controller_record(controller.registration)
+                .into_iter()
+                .flat_map(|r| r.features.iter());
+            let listed =
+                features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
             controllers.insert(id, parse_registration(id, controller.registration, false, listed));
         }
         let migration = image.zk_migration().map(|(state, _)| ZkMigrationState(state));
-        let is_migrating = matches!(migration, Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION));
+        let is_migrating = matches!(
+            migration,
+            Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION)
+        );
         let quorum = image.quorum();
         let kraft_version = quorum.kraft_version().map_or(0, |(level, _)| level);
         Self {
@@ -220,9 +232,11 @@ impl ClusterFeatures {
         }
     }
 
-    /// Whether the active controller checks the voters in the log rather than those in its configuration.
+    /// Whether the active controller checks the voters in the log rather than those in its
+    /// configuration.
     pub(crate) fn checks_dynamic_voters(&self) -> bool {
-        self.live_voters.is_some() && self.active_controller.release >= Some(levels::LIVE_VOTER_CHECK_SINCE)
+        self.live_voters.is_some()
+            && self.active_controller.release >= Some(levels::LIVE_VOTER_CHECK_SINCE)
     }
 
     /// Whether the active controller accepts kraft.version 1 and then ignores it.
@@ -237,8 +251,8 @@ impl ClusterFeatures {
         live.chain(&self.static_voters.ids).copied().collect()
     }
 
-    /// Whether the active controller's ranges are borrowed from a registration that is checked anyway: its own as a
-    /// broker, or that of a voter when it is unknown which one leads.
+    /// Whether the active controller's ranges are borrowed from a registration that is checked
+    /// anyway: its own as a broker, or that of a voter when it is unknown which one leads.
     pub(crate) fn is_leader_check_redundant(&self) -> bool {
         match (self.active_controller.source, self.active_controller.id()) {
             (RangeSource::Brokers, Some(id)) => self.brokers.contains_key(&id),
@@ -250,7 +264,9 @@ impl ClusterFeatures {
     /// Names the active controller by its id, where that is known.
     pub(crate) fn resolve_active_controller(&self, node: BlockingNode) -> BlockingNode {
         let leader = self.active_controller.id();
-        leader.filter(|_| node == BlockingNode::ActiveController).map_or(node, BlockingNode::Controller)
+        leader
+            .filter(|_| node == BlockingNode::ActiveController)
+            .map_or(node, BlockingNode::Controller)
     }
 
     /// The registration of a broker or controller.
@@ -262,10 +278,15 @@ impl ClusterFeatures {
         }
     }
 
-    /// The brokers that are fenced while others are not. In a stopped cluster all are fenced, and will come back.
+    /// The brokers that are fenced while others are not. In a stopped cluster all are fenced, and
+    /// will come back.
     pub(crate) fn down_brokers(&self) -> BTreeSet<i32> {
         let is_stopped = self.brokers.values().all(|broker| broker.fenced);
-        self.brokers.values().filter(|broker| broker.fenced && !is_stopped).map(|broker| broker.id).collect()
+        self.brokers
+            .values()
+            .filter(|broker| broker.fenced && !is_stopped)
+            .map(|broker| broker.id)
+            .collect()
     }
 
     /// Whether a node is a live or static voter.
@@ -276,9 +297,14 @@ impl ClusterFeatures {
 
 /// The leader according to the log, or to `quorum-state` if that has a later epoch.
 fn find_leader(image: &Image, overrides: &ClusterOverrides) -> Option<Leader> {
-    let last = image.quorum().leader_history().last().map(|l| Leader { id: l.leader.0, epoch: l.epoch });
-    let state =
-        image.log().side_files().quorum_state.as_ref().filter(|s| !overrides.is_past_state && s.leader_id.0 >= 0);
+    let last =
+        image.quorum().leader_history().last().map(|l| Leader { id: l.leader.0, epoch: l.epoch });
+    let state = image
+        .log()
+        .side_files()
+        .quorum_state
+        .as_ref()
+        .filter(|s| !overrides.is_past_state && s.leader_id.0 >= 0);
     let state = state.map(|state| Leader { id: state.leader_id.0, epoch: state.leader_epoch });
     state.into_iter().chain(last).max_by_key(|leader| leader.epoch)
 }
@@ -290,8 +316,11 @@ fn find_active_controller(
     overrides: &ClusterOverrides,
 ) -> ActiveController {
     let leader = find_leader(image, overrides);
-    let has_real_ranges = |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.supported_ranges.is_empty();
-    let from_node = |node: &RegisteredNode, source| (node.inferred_release(), node.supported_ranges.clone(), source);
+    let has_real_ranges =
+        |node: &&RegisteredNode| !node.has_unbounded_ranges() && !node.supported_ranges.is_empty();
+    let from_node = |node: &RegisteredNode, source| {
+        (node.inferred_release(), node.supported_ranges.clone(), source)
+    };
     let from_release = |release: Option<Release>, source| {
         (release, release.map_or_else(Arc::default, supported_ranges_of_release), source)
     };
@@ -304,37 +333,52 @@ fn find_active_controller(
         .max_by_key(|c| c.supported_range(METADATA_VERSION).1);
     let (release, supported_ranges, source) = if overrides.active_controller_release.is_some() {
         from_release(overrides.active_controller_release, RangeSource::Given)
-    } else if let Some(own) = leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges) {
+    } else if let Some(own) =
+        leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges)
+    {
         from_node(own, RangeSource::Registration)
     } else if let Some(newest) = newest {
         from_node(newest, RangeSource::Controllers)
     } else if let Some(release) = newest_broker_release(brokers) {
         from_release(Some(release), RangeSource::Brokers)
     } else {
-        from_release(levels::latest_level_by_release().last().map(|(release, _)| release), RangeSource::NewestRelease)
+        from_release(
+            levels::latest_level_by_release().last().map(|(release, _)| release),
+            RangeSource::NewestRelease,
+        )
     };
     ActiveController { leader, release, supported_ranges, source }
 }
 
 /// The newest release among the brokers that are up, or else among all brokers.
 fn newest_broker_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
-    let release = |broker: &RegisteredNode| broker.inferred_release().filter(|_| !broker.has_unbounded_ranges());
+    let release = |broker: &RegisteredNode| {
+        broker.inferred_release().filter(|_| !broker.has_unbounded_ranges())
+    };
     let up = brokers.values().filter(|broker| !broker.fenced).filter_map(release).max();
     up.or_else(|| brokers.values().filter_map(release).max())
 }
 
-fn find_static_voters(image: &Image, kraft_version: i16, overrides: &ClusterOverrides) -> StaticVoters {
+fn find_static_voters(
+    image: &Image,
+    kraft_version: i16,
+    overrides: &ClusterOverrides,
+) -> StaticVoters {
     if let Some((ids, source)) = &overrides.static_voters {
         return StaticVoters { ids: ids.clone(), source: source.clone() };
     }
-    // Kafka: LeaderState writes the voters that the leader knows, which in a static quorum come from its config.
+    // Kafka: LeaderState writes the voters that the leader knows, which in a static quorum come
+    // from its config.
     let is_static = kraft_version == 0 && image.quorum().voters().is_none();
-    let quorum_state = image.log().side_files().quorum_state.as_ref().filter(|_| !overrides.is_past_state);
-    let (ids, source) =
-        match (image.quorum().leader_history().last(), quorum_state.and_then(|s| s.current_voters.as_ref())) {
-            (Some(last), _) if is_static => (&last.voters[..], VoterSource::LeaderChange),
-            (None, Some(ids)) if is_static => (&ids[..], VoterSource::QuorumState),
-            _ => (&[][..], VoterSource::Unknown),
-        };
+    let quorum_state =
+        image.log().side_files().quorum_state.as_ref().filter(|_| !overrides.is_past_state);
+    let (ids, source) = match (
+        image.quorum().leader_history().last(),
+        quorum_state.and_then(|s| s.current_voters.as_ref()),
+    ) {
+        (Some(last), _) if is_static => (&last.voters[..], VoterSource::LeaderChange),
+        (None, Some(ids)) if is_static => (&ids[..], VoterSource::QuorumState),
+        _ => (&[][..], VoterSource::Unknown),
+    };
     StaticVoters { ids: ids.iter().map(|id| id.0).collect(), source }
 }

@@ -2,7 +2,9 @@
 
 use super::cluster_features::{ClusterFeatures, VoterSource};
 use super::request::RetirementKind;
-use crate::kafka::levels::{CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, MetadataVersionText};
+use crate::kafka::levels::{
+    CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, MetadataVersionText,
+};
 use serde::Serialize;
 
 /// What the active controller does with such a request.
@@ -33,7 +35,8 @@ pub(crate) struct Retirement {
     pub kind: RetirementKind,
     pub id: i32,
     pub outcome: RetirementOutcome,
-    /// Whether it is a voter, which makes an accepted request unsafe; null if the files do not name the voters.
+    /// Whether it is a voter, which makes an accepted request unsafe; null if the files do not name
+    /// the voters.
     #[serde(rename = "voter")]
     pub is_voter: Option<bool>,
     /// Why it is refused or unsafe, or else what is written, as a clause.
@@ -46,8 +49,11 @@ impl Retirement {
     pub(crate) fn decide(kind: RetirementKind, id: i32, cluster: &mut ClusterFeatures) -> Self {
         use RetirementOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
-        let needed =
-            if kind == RetirementKind::Decommission { CONTROLLER_REGISTRATION } else { CONTROLLER_UNREGISTRATION };
+        let needed = if kind == RetirementKind::Decommission {
+            CONTROLLER_REGISTRATION
+        } else {
+            CONTROLLER_UNREGISTRATION
+        };
         let is_static_voter = cluster.static_voters.ids.contains(&id);
         let outcome = match cluster.controllers.get(&id) {
             _ if level < needed => Outcome::LevelTooLow,
@@ -58,7 +64,8 @@ impl Retirement {
             Some(controller) if controller.decommissioned => Outcome::Unchanged,
             Some(_) => Outcome::Decommissions,
         };
-        let knows_voters = cluster.live_voters.is_some() || cluster.static_voters.source != VoterSource::Unknown;
+        let knows_voters =
+            cluster.live_voters.is_some() || cluster.static_voters.source != VoterSource::Unknown;
         let voter = knows_voters.then(|| cluster.is_voter(id));
 
         let message = match outcome {
@@ -69,10 +76,18 @@ impl Retirement {
             Outcome::NotRegistered => "it is not registered".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
             Outcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),
-            _ if is_static_voter => "it is a static voter: upgrades would fail until it registers again".to_owned(),
-            _ if voter == Some(true) => "it is a voter: a level that it cannot read could then be finalized".to_owned(),
-            Outcome::Decommissions => "a RegisterControllerRecord adds the decommission entry".to_owned(),
-            Outcome::Unregisters => "an UnregisterControllerRecord deletes its registration".to_owned(),
+            _ if is_static_voter => {
+                "it is a static voter: upgrades would fail until it registers again".to_owned()
+            }
+            _ if voter == Some(true) => {
+                "it is a voter: a level that it cannot read could then be finalized".to_owned()
+            }
+            Outcome::Decommissions => {
+                "a RegisterControllerRecord adds the decommission entry".to_owned()
+            }
+            Outcome::Unregisters => {
+                "an UnregisterControllerRecord deletes its registration".to_owned()
+            }
             Outcome::Unchanged => "it is decommissioned already, so nothing is written".to_owned(),
         };
         match (outcome, cluster.controllers.get_mut(&id)) {

@@ -17,8 +17,8 @@ named! {
     pub enum KafkaVariant {
         /// Released Kafka, which does not know about decommissioning.
         Stock = "stock" => "stock Kafka",
-        /// Patched Kafka ignores a decommissioned controller's registration: it neither blocks a level nor counts as a
-        /// voter's required registration.
+        /// Patched Kafka ignores a decommissioned controller's registration: it neither blocks a
+        /// level nor counts as a voter's required registration.
         Patched = "patched" => "patched Kafka",
     }
 }
@@ -47,7 +47,8 @@ pub enum Refusal {
         /// Whether it is registered but decommissioned.
         decommissioned: bool,
     },
-    /// A voter runs a release before 4.1, which does not send the leader what an upgrade of kraft.version needs.
+    /// A voter runs a release before 4.1, which does not send the leader what an upgrade of
+    /// kraft.version needs.
     VoterTooOld {
         /// Its `node.id`.
         id: i32,
@@ -89,11 +90,11 @@ pub enum Refusal {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Caveat {
-    /// In the current epoch, every static voter must have sent the leader its directory id and its support for
-    /// kraft.version 1.
+    /// In the current epoch, every static voter must have sent the leader its directory id and its
+    /// support for kraft.version 1.
     EveryVoterUp,
-    /// The active controller accepts the level but writes a record that has no effect. Only 4.1 and later can upgrade
-    /// kraft.version.
+    /// The active controller accepts the level but writes a record that has no effect. Only 4.1 and
+    /// later can upgrade kraft.version.
     NoEffect,
 }
 
@@ -107,8 +108,8 @@ pub struct FeatureVerdict {
     /// The finalized level.
     #[serde(rename = "from")]
     pub current_level: i16,
-    /// All reasons for refusal, in the order Kafka checks them. Kafka stops at the first, and visits brokers and
-    /// controllers in hash map order.
+    /// All reasons for refusal, in the order Kafka checks them. Kafka stops at the first, and
+    /// visits brokers and controllers in hash map order.
     pub refusals: Vec<Refusal>,
     /// Caveats, if the change is accepted.
     pub conditions: Vec<Caveat>,
@@ -141,20 +142,33 @@ pub fn decide_updates(
         if !refusals.is_empty() {
             conditions.clear();
         }
-        FeatureVerdict { change: change.clone(), current_level: cluster.level(&change.feature), refusals, conditions }
+        FeatureVerdict {
+            change: change.clone(),
+            current_level: cluster.level(&change.feature),
+            refusals,
+            conditions,
+        }
     };
     changes.iter().map(decide_one).collect()
 }
 
 // Kafka: FeatureControlManager.reasonNotSupported.
-fn check_support(cluster: &ClusterFeatures, change: &FeatureChange, kafka: KafkaVariant, refusals: &mut Vec<Refusal>) {
+fn check_support(
+    cluster: &ClusterFeatures,
+    change: &FeatureChange,
+    kafka: KafkaVariant,
+    refusals: &mut Vec<Refusal>,
+) {
     let FeatureChange { feature, level, .. } = change;
     let mut check_range = |node, range: (i16, i16)| {
         if !(range.0..=range.1).contains(level) {
             refusals.push(Refusal::Unsupported { node, range });
         }
     };
-    check_range(BlockingNode::ActiveController, supported_range(&cluster.active_controller.supported_ranges, feature));
+    check_range(
+        BlockingNode::ActiveController,
+        supported_range(&cluster.active_controller.supported_ranges, feature),
+    );
     for (id, broker) in &cluster.brokers {
         check_range(BlockingNode::Broker(*id), broker.supported_range(feature));
     }
@@ -186,9 +200,15 @@ fn check_direction(cluster: &ClusterFeatures, change: &FeatureChange, refusals: 
     }
 }
 
-// Kafka: FeatureControlManager.updateMetadataVersion. An unsafe downgrade is refused like a safe one.
-fn check_metadata_version(cluster: &ClusterFeatures, change: &FeatureChange, refusals: &mut Vec<Refusal>) {
-    let lowest = cluster.active_controller.release.map_or(MIN_LEVEL_FOR_4X, levels::lowest_supported_level);
+// Kafka: FeatureControlManager.updateMetadataVersion. An unsafe downgrade is refused like a safe
+// one.
+fn check_metadata_version(
+    cluster: &ClusterFeatures,
+    change: &FeatureChange,
+    refusals: &mut Vec<Refusal>,
+) {
+    let lowest =
+        cluster.active_controller.release.map_or(MIN_LEVEL_FOR_4X, levels::lowest_supported_level);
     if change.level < 0 {
         return;
     }
@@ -217,13 +237,22 @@ fn check_kraft_version(
         if cluster.ignores_kraft_version_raise() {
             conditions.push(Caveat::NoEffect);
         } else {
-            // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one sends from 4.1 on.
+            // Kafka: LeaderState needs an UpdateVoter request from every voter, which a static one
+            // sends from 4.1 on.
             let is_too_old = |id: &&i32| {
-                let release = cluster.controllers.get(id).and_then(|voter| voter.inferred_release());
+                let release =
+                    cluster.controllers.get(id).and_then(|voter| voter.inferred_release());
                 Some(**id) != cluster.active_controller.id()
                     && release.is_some_and(|release| release < KRAFT_VERSION_UPGRADE_SINCE)
             };
-            refusals.extend(cluster.static_voters.ids.iter().filter(is_too_old).map(|&id| Refusal::VoterTooOld { id }));
+            refusals.extend(
+                cluster
+                    .static_voters
+                    .ids
+                    .iter()
+                    .filter(is_too_old)
+                    .map(|&id| Refusal::VoterTooOld { id }),
+            );
             conditions.push(Caveat::EveryVoterUp);
         }
     }
@@ -264,7 +293,10 @@ fn check_other_feature(
 impl Refusal {
     /// Whether a node is the reason, rather than the request itself.
     pub(crate) fn is_about_node(&self) -> bool {
-        matches!(self, Self::Unsupported { .. } | Self::NotRegistered { .. } | Self::VoterTooOld { .. })
+        matches!(
+            self,
+            Self::Unsupported { .. } | Self::NotRegistered { .. } | Self::VoterTooOld { .. }
+        )
     }
 }
 

@@ -1,11 +1,13 @@
-//! Whether the active controller would accept a change of feature levels or the retirement of a controller, which
-//! nodes block it, and whether the nodes would start on the target release.
+//! Whether the active controller would accept a change of feature levels or the retirement of a
+//! controller, which nodes block it, and whether the nodes would start on the target release.
 //!
-//! Follows `FeatureControlManager.updateFeatures` of 4.4.0 with `QuorumFeatures`, `ClusterControlManager` and, for
-//! kraft.version, `LeaderState`. Only registrations matter, not whether a node is alive. Kafka stops at the first
-//! blocking node; this module reports all of them.
+//! Follows `FeatureControlManager.updateFeatures` of 4.4.0 with `QuorumFeatures`,
+//! `ClusterControlManager` and, for kraft.version, `LeaderState`. Only registrations matter, not
+//! whether a node is alive. Kafka stops at the first blocking node; this module reports all of
+//! them.
 //!
-//! Models both stock and patched Kafka. Only the latter ignores the registrations of decommissioned controllers.
+//! Models both stock and patched Kafka. Only the latter ignores the registrations of decommissioned
+//! controllers.
 
 mod blocker;
 mod capabilities;

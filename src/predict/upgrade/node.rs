@@ -45,9 +45,11 @@ impl RegisteredNode {
     /// The oldest release that registers these levels of metadata.version.
     pub(crate) fn inferred_release(&self) -> Option<Release> {
         let (_, max) = self.supported_range(METADATA_VERSION);
-        // The upcoming release shares its first levels with the previous one, where they are unstable.
-        levels::first_production_release(max)
-            .filter(|&release| release != levels::NEXT_RELEASE || levels::first_release_knowing(max) == Some(release))
+        // The upcoming release shares its first levels with the previous one, where they are
+        // unstable.
+        levels::first_production_release(max).filter(|&release| {
+            release != levels::NEXT_RELEASE || levels::first_release_knowing(max) == Some(release)
+        })
     }
 }
 
@@ -57,18 +59,24 @@ pub(super) fn supported_range(ranges: &SupportedRanges, feature: &str) -> (i16, 
     ranges.get(feature).copied().unwrap_or((0, 0))
 }
 
-/// The maximum number of features kept per registration. Releases have up to ten; only a malicious log has more than a
-/// few dozen.
+/// The maximum number of features kept per registration. Releases have up to ten; only a malicious
+/// log has more than a few dozen.
 const MAX_FEATURES: usize = 256;
 
-// Kafka: BrokerRegistration and ControllerRegistration turn the list into a map, so the last entry wins.
+// Kafka: BrokerRegistration and ControllerRegistration turn the list into a map, so the last entry
+// wins.
 pub(super) fn parse_registration<'a>(
     id: i32,
     registration: RecordRef,
     fenced: bool,
     listed: impl Iterator<Item = (Text<'a>, i16, i16)>,
 ) -> RegisteredNode {
-    let mut node = RegisteredNode { id, fenced, registration: Some(registration), ..RegisteredNode::default() };
+    let mut node = RegisteredNode {
+        id,
+        fenced,
+        registration: Some(registration),
+        ..RegisteredNode::default()
+    };
     let mut ranges = SupportedRanges::new();
     for (name, min, max) in listed {
         if name.bytes() == DECOMMISSIONED_FEATURE.as_bytes() {
@@ -82,7 +90,9 @@ pub(super) fn parse_registration<'a>(
         if ranges.len() >= MAX_FEATURES && !ranges.contains_key(&name) {
             continue;
         }
-        if ranges.insert(name.clone(), (min, max)).is_some() && node.repeated_features.len() < MAX_FEATURES {
+        if ranges.insert(name.clone(), (min, max)).is_some()
+            && node.repeated_features.len() < MAX_FEATURES
+        {
             node.repeated_features.push(name);
         }
     }

@@ -12,7 +12,8 @@ use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::model::availability::MIN_ISR_KEY;
 use serde::Serialize;
 
-/// Something to know about a request. `audit` reports what is wrong with the registrations themselves.
+/// Something to know about a request. `audit` reports what is wrong with the registrations
+/// themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Note {
@@ -52,20 +53,23 @@ pub(crate) fn collect_notes(
     let mut add = |name, message| all.push(Note { name, message });
     if let Some(missing) = image.log().find_record_loss_defect() {
         let location = &missing.location;
-        let message = format!("missing records may change the answer ({location}: {})", missing.summary);
+        let message =
+            format!("missing records may change the answer ({location}: {})", missing.summary);
         add("records-missing", message + "; check a complete copy");
     }
     let current_level = MetadataVersionText(cluster.metadata_version.unwrap_or(0));
     let (min, max) = supported_range(&cluster.active_controller.supported_ranges, METADATA_VERSION);
     if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {
-        let message =
-            format!("the release of the active controller does not start at metadata.version {current_level}");
+        let message = format!(
+            "the release of the active controller does not start at metadata.version \
+             {current_level}"
+        );
         add("finalized-out-of-range", message);
     }
     if cluster.metadata_version.is_some() && !cluster.checks_controller_ranges() {
         let message = format!(
-            "controllers do not register at metadata.version {current_level}, so Kafka does not check them: make sure that \
-             each runs the new release"
+            "controllers do not register at metadata.version {current_level}, so Kafka does not \
+             check them: make sure that each runs the new release"
         );
         add("controllers-not-checked", message);
     }
@@ -74,20 +78,22 @@ pub(crate) fn collect_notes(
         let id = controller.id;
         if controller.has_unbounded_ranges() && !controller.decommissioned {
             let message = format!(
-                "controller {id} claims to support every level up to 32767, so it blocks nothing, whatever it runs"
+                "controller {id} claims to support every level up to 32767, so it blocks \
+                 nothing, whatever it runs"
             );
             add("open-ranges", message);
         }
         if controller.decommissioned && is_live(&id) {
             let message = format!(
-                "controller {id} is decommissioned but still a voter: patched Kafka may accept a level that it can't \
-                 read"
+                "controller {id} is decommissioned but still a voter: patched Kafka may accept a \
+                 level that it can't read"
             );
             add("decommissioned-voter", message);
         }
         if controller.decommissioned && controller.supported_ranges.is_empty() {
             let message = format!(
-                "controller {id} is decommissioned and lists no levels, so stock Kafka treats every feature as 0 to 0"
+                "controller {id} is decommissioned and lists no levels, so stock Kafka treats \
+                 every feature as 0 to 0"
             );
             add("decommissioned-without-levels", message);
         }
@@ -95,7 +101,10 @@ pub(crate) fn collect_notes(
     for change in &request.changes {
         let feature = change.feature.as_str();
         if change.level == 0 && change.kind == UpgradeType::Upgrade {
-            add("tool-refuses", format!("kafka-features.sh refuses {feature}=0 as an upgrade: use its downgrade"));
+            add(
+                "tool-refuses",
+                format!("kafka-features.sh refuses {feature}=0 as an upgrade: use its downgrade"),
+            );
         }
         if feature == METADATA_VERSION
             && change.level >= FIRST_4X_LEVEL
@@ -107,8 +116,13 @@ pub(crate) fn collect_notes(
         if feature == ELR_VERSION && change.level > 0 && cluster.level(feature) == 0 {
             add("writes-min-isr", describe_min_isr_changes(image));
         }
-        if feature != METADATA_VERSION && features::feature(feature).is_none() && cluster.level(feature) != 0 {
-            let message = format!("no known release has {feature}: this build of Kafka may behave differently");
+        if feature != METADATA_VERSION
+            && features::feature(feature).is_none()
+            && cluster.level(feature) != 0
+        {
+            let message = format!(
+                "no known release has {feature}: this build of Kafka may behave differently"
+            );
             add("unknown-feature", message);
         }
     }
@@ -124,8 +138,8 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
         more => format!("and {} more have values", Thousands(more as u64)),
     };
     Some(format!(
-        "{} of topic {} {others} at which brokers of the newest 4.x do not start: `audit --rule refused-topic-config` \
-         lists them",
+        "{} of topic {} {others} at which brokers of the newest 4.x do not start: `audit --rule \
+         refused-topic-config` lists them",
         first.key, first.resource.name
     ))
 }
@@ -133,9 +147,11 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
 /// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
 // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
 fn describe_min_isr_changes(image: &Image) -> String {
-    let with_min_isr = image.configs().for_brokers().filter(|(_, keys)| keys.contains_key(MIN_ISR_KEY));
+    let with_min_isr =
+        image.configs().for_brokers().filter(|(_, keys)| keys.contains_key(MIN_ISR_KEY));
     let names = with_min_isr.map(|(resource, _)| &*resource.name);
-    let (cluster_default, brokers): (Vec<&str>, Vec<&str>) = names.partition(|name| name.is_empty());
+    let (cluster_default, brokers): (Vec<&str>, Vec<&str>) =
+        names.partition(|name| name.is_empty());
     let default = if !cluster_default.is_empty() {
         format!("the cluster's {MIN_ISR_KEY} stays")
     } else {
@@ -143,22 +159,32 @@ fn describe_min_isr_changes(image: &Image) -> String {
     };
     let removed = match brokers.as_slice() {
         [] => String::new(),
-        brokers => format!(", and the value set on these brokers is removed: {}", brokers.join(", ")),
+        brokers => {
+            format!(", and the value set on these brokers is removed: {}", brokers.join(", "))
+        }
     };
     format!("enabling eligible leader replicas: {default}{removed}")
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.
-fn candidate_levels_note(cluster: &ClusterFeatures, request: &Request, variants: &[KafkaVariant]) -> Option<Note> {
+fn candidate_levels_note(
+    cluster: &ClusterFeatures,
+    request: &Request,
+    variants: &[KafkaVariant],
+) -> Option<Note> {
     let requested = request.release_metadata_version?;
     let kind = request.changes.first()?.kind;
     let candidates = request.upcoming_release_levels.iter().filter_map(|&n| levels::level(n));
     let others = candidates.filter(|level| level.level != requested.level);
     let others = others.map(|level| {
-        let changes =
-            Request::for_release(level, kind).adjust_for_features_tool(cluster.active_controller.release).changes;
-        let accepts = |variant| decide_updates(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted);
-        let refusing: Vec<_> = variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
+        let changes = Request::for_release(level, kind)
+            .adjust_for_features_tool(cluster.active_controller.release)
+            .changes;
+        let accepts = |variant| {
+            decide_updates(cluster, &changes, variant).iter().all(FeatureVerdict::is_accepted)
+        };
+        let refusing: Vec<_> =
+            variants.iter().filter(|variant| !accepts(**variant)).map(|v| v.name()).collect();
         let level = MetadataVersionText(level.level);
         match refusing.len() {
             0 => format!("{level} would be accepted"),
@@ -167,7 +193,10 @@ fn candidate_levels_note(cluster: &ClusterFeatures, request: &Request, variants:
         }
     });
     let others: Vec<_> = others.collect();
-    let message =
-        format!("Kafka {} is not released, and its level may change: {}", levels::NEXT_RELEASE, others.join(", "));
+    let message = format!(
+        "Kafka {} is not released, and its level may change: {}",
+        levels::NEXT_RELEASE,
+        others.join(", ")
+    );
     (!others.is_empty()).then_some(Note { name: "level-open", message })
 }

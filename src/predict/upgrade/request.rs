@@ -38,7 +38,11 @@ impl FeatureChange {
         if self.feature == METADATA_VERSION {
             return levels::first_production_release(self.level);
         }
-        feature(&self.feature)?.levels.iter().find(|level| level.level == self.level)?.production_since
+        feature(&self.feature)?
+            .levels
+            .iter()
+            .find(|level| level.level == self.level)?
+            .production_since
     }
 }
 
@@ -61,16 +65,20 @@ pub struct Request {
 }
 
 impl Request {
-    /// Parses one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number of `FEATURE=LEVEL`.
-    /// The level of metadata.version may be a number, a name or a release.
+    /// Parses one release (`4.4`, `4.3.1`) or level of metadata.version (`4.4-IV2`), or any number
+    /// of `FEATURE=LEVEL`. The level of metadata.version may be a number, a name or a release.
     ///
     /// # Errors
-    /// If an argument is invalid, a feature is repeated, or a release is combined with other arguments.
+    /// If an argument is invalid, a feature is repeated, or a release is combined with other
+    /// arguments.
     // Kafka: FeatureCommand.handleUpgradeOrDowngrade.
     pub(crate) fn parse(args: &[String], kind: UpgradeType) -> Result<Self, String> {
         if let Some(arg) = args.iter().find(|arg| !arg.contains('=')) {
             if args.len() > 1 {
-                return Err(format!("the release {arg} sets all features and cannot be combined with other arguments"));
+                return Err(format!(
+                    "the release {arg} sets all features and cannot be combined with other \
+                     arguments"
+                ));
             }
             let mut request = parse_release(arg).map(|level| Self::for_release(level, kind))?;
             request.release_as_typed = Some(arg.clone());
@@ -98,12 +106,16 @@ impl Request {
         self
     }
 
-    /// Whether a release is requested with tools before 4.0, whose `upgrade --metadata` sets only metadata.version. The
-    /// tools are assumed to be of the running or the requested release, whichever is newer.
+    /// Whether a release is requested with tools before 4.0, whose `upgrade --metadata` sets only
+    /// metadata.version. The tools are assumed to be of the running or the requested release,
+    /// whichever is newer.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
     pub(crate) fn uses_pre_4_0_tool(&self, running_release: Option<Release>) -> bool {
-        let (Some(level), Some(_)) = (self.release_metadata_version, running_release) else { return false };
-        running_release.max(levels::first_production_release(level.level)) < Some(RELEASE_VERSION_OPTION_SINCE)
+        let (Some(level), Some(_)) = (self.release_metadata_version, running_release) else {
+            return false;
+        };
+        running_release.max(levels::first_production_release(level.level))
+            < Some(RELEASE_VERSION_OPTION_SINCE)
     }
 
     /// The request that `kafka-features.sh` sends for a release.
@@ -126,8 +138,11 @@ impl Request {
 }
 
 fn parse_release(arg: &str) -> Result<&'static Level, String> {
-    let level = levels::level_by_name(arg).or_else(|| levels::max_level_of_release(arg).and_then(levels::level));
-    level.ok_or_else(|| format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2"))
+    let level = levels::level_by_name(arg)
+        .or_else(|| levels::max_level_of_release(arg).and_then(levels::level));
+    level.ok_or_else(|| {
+        format!("{arg}: expected FEATURE=LEVEL or a known release, such as 4.4 or 4.4-IV2")
+    })
 }
 
 fn parse_change(arg: &str, kind: UpgradeType) -> Result<FeatureChange, String> {
@@ -154,7 +169,8 @@ mod tests {
         Ok(changes.collect::<Vec<_>>().join(" "))
     }
 
-    // Expected values come from running MetadataVersion.fromVersionString and Feature.defaultLevel of 4.4.0.
+    // Expected values come from running MetadataVersion.fromVersionString and Feature.defaultLevel
+    // of 4.4.0.
     #[test]
     fn release_expands_to_kafka_default_levels() {
         let up = |arg| parse_to_text(&[arg], UpgradeType::Upgrade);
@@ -164,23 +180,26 @@ mod tests {
         );
         assert_eq!(
             up("4.4-IV2").as_deref(),
-            Ok("metadata.version=33 eligible.leader.replicas.version=1 group.version=1 kraft.version=1 \
-                 share.version=2 streams.version=1 transaction.version=2")
+            Ok("metadata.version=33 eligible.leader.replicas.version=1 group.version=1 \
+                 kraft.version=1 share.version=2 streams.version=1 transaction.version=2")
         );
         assert_eq!(up("4.4"), up("4.4-IV2"));
         assert_eq!(up("4.5"), up("4.5-IV1"));
         assert_eq!(up("3.8.1").as_deref(), Ok("metadata.version=20"));
         assert_eq!(
             parse_to_text(&["3.9"], UpgradeType::SafeDowngrade).as_deref(),
-            Ok("metadata.version=21 eligible.leader.replicas.version=0 group.version=0 kraft.version=1 \
-                 share.version=0 streams.version=0 transaction.version=0")
+            Ok("metadata.version=21 eligible.leader.replicas.version=0 group.version=0 \
+                 kraft.version=1 share.version=0 streams.version=0 transaction.version=0")
         );
     }
 
     #[test]
     fn parses_feature_levels_and_rejects_invalid_args() {
         let up = |args: &[&str]| parse_to_text(args, UpgradeType::Upgrade);
-        assert_eq!(up(&["metadata.version=4.1", "any.thing=-3"]).as_deref(), Ok("metadata.version=27 any.thing=-3"));
+        assert_eq!(
+            up(&["metadata.version=4.1", "any.thing=-3"]).as_deref(),
+            Ok("metadata.version=27 any.thing=-3")
+        );
         assert_eq!(up(&["metadata.version=99"]).as_deref(), Ok("metadata.version=99"));
         for bad in [
             &["4.6"][..],

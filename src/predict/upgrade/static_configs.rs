@@ -22,7 +22,8 @@ pub(crate) struct StaticConfigCheck {
     pub refused: Vec<ConfigProblem>,
     /// Keys that the release no longer has and silently ignores, unless they had their default.
     pub removed: Vec<ConfigProblem>,
-    /// Brokers that have to change their release, and whose static configs are neither reported nor given.
+    /// Brokers that have to change their release, and whose static configs are neither reported nor
+    /// given.
     pub unchecked_brokers: Vec<i32>,
     /// The given files that were checked.
     pub files: Vec<String>,
@@ -46,21 +47,43 @@ pub(crate) struct ConfigProblem {
 }
 
 impl ConfigProblem {
-    fn new(node: Option<BlockingNode>, file: Option<&str>, release: Release, key: &str, value: &str) -> Self {
-        let value = if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned();
-        Self { node, file: file.map(str::to_owned), release, key: key.to_owned(), value, reason: None }
+    fn new(
+        node: Option<BlockingNode>,
+        file: Option<&str>,
+        release: Release,
+        key: &str,
+        value: &str,
+    ) -> Self {
+        let value =
+            if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned();
+        Self {
+            node,
+            file: file.map(str::to_owned),
+            release,
+            key: key.to_owned(),
+            value,
+            reason: None,
+        }
     }
 }
 
 impl StaticConfigCheck {
-    pub(crate) fn new(image: &Image, cluster: &ClusterFeatures, request: &Request, files: &[ServerProperties]) -> Self {
+    pub(crate) fn new(
+        image: &Image,
+        cluster: &ClusterFeatures,
+        request: &Request,
+        files: &[ServerProperties],
+    ) -> Self {
         let mut check = Self::default();
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
         let target = match request.release_metadata_version {
             Some(level) => levels::first_production_release(level.level),
-            None => {
-                request.changes.iter().filter_map(FeatureChange::first_supporting_release).max().filter(|_| is_upgrade)
-            }
+            None => request
+                .changes
+                .iter()
+                .filter_map(FeatureChange::first_supporting_release)
+                .max()
+                .filter(|_| is_upgrade),
         };
         let Some(target) = target else { return check };
         // A node that already runs a newer release stays on it.
@@ -72,8 +95,10 @@ impl StaticConfigCheck {
         };
 
         for file in files {
-            let mut roles =
-                file.node_id().into_iter().flat_map(|id| [BlockingNode::Broker(id), BlockingNode::Controller(id)]);
+            let mut roles = file
+                .node_id()
+                .into_iter()
+                .flat_map(|id| [BlockingNode::Broker(id), BlockingNode::Controller(id)]);
             let node = roles.find(|node| cluster.registered_node(*node).is_some());
             let release = release_for(node.and_then(|node| cluster.registered_node(node)));
             let path = file.path.display().to_string();
@@ -81,7 +106,13 @@ impl StaticConfigCheck {
                 check.check_config(node, Some(&path), release, key, value);
             }
             if let Some((key, reason)) = configs::listener_error(file, release) {
-                let problem = ConfigProblem::new(node, Some(&path), release, key, file.get(key).unwrap_or_default());
+                let problem = ConfigProblem::new(
+                    node,
+                    Some(&path),
+                    release,
+                    key,
+                    file.get(key).unwrap_or_default(),
+                );
                 check.refused.push(ConfigProblem { reason: Some(reason), ..problem });
             }
             check.files.push(path);
@@ -94,15 +125,24 @@ impl StaticConfigCheck {
             {
                 check.unchecked_brokers.push(broker.id);
             }
-            // A given file is what the broker starts with next, whatever it reported at its last start.
-            let reported =
-                configs.reported_static_configs(broker.id).filter(|_| configs.properties_path(broker.id).is_none());
+            // A given file is what the broker starts with next, whatever it reported at its last
+            // start.
+            let reported = configs
+                .reported_static_configs(broker.id)
+                .filter(|_| configs.properties_path(broker.id).is_none());
             for setting in reported.into_iter().flat_map(|reported| reported.values()) {
                 let Some(value) = &setting.value else { continue };
                 // Brokers report their defaults too, and another release brings its own.
-                if !configs::exact_definition(Scope::Broker, &setting.key).is_some_and(|known| known.is_default(value))
+                if !configs::exact_definition(Scope::Broker, &setting.key)
+                    .is_some_and(|known| known.is_default(value))
                 {
-                    check.check_config(Some(BlockingNode::Broker(broker.id)), None, release, &setting.key, value);
+                    check.check_config(
+                        Some(BlockingNode::Broker(broker.id)),
+                        None,
+                        release,
+                        &setting.key,
+                        value,
+                    );
                 }
             }
         }

@@ -65,7 +65,11 @@ pub(crate) fn feature_change(feature: &str, level: i16, kind: UpgradeType) -> Ve
     vec![FeatureChange { feature: feature.into(), level, kind }]
 }
 
-pub(crate) fn refusals(cluster: &ClusterFeatures, changes: &[FeatureChange], variant: KafkaVariant) -> Vec<Refusal> {
+pub(crate) fn refusals(
+    cluster: &ClusterFeatures,
+    changes: &[FeatureChange],
+    variant: KafkaVariant,
+) -> Vec<Refusal> {
     let verdicts = decide_updates(cluster, changes, variant);
     verdicts.into_iter().flat_map(|v| v.refusals).collect()
 }
@@ -77,7 +81,8 @@ fn unsupported_by_controller(id: i32, range: (i16, i16)) -> Refusal {
 pub(crate) const NO_REFUSALS: [Refusal; 0] = [];
 pub(crate) const MV: &str = "metadata.version";
 
-/// A decommissioned controller that keeps its ranges blocks stock Kafka only for levels outside them.
+/// A decommissioned controller that keeps its ranges blocks stock Kafka only for levels outside
+/// them.
 #[test]
 fn decommissioned_with_ranges_blocks_stock_outside_them() {
     let a = with_controller(25, decommissioned(9, supported_ranges_of_release(R40)));
@@ -92,14 +97,18 @@ fn decommissioned_with_ranges_blocks_stock_outside_them() {
 fn decommissioned_without_ranges_blocks_stock_at_every_level() {
     let bare = with_controller(25, decommissioned(9, Arc::default()));
     for asked in [upgrade(MV, 25), upgrade(MV, 26), upgrade("group.version", 1)] {
-        assert_eq!(refusals(&bare, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (0, 0))]);
+        assert_eq!(
+            refusals(&bare, &asked, KafkaVariant::Stock),
+            [unsupported_by_controller(9, (0, 0))]
+        );
         assert_eq!(refusals(&bare, &asked, KafkaVariant::Patched), NO_REFUSALS);
     }
     // Level 0 is in 0 to 0.
     assert_eq!(refusals(&bare, &upgrade("group.version", 0), KafkaVariant::Stock), NO_REFUSALS);
 }
 
-/// Open ranges cover the features known when they were written. A later feature is absent, so it is blocked.
+/// Open ranges cover the features known when they were written. A later feature is absent, so it is
+/// blocked.
 #[test]
 fn open_ranges_cover_only_listed_features() {
     let open = permissive_ranges(R40);
@@ -118,8 +127,8 @@ fn open_ranges_cover_only_listed_features() {
     }
 }
 
-/// A decommissioned id in controller.quorum.voters blocks patched Kafka, even with open ranges that stock Kafka
-/// accepts.
+/// A decommissioned id in controller.quorum.voters blocks patched Kafka, even with open ranges that
+/// stock Kafka accepts.
 #[test]
 fn decommissioned_static_voter_blocks_patched_kafka() {
     let mut cluster = with_controller(25, decommissioned(9, permissive_ranges(R44)));
@@ -130,7 +139,10 @@ fn decommissioned_static_voter_blocks_patched_kafka() {
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Patched), [missing]);
     // With kept ranges both refuse, each for its own reason.
     cluster.controllers.insert(9, decommissioned(9, supported_ranges_of_release(R40)));
-    assert_eq!(refusals(&cluster, &asked, KafkaVariant::Stock), [unsupported_by_controller(9, (7, 25))]);
+    assert_eq!(
+        refusals(&cluster, &asked, KafkaVariant::Stock),
+        [unsupported_by_controller(9, (7, 25))]
+    );
     assert_eq!(refusals(&cluster, &asked, KafkaVariant::Patched).len(), 1);
 }
 
@@ -148,7 +160,8 @@ fn static_voters_except_leader_must_be_registered() {
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Stock).len(), 2);
 }
 
-/// The active controller is checked by its software, not its registration, even if it is decommissioned.
+/// The active controller is checked by its software, not its registration, even if it is
+/// decommissioned.
 #[test]
 fn active_controller_is_checked_by_release() {
     let mut cluster = cluster(25);
@@ -165,14 +178,18 @@ fn controllers_are_unchecked_below_level_15() {
     let stale = with_controller(14, node_with_ranges(9, supported_ranges_of_release(R37)));
     assert_eq!(refusals(&stale, &upgrade(MV, 33), KafkaVariant::Stock), NO_REFUSALS);
     let counted = with_controller(15, node_with_ranges(9, supported_ranges_of_release(R37)));
-    assert_eq!(refusals(&counted, &upgrade(MV, 33), KafkaVariant::Stock), [unsupported_by_controller(9, (1, 19))]);
+    assert_eq!(
+        refusals(&counted, &upgrade(MV, 33), KafkaVariant::Stock),
+        [unsupported_by_controller(9, (1, 19))]
+    );
 }
 
 /// Stale brokers count, fenced or not, on both stock and patched Kafka.
 #[test]
 fn every_registered_broker_counts() {
     let mut cluster = cluster(14);
-    let gone = RegisteredNode { fenced: true, ..node_with_ranges(5, supported_ranges_of_release(R37)) };
+    let gone =
+        RegisteredNode { fenced: true, ..node_with_ranges(5, supported_ranges_of_release(R37)) };
     cluster.brokers.insert(5, gone);
     let blocked = Refusal::Unsupported { node: BlockingNode::Broker(5), range: (1, 19) };
     for variant in [KafkaVariant::Stock, KafkaVariant::Patched] {
@@ -180,10 +197,13 @@ fn every_registered_broker_counts() {
     }
 }
 
-// Checked against the real class: 29 to 23 is accepted; 30 to 29 is refused, even as an unsafe downgrade.
+// Checked against the real class: 29 to 23 is accepted; 30 to 29 is refused, even as an unsafe
+// downgrade.
 #[test]
 fn downgrade_cannot_cross_metadata_changes() {
-    let stock = |from, to, kind| refusals(&cluster(from), &feature_change(MV, to, kind), KafkaVariant::Stock);
+    let stock = |from, to, kind| {
+        refusals(&cluster(from), &feature_change(MV, to, kind), KafkaVariant::Stock)
+    };
     use UpgradeType as K;
     assert_eq!(stock(29, 23, K::SafeDowngrade), NO_REFUSALS);
     assert_eq!(stock(29, 23, K::Upgrade), [Refusal::IsDowngrade]);
@@ -202,7 +222,9 @@ fn downgrade_cannot_cross_metadata_changes() {
 #[test]
 fn other_features_check_levels_and_dependencies() {
     let at = |level| cluster(level);
-    let stock = |cluster: &ClusterFeatures, changes: &[FeatureChange]| refusals(cluster, changes, KafkaVariant::Stock);
+    let stock = |cluster: &ClusterFeatures, changes: &[FeatureChange]| {
+        refusals(cluster, changes, KafkaVariant::Stock)
+    };
     let elr = upgrade("eligible.leader.replicas.version", 1);
     let needs = Refusal::Requires { feature: MV, required_level: 23, level_after_request: 22 };
     assert_eq!(stock(&at(22), &elr), [needs]);
@@ -220,7 +242,11 @@ fn other_features_check_levels_and_dependencies() {
 fn kraft_version_cannot_be_downgraded() {
     let mut cluster = cluster(25);
     let ask = |cluster: &ClusterFeatures, level, kind| {
-        let verdicts = decide_updates(cluster, &feature_change("kraft.version", level, kind), KafkaVariant::Stock);
+        let verdicts = decide_updates(
+            cluster,
+            &feature_change("kraft.version", level, kind),
+            KafkaVariant::Stock,
+        );
         let verdict = verdicts.into_iter().next().unwrap();
         (verdict.refusals, verdict.conditions)
     };
@@ -235,7 +261,8 @@ fn kraft_version_cannot_be_downgraded() {
     assert_eq!(ask(&cluster, 1, K::Upgrade), (vec![], vec![Caveat::NoEffect]));
 }
 
-/// From 4.5 on each live voter must be registered, and no longer each id of controller.quorum.voters.
+/// From 4.5 on each live voter must be registered, and no longer each id of
+/// controller.quorum.voters.
 #[test]
 fn release_4_5_checks_live_voters() {
     let mut cluster = cluster(33);

@@ -1,6 +1,8 @@
-//! Table views of a state: the objects of one kind, with filtering and sorting. This module prints nothing.
+//! Table views of a state: the objects of one kind, with filtering and sorting. This module prints
+//! nothing.
 //!
-//! A row is a 4-byte index and values are read on demand, so a table of two million partitions is cheap to create.
+//! A row is a 4-byte index and values are read on demand, so a table of two million partitions is
+//! cheap to create.
 
 mod filter;
 mod rows;

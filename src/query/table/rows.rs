@@ -25,16 +25,27 @@ pub struct Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    /// Creates the table for a kind. Secrets can be read, sorted and filtered only if `reveal_secrets` is set.
+    /// Creates the table for a kind. Secrets can be read, sorted and filtered only if
+    /// `reveal_secrets` is set.
     pub fn new(state: &'a State, kind: Kind, reveal_secrets: bool) -> Self {
         Self::from_derived(DerivedState::new(state), kind, reveal_secrets)
     }
 
     /// Like [`Self::new`], for a state that comes with `server.properties` files.
-    pub(crate) fn from_derived(derived: DerivedState<'a>, kind: Kind, reveal_secrets: bool) -> Self {
+    pub(crate) fn from_derived(
+        derived: DerivedState<'a>,
+        kind: Kind,
+        reveal_secrets: bool,
+    ) -> Self {
         let state = derived.state();
-        let mut table =
-            Self { kind, reveal_secrets, derived, ids: Vec::new(), first_rows_and_topics: Vec::new(), len: 0 };
+        let mut table = Self {
+            kind,
+            reveal_secrets,
+            derived,
+            ids: Vec::new(),
+            first_rows_and_topics: Vec::new(),
+            len: 0,
+        };
         if kind == Kind::Partition {
             let topics = state.image().topics().sorted_by_name().map(|topic| {
                 let first = table.len;
@@ -73,7 +84,8 @@ impl<'a> Table<'a> {
             Id::Partition(topic, number) => {
                 let partitions = self.state().image().topics().by_id(*topic)?.partitions();
                 let index = partitions.binary_search_by_key(number, Partition::id).ok()?;
-                (self.kind == Kind::Partition).then(|| self.topic_rows(*topic).start + index as RowIndex)
+                (self.kind == Kind::Partition)
+                    .then(|| self.topic_rows(*topic).start + index as RowIndex)
             }
             _ => self.ids.iter().position(|other| other == id).map(|index| index as RowIndex),
         }
@@ -83,7 +95,8 @@ impl<'a> Table<'a> {
         RowCursor { table: self, object: None, topic_rows: 0..0 }
     }
 
-    /// A value normalized for comparing, counting and searching: secrets as displayed, and subfields as text.
+    /// A value normalized for comparing, counting and searching: secrets as displayed, and
+    /// subfields as text.
     pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
         value_order::to_comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
     }
@@ -105,12 +118,18 @@ impl<'a> RowCursor<'_, 'a> {
         if self.topic_rows.contains(&row)
             && let Some(object) = &mut self.object
         {
-            object.reuse_for_partition(&object.topic()?.partitions()[(row - self.topic_rows.start) as usize]);
+            object.reuse_for_partition(
+                &object.topic()?.partitions()[(row - self.topic_rows.start) as usize],
+            );
             return self.object.as_ref();
         }
         self.object = match self.table.kind {
             Kind::Partition => self.seek_partition(row),
-            _ => self.table.ids.get(row as usize).and_then(|id| self.table.derived.object(id.clone())),
+            _ => self
+                .table
+                .ids
+                .get(row as usize)
+                .and_then(|id| self.table.derived.object(id.clone())),
         };
         self.object.as_ref()
     }
@@ -121,10 +140,15 @@ impl<'a> RowCursor<'_, 'a> {
         let partition = topic.partitions().get((row - first) as usize)?;
         self.topic_rows = first..first + partition_count(topic);
         let id = Id::Partition(topic.id(), partition.id());
-        Some(Object::new(self.table.state().image().log(), id, ObjectData::Partition(Some(topic), partition)))
+        Some(Object::new(
+            self.table.state().image().log(),
+            id,
+            ObjectData::Partition(Some(topic), partition),
+        ))
     }
 
-    /// The leading run of `rows`, which must not be empty, that are partitions of the same topic; a single row for other kinds.
+    /// The leading run of `rows`, which must not be empty, that are partitions of the same topic; a
+    /// single row for other kinds.
     pub(super) fn leading_rows_of_same_topic(&mut self, rows: &Range<RowIndex>) -> Range<RowIndex> {
         self.seek(rows.start);
         rows.start..self.topic_rows.end.clamp(rows.start + 1, rows.end)

@@ -13,7 +13,8 @@ use std::ops::Range;
 /// The number of rows a thread processes between progress reports.
 const CHUNK_ROWS: usize = 1 << 14;
 
-/// A progress callback. Receives the number of rows done since the last call and returns whether to continue.
+/// A progress callback. Receives the number of rows done since the last call and returns whether to
+/// continue.
 pub(crate) type ProgressFn<'w> = &'w (dyn Fn(usize) -> bool + Sync);
 
 /// Returns the rows that pass all filters, in order, or `None` if cancelled.
@@ -43,20 +44,25 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
         let run = cursor.leading_rows_of_same_topic(&rows);
         rows.start = run.end;
         // Test topic-level conditions once for all partitions of the topic.
-        match cursor.seek(run.start).and_then(|first| Filter::eval_all_for_topic(filters, table, first)) {
+        match cursor
+            .seek(run.start)
+            .and_then(|first| Filter::eval_all_for_topic(filters, table, first))
+        {
             Some(true) => selected.extend(run),
             Some(false) => {}
             None => selected.extend(run.filter(|row| {
                 let object = cursor.seek(*row);
-                object.is_some_and(|object| filters.iter().all(|filter| filter.matches(table, object)))
+                object.is_some_and(|object| {
+                    filters.iter().all(|filter| filter.matches(table, object))
+                })
             })),
         }
     }
     selected
 }
 
-/// Stably sorts rows by (field, descending) pairs, most significant first. Nulls sort last in both directions. Returns
-/// `None` if cancelled.
+/// Stably sorts rows by (field, descending) pairs, most significant first. Nulls sort last in both
+/// directions. Returns `None` if cancelled.
 pub(crate) fn sort(
     table: &Table<'_>,
     mut rows: Vec<RowIndex>,
@@ -96,13 +102,18 @@ pub(crate) fn sort(
             let bounds = keys.fold(EMPTY_BOUNDS, |(min, max), key| (min.min(key), max.max(key)));
             progress(0).then_some(bounds)
         });
-        let (min, max) = bounds.try_reduce(|| EMPTY_BOUNDS, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
+        let (min, max) =
+            bounds.try_reduce(|| EMPTY_BOUNDS, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
         // Use 32-bit keys if the range allows it, which halves the memory.
         rows = if max.saturating_sub(min) < i64::from(u32::MAX) {
             let narrow = |key: Option<i64>| key.map_or(u32::MAX, |key| key.abs_diff(min) as u32);
             sort_by_keys(&rows, &|rows| keys(rows).into_iter().map(narrow).collect(), progress)?
         } else {
-            sort_by_keys(&rows, &|rows| keys(rows).into_iter().map(|key| key.unwrap_or(i64::MAX)).collect(), progress)?
+            sort_by_keys(
+                &rows,
+                &|rows| keys(rows).into_iter().map(|key| key.unwrap_or(i64::MAX)).collect(),
+                progress,
+            )?
         };
     }
     Some(rows)
@@ -117,11 +128,14 @@ fn sort_by_keys<K: Copy + Default + Ord + Send + Sync>(
     keys: &(dyn Fn(&[RowIndex]) -> Vec<K> + Sync),
     progress: ProgressFn<'_>,
 ) -> Option<Vec<RowIndex>> {
-    let mut keyed: Vec<(K, RowIndex)> = (0..).take(rows.len()).map(|position| (K::default(), position)).collect();
-    keyed.par_chunks_mut(CHUNK_ROWS).zip(rows.par_chunks(CHUNK_ROWS)).try_for_each(|(keyed, rows)| {
-        keyed.iter_mut().zip(keys(rows)).for_each(|(entry, key)| entry.0 = key);
-        progress(rows.len()).then_some(())
-    })?;
+    let mut keyed: Vec<(K, RowIndex)> =
+        (0..).take(rows.len()).map(|position| (K::default(), position)).collect();
+    keyed.par_chunks_mut(CHUNK_ROWS).zip(rows.par_chunks(CHUNK_ROWS)).try_for_each(
+        |(keyed, rows)| {
+            keyed.iter_mut().zip(keys(rows)).for_each(|(entry, key)| entry.0 = key);
+            progress(rows.len()).then_some(())
+        },
+    )?;
     keyed.par_sort_unstable();
     Some(keyed.iter().map(|(_, position)| rows[*position as usize]).collect())
 }
@@ -135,12 +149,19 @@ fn integer_key(value: &Value) -> Option<i64> {
     }
 }
 
-/// Counts rows by field value, most frequent first. A list counts once per distinct element, or as null if empty.
-pub(crate) fn count_by_field(table: &Table<'_>, rows: &[RowIndex], field: &'static Field) -> Vec<(Value, u64)> {
-    let counts = count_values(table, rows, &|_| true, |object, add| match table.comparable_value(field, object) {
-        Value::List(list) if list.is_empty() => add(Value::Null),
-        Value::List(list) => list.into_iter().sorted_by(value_order).dedup().for_each(add),
-        value => add(value),
+/// Counts rows by field value, most frequent first. A list counts once per distinct element, or as
+/// null if empty.
+pub(crate) fn count_by_field(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    field: &'static Field,
+) -> Vec<(Value, u64)> {
+    let counts = count_values(table, rows, &|_| true, |object, add| {
+        match table.comparable_value(field, object) {
+            Value::List(list) if list.is_empty() => add(Value::Null),
+            Value::List(list) => list.into_iter().sorted_by(value_order).dedup().for_each(add),
+            value => add(value),
+        }
     });
     let counts = counts.unwrap_or_default().into_iter().map(|(value, count)| (value.0, count));
     // Stable: equal counts stay in the order of values.
@@ -203,14 +224,17 @@ mod tests {
             let field = kind.field(sort_by).unwrap();
             let filter = Filter::parse(filter, kind).unwrap();
             let mut cursor = table.cursor();
-            let sequential = table.rows().filter(|row| filter.matches(&table, cursor.seek(*row).unwrap()));
+            let sequential =
+                table.rows().filter(|row| filter.matches(&table, cursor.seek(*row).unwrap()));
             let sequential: Vec<RowIndex> = sequential.collect();
             assert!(!sequential.is_empty());
             let selected = select(&table, table.rows(), &[filter], &|_| true).unwrap();
             assert_eq!(selected, sequential);
-            let value = |row: &RowIndex| table.comparable_value(field, table.cursor().seek(*row).unwrap());
+            let value =
+                |row: &RowIndex| table.comparable_value(field, table.cursor().seek(*row).unwrap());
             for descending in [false, true] {
-                let sorted = sort(&table, selected.clone(), &[(field, descending)], &|_| true).unwrap();
+                let sorted =
+                    sort(&table, selected.clone(), &[(field, descending)], &|_| true).unwrap();
                 let mut expected = selected.clone();
                 expected.sort_by(|a, b| match (value(a), value(b)) {
                     (Value::Null, _) | (_, Value::Null) => value_order(&value(a), &value(b)),

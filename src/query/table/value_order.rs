@@ -5,8 +5,8 @@ use crate::kafka::secrets::REDACTED;
 use crate::model::{NamedValue, Value, ValueFormat};
 use std::cmp::Ordering;
 
-/// A value with a total order: numbers by value regardless of unit, text in Java string order, lists lexicographically,
-/// and null last. The order between types is arbitrary but fixed.
+/// A value with a total order: numbers by value regardless of unit, text in Java string order,
+/// lists lexicographically, and null last. The order between types is arbitrary but fixed.
 #[derive(Clone, Debug)]
 pub(super) struct OrderedValue(pub(super) Value);
 
@@ -37,9 +37,13 @@ pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
         // Text and JSON output also treat negative times as null.
         Value::Time(time) | Value::TimeAtOrBefore(time) if time.0 < 0 => Value::Null,
         Value::TimeAtOrBefore(time) => Value::Time(time),
-        Value::List(all) => Value::List(all.into_iter().map(|value| to_comparable(value, reveal)).collect()),
+        Value::List(all) => {
+            Value::List(all.into_iter().map(|value| to_comparable(value, reveal)).collect())
+        }
         Value::Fields(all) => {
-            let part = |NamedValue { name, value }| Value::Text(format!("{name} {}", value.format(ValueFormat::Cell)));
+            let part = |NamedValue { name, value }| {
+                Value::Text(format!("{name} {}", value.format(ValueFormat::Cell)))
+            };
             Value::List(all.into_iter().map(part).collect())
         }
         Value::LevelRange(..) | Value::Endpoint(..) => Value::Text(value.to_line()),
@@ -52,7 +56,8 @@ pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
         return a.cmp(&b);
     }
     if let (Some(a), Some(b)) = (as_float(a), as_float(b)) {
-        // At least one side is a float, so integers beyond 2^53 lose precision. Adding 0.0 makes -0.0 equal to 0.0.
+        // At least one side is a float, so integers beyond 2^53 lose precision. Adding 0.0 makes
+        // -0.0 equal to 0.0.
         return (a + 0.0).total_cmp(&(b + 0.0));
     }
     match (a, b) {
@@ -61,7 +66,8 @@ pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
         (Value::Uuid(a) | Value::Directory(a), Value::Uuid(b) | Value::Directory(b)) => a.cmp(b),
         (Value::Time(a), Value::Time(b)) => a.cmp(b),
         (Value::List(a), Value::List(b)) => {
-            let differing = a.iter().zip(b).map(|(a, b)| value_order(a, b)).find(|order| order.is_ne());
+            let differing =
+                a.iter().zip(b).map(|(a, b)| value_order(a, b)).find(|order| order.is_ne());
             differing.unwrap_or_else(|| a.len().cmp(&b.len()))
         }
         _ => type_rank(a).cmp(&type_rank(b)),
@@ -104,7 +110,13 @@ mod tests {
     fn values_of_one_type_are_totally_ordered() {
         let list = |ids: &[i32]| Value::List(ids.iter().map(|&id| id.into()).collect());
         let ascending: [&[Value]; 6] = [
-            &[Value::Real(f64::NEG_INFINITY), (-1).into(), Value::Real(0.5), Value::Count(1), Value::Size(2)],
+            &[
+                Value::Real(f64::NEG_INFINITY),
+                (-1).into(),
+                Value::Real(0.5),
+                Value::Count(1),
+                Value::Size(2),
+            ],
             &[(i64::MAX - 1).into(), i64::MAX.into(), Value::Count(u64::MAX)],
             &["".into(), "a".into(), "ab".into(), "\u{10000}".into(), "\u{ffff}".into()],
             &[list(&[]), list(&[1]), list(&[1, 2]), list(&[1, 10]), list(&[2])],

@@ -1,9 +1,12 @@
-//! Short annotations shown next to node names: counts, and a status mark if something needs attention.
+//! Short annotations shown next to node names: counts, and a status mark if something needs
+//! attention.
 
 use super::{Node, TopicsBy, Tree};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Thousands, counted};
-use crate::image::{BrokerState, Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd};
+use crate::image::{
+    BrokerState, Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd,
+};
 use crate::kafka::levels;
 use crate::model::{Id, Kind, Object, ObjectData, Value};
 use itertools::Itertools;
@@ -82,10 +85,14 @@ impl Tree<'_> {
                 let Some(topic) = image.topics().by_id(*id) else { return Annotation::default() };
                 let all = topic.partitions();
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
-                let (offline, under_replicated) = (count(Partition::is_offline), count(Partition::is_under_replicated));
+                let (offline, under_replicated) =
+                    (count(Partition::is_offline), count(Partition::is_under_replicated));
                 let annotation = replication_annotation(all.len(), offline, under_replicated);
                 match by {
-                    TopicsBy::Id => Annotation { text: format!("{} {}", topic.name(), annotation.text), ..annotation },
+                    TopicsBy::Id => Annotation {
+                        text: format!("{} {}", topic.name(), annotation.text),
+                        ..annotation
+                    },
                     TopicsBy::Name => annotation,
                 }
             }
@@ -93,35 +100,50 @@ impl Tree<'_> {
                 StatusMark::Warning.with_text(format!("{} fenced", thousands(fenced())))
             }
             Node::Cluster | Node::Decommissioned if decommissioned() == 0 => Annotation::default(),
-            Node::Decommissioned => StatusMark::Decommissioned.with_text(thousands(decommissioned())),
-            Node::Cluster => {
-                StatusMark::Decommissioned.with_text(format!("{} decommissioned", thousands(decommissioned())))
+            Node::Decommissioned => {
+                StatusMark::Decommissioned.with_text(thousands(decommissioned()))
             }
+            Node::Cluster => StatusMark::Decommissioned
+                .with_text(format!("{} decommissioned", thousands(decommissioned()))),
             Node::Objects(Kind::Controller) => {
                 let all = image.cluster().controllers().len();
-                Annotation::total_and_affected(all, decommissioned(), StatusMark::Decommissioned, "decommissioned")
+                Annotation::total_and_affected(
+                    all,
+                    decommissioned(),
+                    StatusMark::Decommissioned,
+                    "decommissioned",
+                )
             }
-            Node::Objects(Kind::Broker) => {
-                Annotation::total_and_affected(image.cluster().brokers().len(), fenced(), StatusMark::Warning, "fenced")
-            }
+            Node::Objects(Kind::Broker) => Annotation::total_and_affected(
+                image.cluster().brokers().len(),
+                fenced(),
+                StatusMark::Warning,
+                "fenced",
+            ),
             Node::Objects(Kind::Problem) => {
                 let counts = state.defects().counts().map(|(.., count)| count);
                 match (counts.fold(0, u64::saturating_add), state.defects().max_severity()) {
                     (0, _) | (_, None) => StatusMark::Good.with_text("no damage"),
-                    (all, Some(worst)) => {
-                        Annotation { status: StatusMark::from_severity(worst), text: Thousands(all).to_string() }
-                    }
+                    (all, Some(worst)) => Annotation {
+                        status: StatusMark::from_severity(worst),
+                        text: Thousands(all).to_string(),
+                    },
                 }
             }
-            Node::Objects(Kind::Transaction) => match (state.transactions().len(), state.open_transaction()) {
-                (all, Some(_)) => StatusMark::Warning.with_text(format!("{}, the last is open", thousands(all))),
-                (all, None) => number(all),
-            },
+            Node::Objects(Kind::Transaction) => {
+                match (state.transactions().len(), state.open_transaction()) {
+                    (all, Some(_)) => StatusMark::Warning
+                        .with_text(format!("{}, the last is open", thousands(all))),
+                    (all, None) => number(all),
+                }
+            }
             Node::Acls => number(image.acls().len()),
             Node::Scram => number(image.scram().len()),
             Node::Objects(Kind::Voter) => match image.quorum().voters() {
                 Some(set) => number(set.voters.len()),
-                None if image.quorum_kind() == QuorumKind::Static => Annotation::plain("static quorum"),
+                None if image.quorum_kind() == QuorumKind::Static => {
+                    Annotation::plain("static quorum")
+                }
                 None => Annotation::plain("not known"),
             },
             Node::StaticConfigs => match self.child_nodes(node).len() {
@@ -129,10 +151,17 @@ impl Tree<'_> {
                 n => Annotation::plain(counted(thousands(n), "broker", "brokers")),
             },
             Node::ProgramVersion => Annotation::plain(env!("CARGO_PKG_VERSION")),
-            Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => Annotation::default(),
-            Node::TopicField(..) => Annotation::plain(self.metadata_shell_text(node).unwrap_or_default()),
+            Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => {
+                Annotation::default()
+            }
+            Node::TopicField(..) => {
+                Annotation::plain(self.metadata_shell_text(node).unwrap_or_default())
+            }
             Node::Partition(..) | Node::DecommissionedController(_) | Node::Object(_) => {
-                self.object(node).map_or_else(|| Annotation::plain("none"), |object| self.object_annotation(&object))
+                self.object(node).map_or_else(
+                    || Annotation::plain("none"),
+                    |object| self.object_annotation(&object),
+                )
             }
             _ => number(self.child_nodes(node).len()),
         }
@@ -141,25 +170,39 @@ impl Tree<'_> {
     fn object_annotation(&self, object: &Object<'_>) -> Annotation {
         let image = self.state.image();
         let is_decommissioned_voter = |id: i32| {
-            let is_voter = image.quorum().voters().is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id));
-            is_voter && image.decommissioned_controllers().any(|(controller, _)| controller.id == id)
+            let is_voter = image
+                .quorum()
+                .voters()
+                .is_some_and(|set| set.voters.iter().any(|voter| voter.id.0 == id));
+            is_voter
+                && image.decommissioned_controllers().any(|(controller, _)| controller.id == id)
         };
-        if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id)) {
+        if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id))
+        {
             return StatusMark::Error.with_text("decommissioned, yet a voter");
         }
         match object.data() {
             ObjectData::Partition(_, partition) => partition_annotation(partition),
-            ObjectData::Controller(Controller { decommission_record: Some(decommission), .. }) => {
+            ObjectData::Controller(Controller {
+                decommission_record: Some(decommission), ..
+            }) => {
                 let since = image.log().origin(*decommission).map(|origin| {
-                    format!(" since offset {}{}", origin.offset, if origin.in_snapshot { " or before" } else { "" })
+                    format!(
+                        " since offset {}{}",
+                        origin.offset,
+                        if origin.in_snapshot { " or before" } else { "" }
+                    )
                 });
-                StatusMark::Decommissioned.with_text(format!("decommissioned{}", since.unwrap_or_default()))
+                StatusMark::Decommissioned
+                    .with_text(format!("decommissioned{}", since.unwrap_or_default()))
             }
             ObjectData::Controller(_) | ObjectData::Voter(..) => Annotation::default(),
-            ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => match broker.state() {
-                BrokerState::Active => Annotation::default(),
-                state => StatusMark::Warning.with_text(state),
-            },
+            ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => {
+                match broker.state() {
+                    BrokerState::Active => Annotation::default(),
+                    state => StatusMark::Warning.with_text(state),
+                }
+            }
             ObjectData::Problem(problem, _) => Annotation {
                 status: StatusMark::from_severity(problem.severity),
                 text: format!("{}: {}", problem.code.as_str(), problem.summary),
@@ -177,19 +220,29 @@ impl Tree<'_> {
                 (Id::Feature(name), Some(level)) if **name == *METADATA_VERSION => {
                     Annotation::plain(format!("{} ({level})", metadata_version_name(level)))
                 }
-                (Id::Feature(name), None) if **name == *KRAFT_VERSION => Annotation::plain("not known"),
-                (_, level) => Annotation::plain(level.map_or_else(|| "none".to_owned(), |level| level.to_string())),
+                (Id::Feature(name), None) if **name == *KRAFT_VERSION => {
+                    Annotation::plain("not known")
+                }
+                (_, level) => Annotation::plain(
+                    level.map_or_else(|| "none".to_owned(), |level| level.to_string()),
+                ),
             },
             ObjectData::EpochLeader(leader) => Annotation::plain(format!("node {}", leader.leader)),
             ObjectData::File(file) => Annotation::plain(format!("{:#}", ByteSize(file.size))),
             ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
             ObjectData::SingleRecord(_) if matches!(object.id(), Id::Acl(_)) => {
-                let fields = ["permissionType", "principal", "operation", "resourceType", "resourceName"];
-                Annotation::plain(fields.iter().filter_map(|field| Some(object.get(field)?.to_line())).join(" "))
+                let fields =
+                    ["permissionType", "principal", "operation", "resourceType", "resourceName"];
+                Annotation::plain(
+                    fields.iter().filter_map(|field| Some(object.get(field)?.to_line())).join(" "),
+                )
             }
             _ => {
-                let value = ["value", "nextProducerId", "state"].iter().find_map(|field| object.get(field));
-                match value.map(|value| if self.reveals_secrets() { value.revealed() } else { value }) {
+                let value =
+                    ["value", "nextProducerId", "state"].iter().find_map(|field| object.get(field));
+                match value
+                    .map(|value| if self.reveals_secrets() { value.revealed() } else { value })
+                {
                     // Distinguish an empty string from null.
                     Some(Value::Text(text)) if text.is_empty() => Annotation::plain("\"\""),
                     Some(value) => Annotation::plain(value.to_line()),
@@ -203,7 +256,12 @@ impl Tree<'_> {
 /// A total, and the number of offline or else under-replicated partitions.
 fn replication_annotation(all: usize, offline: usize, under_replicated: usize) -> Annotation {
     match offline {
-        0 => Annotation::total_and_affected(all, under_replicated, StatusMark::Warning, "under-replicated"),
+        0 => Annotation::total_and_affected(
+            all,
+            under_replicated,
+            StatusMark::Warning,
+            "under-replicated",
+        ),
         _ => Annotation::total_and_affected(all, offline, StatusMark::Error, "offline"),
     }
 }
@@ -215,7 +273,9 @@ fn partition_annotation(partition: &Partition) -> Annotation {
     let leader = format!("leader {}", partition.leader());
     let (isr, replicas) = (partition.isr_count(), partition.replica_count());
     match (partition.is_under_replicated(), partition.is_reassigning()) {
-        (true, _) => StatusMark::Warning.with_text(format!("{leader}, {isr} of {replicas} in sync")),
+        (true, _) => {
+            StatusMark::Warning.with_text(format!("{leader}, {isr} of {replicas} in sync"))
+        }
         (false, true) => Annotation::plain(format!("{leader}, reassigning")),
         (false, false) => Annotation::plain(leader),
     }

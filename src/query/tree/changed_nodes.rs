@@ -8,7 +8,10 @@ use std::collections::HashSet;
 
 impl Tree<'_> {
     /// The nodes that were created, changed or removed, and all their ancestors except the root.
-    pub(crate) fn changed_nodes_and_ancestors(&self, changes: &[(RecordRef, Change)]) -> HashSet<Node> {
+    pub(crate) fn changed_nodes_and_ancestors(
+        &self,
+        changes: &[(RecordRef, Change)],
+    ) -> HashSet<Node> {
         let mut seen = HashSet::new();
         let records = self.state.image().records();
         for (_, change) in changes {
@@ -17,7 +20,9 @@ impl Tree<'_> {
                     return;
                 }
                 for node in nodes_showing_object(change.id) {
-                    seen.extend(self.self_and_ancestors(&node).filter(|ancestor| *ancestor != Node::Root));
+                    seen.extend(
+                        self.self_and_ancestors(&node).filter(|ancestor| *ancestor != Node::Root),
+                    );
                 }
             });
         }
@@ -31,7 +36,9 @@ fn nodes_showing_object(id: Id) -> Vec<Node> {
     match id {
         Id::Topic(id) => both.map(|by| Node::Topic(by, id)).into(),
         Id::Partition(id, number) => both.map(|by| Node::Partition(by, id, number)).into(),
-        Id::Controller(id) => vec![Node::Object(Id::Controller(id)), Node::DecommissionedController(id)],
+        Id::Controller(id) => {
+            vec![Node::Object(Id::Controller(id)), Node::DecommissionedController(id)]
+        }
         id => vec![Node::Object(id)],
     }
 }

@@ -1,5 +1,5 @@
-//! Prefix search over child names, for completion. Only the matches that are shown get sorted, so it scales to a
-//! hundred thousand topics.
+//! Prefix search over child names, for completion. Only the matches that are shown get sorted, so
+//! it scales to a hundred thousand topics.
 
 use super::{Component, Node, TopicsBy, Tree, split};
 use crate::base::text::{distance_if_similar, java_cmp};
@@ -8,7 +8,8 @@ use itertools::Itertools;
 /// The names that match a prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Completions {
-    /// The first matches in Java string order, up to the requested limit. The flag marks directories.
+    /// The first matches in Java string order, up to the requested limit. The flag marks
+    /// directories.
     pub first_matches: Vec<(String, bool)>,
     /// The total number of matches.
     pub total: usize,
@@ -18,16 +19,22 @@ pub struct Completions {
 
 impl Completions {
     /// Keeps the first `limit` of the names that start with `prefix`.
-    pub(super) fn collect<N: AsRef<str>>(names: impl Iterator<Item = (N, bool)>, prefix: &str, limit: usize) -> Self {
+    pub(super) fn collect<N: AsRef<str>>(
+        names: impl Iterator<Item = (N, bool)>,
+        prefix: &str,
+        limit: usize,
+    ) -> Self {
         let (mut total, mut common_prefix) = (0, None::<String>);
-        let matching = names.filter(|(name, _)| name.as_ref().starts_with(prefix)).inspect(|(name, _)| {
-            let common = common_prefix.get_or_insert_with(|| name.as_ref().to_owned());
-            let same = common.chars().zip(name.as_ref().chars()).take_while(|(a, b)| a == b);
-            common.truncate(same.map(|(c, _)| c.len_utf8()).sum());
-            total += 1;
-        });
+        let matching =
+            names.filter(|(name, _)| name.as_ref().starts_with(prefix)).inspect(|(name, _)| {
+                let common = common_prefix.get_or_insert_with(|| name.as_ref().to_owned());
+                let same = common.chars().zip(name.as_ref().chars()).take_while(|(a, b)| a == b);
+                common.truncate(same.map(|(c, _)| c.len_utf8()).sum());
+                total += 1;
+            });
         let first = matching.k_smallest_by(limit, |a, b| java_cmp(a.0.as_ref(), b.0.as_ref()));
-        let first_matches = first.map(|(name, is_directory)| (name.as_ref().to_owned(), is_directory)).collect();
+        let first_matches =
+            first.map(|(name, is_directory)| (name.as_ref().to_owned(), is_directory)).collect();
         Self { first_matches, total, common_prefix: common_prefix.unwrap_or_default() }
     }
 }
@@ -41,7 +48,11 @@ impl Tree<'_> {
             return Completions::collect(topics.map(|(name, _)| (name, true)), prefix, limit);
         }
         let children = self.child_nodes(node);
-        Completions::collect(children.iter().map(|child| (self.name(child), child.is_directory())), prefix, limit)
+        Completions::collect(
+            children.iter().map(|child| (self.name(child), child.is_directory())),
+            prefix,
+            limit,
+        )
     }
 
     /// The first component of a path that names no child, and the node that lacks it.
@@ -56,13 +67,22 @@ impl Tree<'_> {
     }
 
     /// The name among the first `limit` children that is most like a misspelled one.
-    pub(crate) fn most_similar_child_name(&self, parent: &Node, name: &str, limit: usize) -> Option<String> {
+    pub(crate) fn most_similar_child_name(
+        &self,
+        parent: &Node,
+        name: &str,
+        limit: usize,
+    ) -> Option<String> {
         let names = self.complete(parent, "", limit).first_matches.into_iter();
-        names.filter_map(|(other, _)| Some((distance_if_similar(name, &other)?, other))).min().map(|(_, other)| other)
+        names
+            .filter_map(|(other, _)| Some((distance_if_similar(name, &other)?, other)))
+            .min()
+            .map(|(_, other)| other)
     }
 }
 
-/// Splits a partly typed path after its last slash outside quotes: the directory as typed, and the unquoted rest.
+/// Splits a partly typed path after its last slash outside quotes: the directory as typed, and the
+/// unquoted rest.
 pub(crate) fn split_partial_path(path: &str) -> (&str, String) {
     let (mut start, mut name, mut is_quoted) = (0, String::new(), false);
     let mut chars = path.char_indices();
@@ -99,7 +119,8 @@ mod tests {
     fn keeps_first_matches_and_counts_all() {
         let names = (0..1000).rev().map(|n| (format!("orders-{n:04}"), n == 1));
         let completions = Completions::collect(names, "orders", 3);
-        let first: Vec<_> = completions.first_matches.iter().map(|(name, flag)| (name.as_str(), *flag)).collect();
+        let first: Vec<_> =
+            completions.first_matches.iter().map(|(name, flag)| (name.as_str(), *flag)).collect();
         assert_eq!(first, [("orders-0000", false), ("orders-0001", true), ("orders-0002", false)]);
         assert_eq!(completions.total, 1000);
         assert_eq!(completions.common_prefix, "orders-0");

@@ -31,12 +31,15 @@ impl fmt::Display for KafkaTreeLine {
 }
 
 impl Tree<'_> {
-    /// Calls `line` for every node of Kafka's tree, parents first. As in Kafka, paths are unquoted and names that are
-    /// listed but do not resolve are skipped.
+    /// Calls `line` for every node of Kafka's tree, parents first. As in Kafka, paths are unquoted
+    /// and names that are listed but do not resolve are skipped.
     ///
     /// # Errors
     /// Returns the first error from `line`.
-    pub fn for_each_kafka_line<E>(&self, line: &mut impl FnMut(KafkaTreeLine) -> Result<(), E>) -> Result<(), E> {
+    pub fn for_each_kafka_line<E>(
+        &self,
+        line: &mut impl FnMut(KafkaTreeLine) -> Result<(), E>,
+    ) -> Result<(), E> {
         self.visit_kafka_lines("", &Node::Image, line)
     }
 
@@ -53,22 +56,27 @@ impl Tree<'_> {
         }
         line(KafkaTreeLine { path: shown, text: None })?;
         for (name, child) in self.children_listed_by_kafka(node) {
-            child.map_or(Ok(()), |child| self.visit_kafka_lines(&format!("{path}/{name}"), &child, line))?;
+            child.map_or(Ok(()), |child| {
+                self.visit_kafka_lines(&format!("{path}/{name}"), &child, line)
+            })?;
         }
         Ok(())
     }
 
-    /// The children that Kafka lists, under Kafka's names. The node is `None` if Kafka cannot look the name up.
+    /// The children that Kafka lists, under Kafka's names. The node is `None` if Kafka cannot look
+    /// the name up.
     pub(super) fn children_listed_by_kafka(&self, node: &Node) -> Vec<(String, Option<Node>)> {
         if *node != Node::Quotas {
-            let children = self.children(node).into_iter().filter(|child| is_known_to_kafka(&child.node));
+            let children =
+                self.children(node).into_iter().filter(|child| is_known_to_kafka(&child.node));
             return children.map(|child| (child.name.into(), Some(child.node))).collect();
         }
-        // Kafka: a listed name resolves to the entity without its default parts. That may be a different entity, which
-        // is listed too, or may not exist.
+        // Kafka: a listed name resolves to the entity without its default parts. That may be a
+        // different entity, which is listed too, or may not exist.
         let quotas = self.state.image().quotas();
         let listed = quotas.iter().map(|(entity, _)| {
-            // Kafka: ClientQuotasImageNode omits default parts, so the name may be empty or ambiguous.
+            // Kafka: ClientQuotasImageNode omits default parts, so the name may be empty or
+            // ambiguous.
             let plain = entity.without_defaults();
             let exists = !plain.is_empty() && quotas.get(&plain).is_some();
             (entity_names::quota_shell_name(&plain), exists.then_some(Node::QuotaEntity(plain)))

@@ -1,5 +1,5 @@
-//! Emulates the tree that kafka-metadata-shell 4.3.1 builds from one file: only `image` and `local`, with Kafka's names
-//! and only the records that release can read.
+//! Emulates the tree that kafka-metadata-shell 4.3.1 builds from one file: only `image` and
+//! `local`, with Kafka's names and only the records that release can read.
 
 use super::kafka_lines::is_known_to_kafka;
 use super::{Completions, GlobPattern, Node, Tree};
@@ -47,22 +47,28 @@ impl ShellEntry {
     }
 }
 
-/// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and levels it does not
-/// know. With `--schema` or `--assume-compatible`, every record that can be decoded counts as readable.
+/// Reads a file as the 4.3.1 shell does, skipping records it cannot read, config keys it drops and
+/// levels it does not know. With `--schema` or `--assume-compatible`, every record that can be
+/// decoded counts as readable.
 pub fn read_as_kafka_shell(log: Arc<Log>) -> State {
     if !log.uses_only_builtin_schemas() {
         State::read_filtered(log, |parsed| is_applied_by_shell(&parsed.record))
     } else {
-        State::read_filtered(log, |parsed| is_readable_by_shell(parsed) && is_applied_by_shell(&parsed.record))
+        State::read_filtered(log, |parsed| {
+            is_readable_by_shell(parsed) && is_applied_by_shell(&parsed.record)
+        })
     }
 }
 
 /// Whether the release can read a record.
 fn is_readable_by_shell(parsed: &ParsedRecord<'_>) -> bool {
     let (api_key, version) = (parsed.frame.api_key, parsed.frame.version);
-    let is_known =
-        |first: &Level| levels::first_release_knowing(first.level).is_some_and(|release| release <= EMULATED_RELEASE);
-    !levels::is_draft_record(api_key, version) && levels::first_level_writing(api_key, version).is_none_or(is_known)
+    let is_known = |first: &Level| {
+        levels::first_release_knowing(first.level)
+            .is_some_and(|release| release <= EMULATED_RELEASE)
+    };
+    !levels::is_draft_record(api_key, version)
+        && levels::first_level_writing(api_key, version).is_none_or(is_known)
 }
 
 /// Whether a record that the release can read changes its image.
@@ -76,24 +82,28 @@ fn is_applied_by_shell(record: &MetadataRecord<'_>) -> bool {
         // Kafka: MetadataVersion.fromFeatureLevel rejects levels that the release does not define.
         MetadataRecord::FeatureLevel(r) if r.name == METADATA_VERSION => {
             r.feature_level >= levels::lowest_supported_level(EMULATED_RELEASE)
-                && levels::first_release_knowing(r.feature_level).is_some_and(|first| first <= EMULATED_RELEASE)
+                && levels::first_release_knowing(r.feature_level)
+                    .is_some_and(|first| first <= EMULATED_RELEASE)
         }
         _ => true,
     }
 }
 
-// Kafka: SnapshotFileReader delivers each batch as if it were committed to a log, and Batch.data counts only the
-// readable records.
+// Kafka: SnapshotFileReader delivers each batch as if it were committed to a log, and Batch.data
+// counts only the readable records.
 fn shell_provenance(log: &Log) -> Provenance {
     let batch_provenance = |batch: Batch<'_>| {
         if batch.header.is_control() || !batch.is_applied() {
             return None;
         }
-        let read = batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
-            DecodedRecord::Builtin(parsed) if log.uses_only_builtin_schemas() => is_readable_by_shell(&parsed),
-            DecodedRecord::CustomSchemaNewType(_) => true,
-            other => other.parsed().is_some(),
-        });
+        let read =
+            batch.records().flatten().filter(|record| match DecodedRecord::decode(log, record) {
+                DecodedRecord::Builtin(parsed) if log.uses_only_builtin_schemas() => {
+                    is_readable_by_shell(&parsed)
+                }
+                DecodedRecord::CustomSchemaNewType(_) => true,
+                other => other.parsed().is_some(),
+            });
         let last = i64::try_from(read.count()).ok()?.checked_sub(1).filter(|n| *n >= 0)?;
         Some(Provenance::in_batch(&batch, batch.header.base_offset.plus(last)))
     };
@@ -116,25 +126,38 @@ impl<'a> KafkaShellTree<'a> {
         let known = |name: &str, node| (name.to_owned(), ShellNode::Node(node));
         match node {
             Node::Root => vec![known("image", Node::Image), known("local", Node::Local)],
-            Node::Local => vec![("commitId".to_owned(), ShellNode::CommitId), known("version", Node::ProgramVersion)],
+            Node::Local => vec![
+                ("commitId".to_owned(), ShellNode::CommitId),
+                known("version", Node::ProgramVersion),
+            ],
             _ => {
                 let children = self.tree.children_listed_by_kafka(node).into_iter();
-                children.map(|(name, child)| (name, child.map_or(ShellNode::Unresolvable, ShellNode::Node))).collect()
+                children
+                    .map(|(name, child)| {
+                        (name, child.map_or(ShellNode::Unresolvable, ShellNode::Node))
+                    })
+                    .collect()
             }
         }
     }
 
-    fn reachable_children(&self, node: &ShellNode) -> impl Iterator<Item = (String, ShellNode)> + use<> {
+    fn reachable_children(
+        &self,
+        node: &ShellNode,
+    ) -> impl Iterator<Item = (String, ShellNode)> + use<> {
         self.children(node).into_iter().filter(|(_, child)| *child != ShellNode::Unresolvable)
     }
 
     /// Looks up a child by name, including unlisted ones.
     pub(crate) fn child(&self, node: &ShellNode, name: &str) -> Option<ShellNode> {
         match node {
-            ShellNode::Node(Node::Root | Node::Local | Node::Quotas) => {
-                self.reachable_children(node).find(|(listed, _)| listed == name).map(|(_, child)| child)
+            ShellNode::Node(Node::Root | Node::Local | Node::Quotas) => self
+                .reachable_children(node)
+                .find(|(listed, _)| listed == name)
+                .map(|(_, child)| child),
+            ShellNode::Node(node) => {
+                self.tree.child(node, name).filter(is_known_to_kafka).map(ShellNode::Node)
             }
-            ShellNode::Node(node) => self.tree.child(node, name).filter(is_known_to_kafka).map(ShellNode::Node),
             ShellNode::CommitId | ShellNode::Unresolvable => None,
         }
     }
@@ -144,14 +167,17 @@ impl<'a> KafkaShellTree<'a> {
         if let ShellNode::Node(node @ (Node::TopicsBy(_) | Node::Topic(..))) = node {
             return self.tree.complete(node, prefix, limit);
         }
-        let children = self.reachable_children(node).map(|(name, child)| (name, self.is_directory(&child)));
+        let children =
+            self.reachable_children(node).map(|(name, child)| (name, self.is_directory(&child)));
         Completions::collect(children, prefix, limit)
     }
 
     /// The text of a leaf, without its final newline.
     pub fn text(&self, node: &ShellNode) -> String {
         match node {
-            ShellNode::Node(Node::Object(Id::Provenance)) => super::kafka_text::provenance_text(self.provenance),
+            ShellNode::Node(Node::Object(Id::Provenance)) => {
+                super::kafka_text::provenance_text(self.provenance)
+            }
             ShellNode::Node(Node::ProgramVersion) => env!("CARGO_PKG_VERSION").to_owned(),
             ShellNode::Node(node) => self.tree.metadata_shell_text(node).unwrap_or_default(),
             // Kafka: AppInfoParser reports this for a build without a commit id.
@@ -160,21 +186,27 @@ impl<'a> KafkaShellTree<'a> {
         }
     }
 
-    /// Resolves `path` against the working directory `cwd` and returns the matches in listing order. There is no
-    /// quoting: the path is split only at slashes (`CommandUtils.splitPath`), and components without wildcards are
-    /// literal (`GlobVisitor`).
+    /// Resolves `path` against the working directory `cwd` and returns the matches in listing
+    /// order. There is no quoting: the path is split only at slashes (`CommandUtils.splitPath`),
+    /// and components without wildcards are literal (`GlobVisitor`).
     pub fn find(&self, cwd: &[String], path: &str) -> Vec<ShellEntry> {
         let mut found = vec![ShellEntry { path: Vec::new(), node: ShellNode::Node(Node::Root) }];
         for component in resolve_path(cwd, path) {
             let pattern = GlobPattern::new(&component);
             let matching_children = |entry: &ShellEntry| {
                 let children: Vec<_> = match &pattern {
-                    Some(glob) => self.reachable_children(&entry.node).filter(|(name, _)| glob.matches(name)).collect(),
-                    None => Vec::from_iter(self.child(&entry.node, &component).map(|node| (component.clone(), node))),
+                    Some(glob) => self
+                        .reachable_children(&entry.node)
+                        .filter(|(name, _)| glob.matches(name))
+                        .collect(),
+                    None => Vec::from_iter(
+                        self.child(&entry.node, &component).map(|node| (component.clone(), node)),
+                    ),
                 };
-                let entries = children
-                    .into_iter()
-                    .map(|(name, node)| ShellEntry { path: [&entry.path[..], &[name]].concat(), node });
+                let entries = children.into_iter().map(|(name, node)| ShellEntry {
+                    path: [&entry.path[..], &[name]].concat(),
+                    node,
+                });
                 entries.collect::<Vec<_>>()
             };
             found = found.iter().flat_map(matching_children).collect();

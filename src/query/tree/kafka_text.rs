@@ -1,4 +1,5 @@
-//! Kafka's text for each node: the Java `toString` forms that MetadataShell prints in 4.2 and later.
+//! Kafka's text for each node: the Java `toString` forms that MetadataShell prints in 4.2 and
+//! later.
 
 use super::{Node, Tree};
 use crate::base::ids::Uuid;
@@ -13,8 +14,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 impl Tree<'_> {
-    /// The text MetadataShell prints for a leaf under `/image`, without the final newline. `None` for directories and
-    /// nodes outside Kafka's tree.
+    /// The text MetadataShell prints for a leaf under `/image`, without the final newline. `None`
+    /// for directories and nodes outside Kafka's tree.
     pub fn metadata_shell_text(&self, node: &Node) -> Option<String> {
         let object = match node {
             Node::TopicField(_, _, field) => return Some(self.object(node)?.get(field)?.to_line()),
@@ -32,7 +33,9 @@ impl Tree<'_> {
                 }
                 (_, level) => level.unwrap_or_default().to_string(),
             },
-            (ObjectData::Broker(_), _) if matches!(id, Id::Broker(_)) => broker_text(&object, object.broker()?),
+            (ObjectData::Broker(_), _) if matches!(id, Id::Broker(_)) => {
+                broker_text(&object, object.broker()?)
+            }
             (ObjectData::Controller(controller), Some(MetadataRecord::RegisterController(r))) => {
                 format!(
                     "ControllerRegistration(id={}, incarnationId={}, zkMigrationReady={}, \
@@ -65,11 +68,13 @@ impl Tree<'_> {
             }
             (ObjectData::Quota(value, _), _) => JavaDouble(value).to_string(),
             (ObjectData::ProducerIds(next, _), _) => next.unwrap_or(-1).to_string(),
-            (ObjectData::SingleRecord(_), Some(MetadataRecord::Config(_))) => match object.get("value") {
-                Some(Value::Secret(text)) => secret(text),
-                Some(Value::Text(text)) => text,
-                _ => return None,
-            },
+            (ObjectData::SingleRecord(_), Some(MetadataRecord::Config(_))) => {
+                match object.get("value") {
+                    Some(Value::Secret(text)) => secret(text),
+                    Some(Value::Text(text)) => text,
+                    _ => return None,
+                }
+            }
             (ObjectData::SingleRecord(_), Some(MetadataRecord::AccessControlEntry(r))) => format!(
                 "StandardAcl[resourceType={}, resourceName={}, patternType={}, principal={}, \
                  host={}, operation={}, permissionType={}]",
@@ -130,11 +135,13 @@ fn broker_text(object: &Object<'_>, view: &BrokerView<'_>) -> String {
         broker.in_controlled_shutdown,
         r.is_migrating_zk_broker.value(),
         view.log_dirs.iter().sorted_by(Uuid::java_cmp).format(", "),
-        view.cordoned_dirs.map_or_else(|| "null".to_owned(), |dirs| format!("[{}]", dirs.iter().format(", "))),
+        view.cordoned_dirs
+            .map_or_else(|| "null".to_owned(), |dirs| format!("[{}]", dirs.iter().format(", "))),
     )
 }
 
-// Kafka: listeners and features are maps, so the last duplicate wins. They print in Java string order.
+// Kafka: listeners and features are maps, so the last duplicate wins. They print in Java string
+// order.
 fn join_sorted_by_key<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> String {
     let by_name: BTreeMap<_, _> = entries.map(|(name, text)| (name.to_str(), text)).collect();
     by_name.into_iter().sorted_by(|a, b| java_cmp(&a.0, &b.0)).map(|(_, text)| text).join(", ")
@@ -142,16 +149,23 @@ fn join_sorted_by_key<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> 
 
 fn listeners_text(node: &Object<'_>) -> String {
     join_sorted_by_key(node.endpoints().into_iter().map(|(key, host, port, protocol)| {
-        let (name, host, protocol) = (key.to_str(), host.to_str(), codes::SecurityProtocol(protocol));
-        (key, format!("Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{host}', port={port})"))
+        let (name, host, protocol) =
+            (key.to_str(), host.to_str(), codes::SecurityProtocol(protocol));
+        (
+            key,
+            format!(
+                "Endpoint(listenerName='{name}', securityProtocol={protocol}, host='{host}', \
+             port={port})"
+            ),
+        )
     }))
 }
 
 fn supported_features_text(node: &Object<'_>) -> String {
     let ranges = node.feature_ranges().into_iter();
-    join_sorted_by_key(
-        ranges.map(|(name, min, max)| (name, format!("{}: {}", name.to_str(), format_version_range(min, max)))),
-    )
+    join_sorted_by_key(ranges.map(|(name, min, max)| {
+        (name, format!("{}: {}", name.to_str(), format_version_range(min, max)))
+    }))
 }
 
 /// Java's `Optional.toString`.

@@ -1,4 +1,5 @@
-//! A tree view of a state. `/image` mirrors Kafka's names and nesting; the other top-level directories are ours.
+//! A tree view of a state. `/image` mirrors Kafka's names and nesting; the other top-level
+//! directories are ours.
 //!
 //! This module defines the directories, and `model` the objects in them. Children are created on
 //! demand, so two million partitions cost nothing until they are listed.
@@ -23,7 +24,9 @@ pub use node::{Node, TopicsBy};
 
 use crate::base::text::{java_cmp, lexicographic_sort_key};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
-use crate::model::{DerivedState, Fields, Id, Kind, NamedValue, Object, ids, mechanism_dir_name, static_config_ids};
+use crate::model::{
+    DerivedState, Fields, Id, Kind, NamedValue, Object, ids, mechanism_dir_name, static_config_ids,
+};
 use crate::source::RecordRef;
 use itertools::Itertools;
 use std::borrow::Cow;
@@ -104,12 +107,16 @@ impl<'a> Tree<'a> {
         self.secrets == Secrets::Revealed
     }
 
-    /// The children of a directory, sorted by name in Java string order as in MetadataShell. The root lists `image`
-    /// first, and problems, transactions and epoch leaders stay in numeric order.
+    /// The children of a directory, sorted by name in Java string order as in MetadataShell. The
+    /// root lists `image` first, and problems, transactions and epoch leaders stay in numeric
+    /// order.
     pub fn children(&self, node: &Node) -> Vec<Child<'a>> {
         let named = |node| Child { name: self.name(&node), node };
         let mut children: Vec<_> = self.child_nodes(node).into_iter().map(named).collect();
-        if !matches!(node, Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)) {
+        if !matches!(
+            node,
+            Node::Root | Node::Objects(Kind::Problem | Kind::Transaction | Kind::EpochLeader)
+        ) {
             children.sort_by(|a, b| java_cmp(&a.name, &b.name));
         }
         children
@@ -119,28 +126,48 @@ impl<'a> Tree<'a> {
         use Node as N;
         let image = self.state.image();
         let objects = |kind| ids(self.state, kind).into_iter().map(N::Object);
-        let fixed = FIXED_NODES.iter().filter(|(parent, ..)| parent == node).map(|(.., child)| child.clone());
+        let fixed = FIXED_NODES
+            .iter()
+            .filter(|(parent, ..)| parent == node)
+            .map(|(.., child)| child.clone());
         match node {
             N::Quorum => fixed.chain([N::Object(Id::Feature(KRAFT_VERSION.into()))]).collect(),
             // The filter drops kraft.version, which is listed under /quorum.
-            N::Objects(kind) => objects(*kind).filter(|child| self.parent(child) == *node).collect(),
-            N::TopicsBy(by @ TopicsBy::Id) => image.topics().iter().map(|topic| N::Topic(*by, topic.id())).collect(),
+            N::Objects(kind) => {
+                objects(*kind).filter(|child| self.parent(child) == *node).collect()
+            }
+            N::TopicsBy(by @ TopicsBy::Id) => {
+                image.topics().iter().map(|topic| N::Topic(*by, topic.id())).collect()
+            }
             // Already in order, which makes the later sort cheap.
             N::TopicsBy(by @ TopicsBy::Name) => {
-                let named = image.topics().sorted_by_name().filter(|topic| image.topics().is_reachable_by_name(topic));
+                let named = image
+                    .topics()
+                    .sorted_by_name()
+                    .filter(|topic| image.topics().is_reachable_by_name(topic));
                 named.map(|topic| N::Topic(*by, topic.id())).collect()
             }
             N::Topic(by, id) => {
                 let Some(topic) = image.topics().by_id(*id) else { return Vec::new() };
-                let fields = topic_field_names(topic).iter().map(|field| N::TopicField(*by, *id, field));
-                fields.chain(topic.partitions().iter().map(|p| N::Partition(*by, *id, p.id()))).collect()
+                let fields =
+                    topic_field_names(topic).iter().map(|field| N::TopicField(*by, *id, field));
+                fields
+                    .chain(topic.partitions().iter().map(|p| N::Partition(*by, *id, p.id())))
+                    .collect()
             }
-            N::Configs => image.configs().iter().map(|(resource, _)| N::ConfigResource(resource.clone())).collect(),
+            N::Configs => image
+                .configs()
+                .iter()
+                .map(|(resource, _)| N::ConfigResource(resource.clone()))
+                .collect(),
             N::ConfigResource(resource) => {
-                let keys = image.configs().get(resource).into_iter().flat_map(|configs| configs.keys());
+                let keys =
+                    image.configs().get(resource).into_iter().flat_map(|configs| configs.keys());
                 keys.map(|key| N::Object(Id::Config(resource.clone(), key.clone()))).collect()
             }
-            N::Quotas => image.quotas().iter().map(|(entity, _)| N::QuotaEntity(entity.clone())).collect(),
+            N::Quotas => {
+                image.quotas().iter().map(|(entity, _)| N::QuotaEntity(entity.clone())).collect()
+            }
             N::QuotaEntity(entity) => {
                 let keys = image.quotas().get(entity).into_iter().flat_map(|quotas| quotas.keys());
                 keys.map(|key| N::Object(Id::Quota(entity.clone(), key.clone()))).collect()
@@ -154,20 +181,33 @@ impl<'a> Tree<'a> {
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
             N::StaticConfigs => {
-                let reports = |at| image.records().broker_record(at).and_then(|r| r.static_configs.present()).is_some();
-                let brokers = image.cluster().brokers().values().filter(|broker| reports(broker.registration));
+                let reports = |at| {
+                    image
+                        .records()
+                        .broker_record(at)
+                        .and_then(|r| r.static_configs.present())
+                        .is_some()
+                };
+                let brokers = image
+                    .cluster()
+                    .brokers()
+                    .values()
+                    .filter(|broker| reports(broker.registration));
                 brokers.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
             }
-            N::BrokerStaticConfigs(id) => static_config_ids(image, *id).into_iter().map(N::Object).collect(),
-            N::Decommissioned => {
-                image.decommissioned_controllers().map(|(c, _)| N::DecommissionedController(c.id)).collect()
+            N::BrokerStaticConfigs(id) => {
+                static_config_ids(image, *id).into_iter().map(N::Object).collect()
             }
+            N::Decommissioned => image
+                .decommissioned_controllers()
+                .map(|(c, _)| N::DecommissionedController(c.id))
+                .collect(),
             _ => fixed.collect(),
         }
     }
 
-    /// Looks up a child by name. Also resolves unlisted names: `finalized_X` for any feature, and numbers that Java's
-    /// `Integer.valueOf` accepts (`+1`, `01`).
+    /// Looks up a child by name. Also resolves unlisted names: `finalized_X` for any feature, and
+    /// numbers that Java's `Integer.valueOf` accepts (`+1`, `01`).
     pub(crate) fn child(&self, node: &Node, name: &str) -> Option<Node> {
         use Node as N;
         let topics = self.state.image().topics();
@@ -189,8 +229,12 @@ impl<'a> Tree<'a> {
             N::QuotaEntity(entity) => Id::Quota(entity.clone(), name.into()),
             N::ScramMechanism(mechanism) => Id::Scram(*mechanism, name.into()),
             N::Objects(Kind::Token) => Id::Token(name.into()),
-            N::TopicsBy(by @ TopicsBy::Id) => return Some(N::Topic(*by, topics.by_id(name.parse().ok()?)?.id())),
-            N::TopicsBy(by @ TopicsBy::Name) => return Some(N::Topic(*by, topics.by_name(name)?.id())),
+            N::TopicsBy(by @ TopicsBy::Id) => {
+                return Some(N::Topic(*by, topics.by_id(name.parse().ok()?)?.id()));
+            }
+            N::TopicsBy(by @ TopicsBy::Name) => {
+                return Some(N::Topic(*by, topics.by_name(name)?.id()));
+            }
             N::Topic(by, id) => {
                 let topic = topics.by_id(*id)?;
                 return match topic_field_names(topic).iter().find(|field| **field == name) {
@@ -206,7 +250,9 @@ impl<'a> Tree<'a> {
     /// The last component of a node's path, unescaped.
     pub(crate) fn name(&self, node: &Node) -> Cow<'a, str> {
         let log = self.state.image().log();
-        let file_name = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+        let file_name = |path: &Path| {
+            path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned()
+        };
         if let Node::Topic(TopicsBy::Name, id) = node
             && let Some(topic) = self.state.image().topics().by_id(*id)
         {
@@ -216,18 +262,24 @@ impl<'a> Tree<'a> {
             Node::Root => "/".to_owned(),
             Node::Topic(_, id) => id.to_string(),
             Node::TopicField(_, _, field) => (*field).to_owned(),
-            Node::Partition(_, _, id) | Node::BrokerStaticConfigs(id) | Node::DecommissionedController(id) => {
-                id.to_string()
-            }
+            Node::Partition(_, _, id)
+            | Node::BrokerStaticConfigs(id)
+            | Node::DecommissionedController(id) => id.to_string(),
             Node::ConfigResource(resource) => entity_names::resource_shell_name(resource),
             Node::QuotaEntity(entity) => entity_names::quota_shell_name(entity),
             Node::ScramMechanism(mechanism) => mechanism_dir_name(*mechanism),
-            Node::Object(Id::File(n)) => log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path)),
+            Node::Object(Id::File(n)) => {
+                log.files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
+            }
             Node::Object(Id::IgnoredFile(n)) => {
                 log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
             }
             Node::Object(id) => id.last_path_component(),
-            _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or("", |(_, name, _)| name).to_owned(),
+            _ => FIXED_NODES
+                .iter()
+                .find(|(.., child)| child == node)
+                .map_or("", |(_, name, _)| name)
+                .to_owned(),
         })
     }
 
@@ -255,17 +307,26 @@ impl<'a> Tree<'a> {
                 Id::Scram(mechanism, _) => N::ScramMechanism(*mechanism),
                 id => N::Objects(id.kind()),
             },
-            _ => FIXED_NODES.iter().find(|(.., child)| child == node).map_or(N::Root, |(parent, ..)| parent.clone()),
+            _ => FIXED_NODES
+                .iter()
+                .find(|(.., child)| child == node)
+                .map_or(N::Root, |(parent, ..)| parent.clone()),
         }
     }
 
     pub(crate) fn self_and_ancestors(&self, node: &Node) -> impl Iterator<Item = Node> {
-        std::iter::successors(Some(node.clone()), move |node| (*node != Node::Root).then(|| self.parent(node)))
+        std::iter::successors(Some(node.clone()), move |node| {
+            (*node != Node::Root).then(|| self.parent(node))
+        })
     }
 
     /// The node of an object. Topics are addressed by name if the name resolves to them.
     pub fn node_for_object(&self, id: Id) -> Node {
-        let by = if id.topic_name_unless_taken(self.state.image()).is_some() { TopicsBy::Name } else { TopicsBy::Id };
+        let by = if id.topic_name_unless_taken(self.state.image()).is_some() {
+            TopicsBy::Name
+        } else {
+            TopicsBy::Id
+        };
         match id {
             Id::Topic(id) => Node::Topic(by, id),
             Id::Partition(id, number) => Node::Partition(by, id, number),
@@ -294,7 +355,10 @@ impl<'a> Tree<'a> {
             let matching_children = |node: &Node| match (self.child(node, name), &pattern) {
                 (None, Some(pattern)) => {
                     let children = self.children(node).into_iter();
-                    children.filter(|child| pattern.matches(&child.name)).map(|child| child.node).collect()
+                    children
+                        .filter(|child| pattern.matches(&child.name))
+                        .map(|child| child.node)
+                        .collect()
                 }
                 (child, _) => Vec::from_iter(child),
             };
@@ -313,15 +377,20 @@ impl<'a> Tree<'a> {
         self.object(node)?.origin_record()
     }
 
-    /// The fields of an object, or the settings of a resource, entity or broker. Empty for other directories. Secrets
-    /// are included, and masked on output unless the tree reveals them.
+    /// The fields of an object, or the settings of a resource, entity or broker. Empty for other
+    /// directories. Secrets are included, and masked on output unless the tree reveals them.
     pub fn fields(&self, node: &Node, derived: &DerivedState<'a>) -> Fields {
         let fields = match node {
             Node::ProgramVersion => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
-            Node::Object(Id::SideFile(file)) => file.fields(self.state.image().log().side_files()).unwrap_or_default(),
+            Node::Object(Id::SideFile(file)) => {
+                file.fields(self.state.image().log().side_files()).unwrap_or_default()
+            }
             Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_) => {
                 let entry = |Child { name, node }| {
-                    Some(NamedValue { name: name.into_owned().into(), value: self.object(&node)?.get("value")? })
+                    Some(NamedValue {
+                        name: name.into_owned().into(),
+                        value: self.object(&node)?.get("value")?,
+                    })
                 };
                 self.children(node).into_iter().filter_map(entry).collect()
             }

@@ -1,8 +1,8 @@
 //! Decodes metadata records as kafka-dump-log 4.4.0 does, with the same error messages.
 //!
-//! Kafka is more lenient than [`decode`](super::decode): it reads an unknown higher version with the newest
-//! layout, ignores the size of known tagged fields, and treats negative numbers as null or small. This module does the
-//! same, for the one output that must match Kafka's.
+//! Kafka is more lenient than [`decode`](super::decode): it reads an unknown higher version with
+//! the newest layout, ignores the size of known tagged fields, and treats negative numbers as null
+//! or small. This module does the same, for the one output that must match Kafka's.
 
 use super::{DynamicRecord, Strictness, decode_body};
 use crate::base::bytes::Cursor;
@@ -20,13 +20,14 @@ pub enum KafkaDecodeError {
     TooLarge(FrameField),
     /// Frame version 0.
     #[error(
-        "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of \
-         KRaft in 2.8 to newer versions are not supported."
+        "Could not deserialize metadata record with frame version 0. Note that upgrades from the \
+         preview release of KRaft in 2.8 to newer versions are not supported."
     )]
     Kafka28Preview,
     /// An unknown frame version.
     #[error(
-        "Could not deserialize metadata record due to unknown frame version {0}(only frame version 1 is supported)"
+        "Could not deserialize metadata record due to unknown frame version {0}(only frame \
+         version 1 is supported)"
     )]
     UnknownFrameVersion(i16),
     /// No record of Kafka 4.4.0 has this apiKey.
@@ -49,7 +50,10 @@ const ACCESS_CONTROL_RECORD_API_KEY: i16 = 6;
 /// # Errors
 /// When Kafka refuses the record.
 // Kafka: AbstractApiMessageSerde and MetadataRecordSerde.
-pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, KafkaDecodeError> {
+pub fn decode_as_kafka<'a>(
+    schemas: &'a Schemas,
+    value: &'a [u8],
+) -> Result<DynamicRecord<'a>, KafkaDecodeError> {
     let mut cursor = Cursor::new(value);
     let frame_version = read_frame_field(&mut cursor, FrameField::FrameVersion)?;
     match frame_version {
@@ -71,7 +75,8 @@ pub fn decode_as_kafka<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<Dyna
     }
 }
 
-/// Reads a frame field, checks as a signed int that it is at most 32767, and truncates it to 16 bits.
+/// Reads a frame field, checks as a signed int that it is at most 32767, and truncates it to 16
+/// bits.
 fn read_frame_field(cursor: &mut Cursor<'_>, field: FrameField) -> Result<i16, KafkaDecodeError> {
     let n = cursor.uvarint().map_err(|_| KafkaDecodeError::Unreadable(field))? as i32;
     if n > i32::from(i16::MAX) {
@@ -134,7 +139,8 @@ mod tests {
     fn malformed_records_accepted_by_kafka_are_accepted() {
         // a version that does not exist
         let value = [1, 21, 3, 2, 0];
-        let text = r#"{"type":"ZK_MIGRATION_STATE_RECORD","version":3,"data":{"zkMigrationState":2}}"#;
+        let text =
+            r#"{"type":"ZK_MIGRATION_STATE_RECORD","version":3,"data":{"zkMigrationState":2}}"#;
         assert_eq!(json_or_error(&value), text);
         // a config value of length -2
         let value = [1, 4, 0, 2, 2, b't', 2, b'k', 0xff, 0xff, 0xff, 0xff, 0x0f, 0];

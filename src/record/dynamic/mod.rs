@@ -1,7 +1,7 @@
 //! Schema-driven decoding of any record, field by field.
 //!
-//! Decoding walks the record once to validate it and find its end. Values are then read in place on each access, so
-//! memory use never depends on counts in the input.
+//! Decoding walks the record once to validate it and find its end. Values are then read in place on
+//! each access, so memory use never depends on counts in the input.
 
 pub(crate) mod kafka_compat;
 mod reader;
@@ -44,7 +44,10 @@ pub struct DynamicControlRecord<'a> {
 ///
 /// # Errors
 /// [`ParseError`] says at which stage decoding failed. Trailing bytes are not an error here.
-pub fn decode<'a>(schemas: &'a Schemas, value: &'a [u8]) -> Result<DynamicRecord<'a>, ParseError<'a>> {
+pub fn decode<'a>(
+    schemas: &'a Schemas,
+    value: &'a [u8],
+) -> Result<DynamicRecord<'a>, ParseError<'a>> {
     let frame = Frame::parse(value).map_err(ParseError::Frame)?;
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
     let schema = schema.ok_or_else(|| ParseError::unknown(schemas, frame))?;
@@ -64,17 +67,20 @@ fn decode_body<'a>(
     Ok(DynamicRecord { frame, schema, data, leftover: cursor.rest() })
 }
 
-/// Decodes a record of an unknown higher version with the newest known layout. Returns `None` if the body
-/// cannot be decoded or has trailing bytes.
+/// Decodes a record of an unknown higher version with the newest known layout. Returns `None` if
+/// the body cannot be decoded or has trailing bytes.
 pub(crate) fn decode_with_newest_layout<'a>(
     schemas: &'a Schemas,
     frame: Frame<'a>,
     value: &'a [u8],
 ) -> Option<DynamicRecord<'a>> {
-    let newest =
-        schemas.newest_metadata_schema(frame.api_key).filter(|newest| newest.versions.highest() < frame.version)?;
+    let newest = schemas
+        .newest_metadata_schema(frame.api_key)
+        .filter(|newest| newest.versions.highest() < frame.version)?;
     let known = Frame { version: newest.versions.highest(), ..frame };
-    decode_body(newest, known, value, Strictness::Strict).ok().filter(|decoded| decoded.leftover.is_empty())
+    decode_body(newest, known, value, Strictness::Strict)
+        .ok()
+        .filter(|decoded| decoded.leftover.is_empty())
 }
 
 /// Reads a control record by schema; `None` for a type that has none.
@@ -190,18 +196,35 @@ impl<'a> Struct<'a> {
         this.layout.fields.iter().enumerate().map_while(move |(index, field)| {
             let mut tagged;
             let source = if !field.versions.contains(this.reader.version) {
-                return Some(FieldView { index, field, value: Field::NotInVersion(default_value(field)), span: None });
+                return Some(FieldView {
+                    index,
+                    field,
+                    value: Field::NotInVersion(default_value(field)),
+                    span: None,
+                });
             } else if !field.is_tagged(this.reader.version) {
                 &mut cursor
-            } else if let Some(start @ 1..) = field.tag.and_then(|tag| tags.get(tag as usize).copied()) {
+            } else if let Some(start @ 1..) =
+                field.tag.and_then(|tag| tags.get(tag as usize).copied())
+            {
                 tagged = Cursor::at(this.record_bytes, start);
                 &mut tagged
             } else {
-                return Some(FieldView { index, field, value: Field::Default(default_value(field)), span: None });
+                return Some(FieldView {
+                    index,
+                    field,
+                    value: Field::Default(default_value(field)),
+                    span: None,
+                });
             };
             let start = source.position();
             let value = this.reader.read_field(field, source).ok()?;
-            Some(FieldView { index, field, value: Field::Present(value), span: Some(start..source.position()) })
+            Some(FieldView {
+                index,
+                field,
+                value: Field::Present(value),
+                span: Some(start..source.position()),
+            })
         })
     }
 
@@ -212,7 +235,10 @@ impl<'a> Struct<'a> {
 
     /// A bit for the tag of each known tagged field that the record holds.
     pub fn known_tag_mask(&self) -> u32 {
-        self.known_tag_positions().iter().rev().fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
+        self.known_tag_positions()
+            .iter()
+            .rev()
+            .fold(0, |bits, start| bits << 1 | u32::from(*start > 0))
     }
 
     /// A field by its schema name.
@@ -220,7 +246,8 @@ impl<'a> Struct<'a> {
         self.fields().find(|f| f.field.name == name)
     }
 
-    /// Where the value of each known tagged field starts, by tag; 0 if absent. If a tag is repeated, the last one wins.
+    /// Where the value of each known tagged field starts, by tag; 0 if absent. If a tag is
+    /// repeated, the last one wins.
     fn known_tag_positions(&self) -> [usize; 32] {
         let mut tags = [0; 32];
         if self.has_tags() {
@@ -241,7 +268,8 @@ impl<'a> Struct<'a> {
         count
     }
 
-    /// Calls `visit` with the tag and byte range (in the record value) of each unknown tagged field.
+    /// Calls `visit` with the tag and byte range (in the record value) of each unknown tagged
+    /// field.
     pub fn for_each_unknown_tag(&self, visit: &mut dyn FnMut(u32, Range<usize>)) {
         self.walk_tags(&mut |tag| {
             if !tag.is_known {
@@ -269,7 +297,9 @@ pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
         (DefaultValue::Text(text), _) => Value::Text(Text::new(text.as_bytes())),
         (DefaultValue::Uuid(id), _) => Value::Uuid(*id),
         (DefaultValue::Int(n), Type::Bool) => Value::Bool(*n != 0),
-        (DefaultValue::Int(n), Type::Uint16) => Value::Uint16(u16::try_from(*n).unwrap_or_default()),
+        (DefaultValue::Int(n), Type::Uint16) => {
+            Value::Uint16(u16::try_from(*n).unwrap_or_default())
+        }
         (DefaultValue::Int(n), _) => Value::Int(*n),
         (DefaultValue::Float(n), _) => Value::Float(*n),
         (DefaultValue::Zero, Type::Bool) => Value::Bool(false),
@@ -279,7 +309,8 @@ pub(crate) fn default_value<'a>(field: &'a schema::Field) -> Value<'a> {
         (DefaultValue::Zero, Type::String) => Value::Text(Text::default()),
         (DefaultValue::Zero, Type::Bytes) => Value::Bytes(&[]),
         (DefaultValue::Zero, Type::Array(item_type)) => {
-            let reader = Reader { version: 0, highest_known_version: 0, strictness: Strictness::Strict };
+            let reader =
+                Reader { version: 0, highest_known_version: 0, strictness: Strictness::Strict };
             Value::Array(List { item_type, reader, record_bytes: &[], start: 0, len: 0 })
         }
         (DefaultValue::Zero, _) => Value::Int(0),
@@ -351,7 +382,9 @@ impl From<Struct<'_>> for Fields {
                 fields.put(&view.field.name, value.into());
             }
         }
-        record.for_each_unknown_tag(&mut |tag, span| fields.raw_tags.push((tag, record.bytes(span).to_vec())));
+        record.for_each_unknown_tag(&mut |tag, span| {
+            fields.raw_tags.push((tag, record.bytes(span).to_vec()))
+        });
         fields
     }
 }

@@ -12,7 +12,8 @@ use std::ops::Range;
 pub(super) enum Strictness {
     /// All declared sizes must match.
     Strict,
-    /// What Kafka's generated readers accept: known tagged fields are read by type whatever their size.
+    /// What Kafka's generated readers accept: known tagged fields are read by type whatever their
+    /// size.
     LenientAsKafka,
 }
 
@@ -35,7 +36,11 @@ pub(super) struct Reader {
 impl Reader {
     pub(super) fn new(schema: &RecordSchema, version: i16, strictness: Strictness) -> Self {
         // Kafka: a version that is negative as a short behaves like version 0.
-        Self { version: version.max(0), highest_known_version: schema.versions.highest(), strictness }
+        Self {
+            version: version.max(0),
+            highest_known_version: schema.versions.highest(),
+            strictness,
+        }
     }
 
     /// Reads a compact length or count: an unsigned varint of the length plus one, or 0 for null.
@@ -87,7 +92,10 @@ impl Reader {
                 continue;
             };
             if !field.is_tagged(self.version) {
-                return Err(CursorError { position: start, kind: CursorErrorKind::TagNotInVersion(tag) });
+                return Err(CursorError {
+                    position: start,
+                    kind: CursorErrorKind::TagNotInVersion(tag),
+                });
             }
             if self.strictness == Strictness::LenientAsKafka {
                 self.read_field(field, cursor)?;
@@ -100,15 +108,26 @@ impl Reader {
     }
 
     /// Checks a tagged value, which must fill its size.
-    fn check_tagged_value<'a>(self, field: &'a schema::Field, tag: u32, cursor: &mut Cursor<'a>) -> CursorResult<()> {
+    fn check_tagged_value<'a>(
+        self,
+        field: &'a schema::Field,
+        tag: u32,
+        cursor: &mut Cursor<'a>,
+    ) -> CursorResult<()> {
         let (position, size) = (cursor.position(), cursor.remaining());
         match self.read_field(field, cursor) {
             Ok(_) if cursor.remaining() == 0 => Ok(()),
-            result => Err(tagged_value_error(tag, position, size, result.map(|_| cursor.remaining()))),
+            result => {
+                Err(tagged_value_error(tag, position, size, result.map(|_| cursor.remaining())))
+            }
         }
     }
 
-    pub(super) fn read_field<'a>(self, field: &'a schema::Field, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+    pub(super) fn read_field<'a>(
+        self,
+        field: &'a schema::Field,
+        cursor: &mut Cursor<'a>,
+    ) -> CursorResult<Value<'a>> {
         if !field.nullable_versions.contains(self.version) {
             return self.read_item(&field.kind, cursor);
         }
@@ -120,7 +139,11 @@ impl Reader {
     }
 
     /// Reads a value and moves past it.
-    pub(super) fn read_value<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+    pub(super) fn read_value<'a>(
+        self,
+        kind: &'a Type,
+        cursor: &mut Cursor<'a>,
+    ) -> CursorResult<Value<'a>> {
         Ok(match kind {
             Type::Bool => Value::Bool(cursor.u8()? != 0),
             Type::Int8 => Value::Int(cursor.i8()?.into()),
@@ -152,7 +175,11 @@ impl Reader {
         Ok(Value::Text(Text::new(cursor.take(length as usize)?)))
     }
 
-    fn read_list<'a>(self, item_type: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+    fn read_list<'a>(
+        self,
+        item_type: &'a Type,
+        cursor: &mut Cursor<'a>,
+    ) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         let Some(len) = self.read_compact_length(cursor)? else {
             return Ok(Value::Null);
@@ -170,7 +197,11 @@ impl Reader {
         Ok(Value::Array(List { item_type, reader: self, record_bytes: cursor.bytes(), start, len }))
     }
 
-    fn read_nested<'a>(self, layout: &'a schema::Struct, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+    fn read_nested<'a>(
+        self,
+        layout: &'a schema::Struct,
+        cursor: &mut Cursor<'a>,
+    ) -> CursorResult<Value<'a>> {
         // Kafka: only nested structs refuse a version that their schema does not know.
         if self.version > self.highest_known_version {
             return Err(cursor.error(CursorErrorKind::UnknownVersion(self.version)));
@@ -178,7 +209,11 @@ impl Reader {
         self.read_struct(layout, cursor).map(Value::Struct)
     }
 
-    pub(super) fn read_item<'a>(self, kind: &'a Type, cursor: &mut Cursor<'a>) -> CursorResult<Value<'a>> {
+    pub(super) fn read_item<'a>(
+        self,
+        kind: &'a Type,
+        cursor: &mut Cursor<'a>,
+    ) -> CursorResult<Value<'a>> {
         let position = cursor.position();
         match self.read_value(kind, cursor)? {
             Value::Null => Err(CursorError { position, kind: CursorErrorKind::UnexpectedNull }),

@@ -4,8 +4,8 @@ use super::{Struct, Value};
 use crate::record::Field;
 use std::fmt;
 
-/// The path of a struct within a record, such as `endPoints[1]`; empty for the record itself. Formatted lazily, since
-/// few structs have unknown tags.
+/// The path of a struct within a record, such as `endPoints[1]`; empty for the record itself.
+/// Formatted lazily, since few structs have unknown tags.
 pub(crate) struct StructPath<'a> {
     parent: Option<&'a StructPath<'a>>,
     name: &'a str,
@@ -31,15 +31,23 @@ impl fmt::Display for StructPath<'_> {
 }
 
 /// Calls `visit` with the enclosing path, tag and bytes of each unknown tagged field.
-pub(crate) fn for_each_unknown_tag<'a>(data: &Struct<'a>, visit: &mut dyn FnMut(&StructPath<'_>, u32, &'a [u8])) {
+pub(crate) fn for_each_unknown_tag<'a>(
+    data: &Struct<'a>,
+    visit: &mut dyn FnMut(&StructPath<'_>, u32, &'a [u8]),
+) {
     let record = StructPath { parent: None, name: "", index: None };
     visit_struct(&record, data, visit);
 }
 
-fn visit_struct<'a>(path: &StructPath<'_>, data: &Struct<'a>, visit: &mut dyn FnMut(&StructPath<'_>, u32, &'a [u8])) {
+fn visit_struct<'a>(
+    path: &StructPath<'_>,
+    data: &Struct<'a>,
+    visit: &mut dyn FnMut(&StructPath<'_>, u32, &'a [u8]),
+) {
     let has_structs = data.layout().fields.iter().any(|field| field.kind.has_structs());
     for view in has_structs.then(|| data.fields()).into_iter().flatten() {
-        let child_path = |index| StructPath { parent: Some(path), name: &view.field.json_name, index };
+        let child_path =
+            |index| StructPath { parent: Some(path), name: &view.field.json_name, index };
         match view.value {
             Field::Present(Value::Struct(inner)) => visit_struct(&child_path(None), &inner, visit),
             Field::Present(Value::Array(list)) => {

@@ -17,8 +17,8 @@ pub(crate) const REDACTED: &str = "[redacted]";
 /// Appends records to a string as JSON.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct JsonWriter {
-    /// Write the record's exact contents. Otherwise match kafka-dump-log 4.4.0, which omits tagged fields with default
-    /// values and replaces invalid UTF-8.
+    /// Write the record's exact contents. Otherwise match kafka-dump-log 4.4.0, which omits tagged
+    /// fields with default values and replaces invalid UTF-8.
     pub is_lossless: bool,
     /// `None` hides nothing.
     pub redact: Option<RedactFn>,
@@ -41,7 +41,9 @@ impl JsonWriter {
                 continue;
             }
             // Null is never secret.
-            if self.redact.is_some_and(|is_secret| !matches!(value, Value::Null) && is_secret(data, view.index)) {
+            if self.redact.is_some_and(|is_secret| {
+                !matches!(value, Value::Null) && is_secret(data, view.index)
+            }) {
                 write_key(out, view.field).add("\"").add(REDACTED).add("\"");
             } else {
                 self.write_value(value, write_key(out, view.field));
@@ -81,7 +83,11 @@ impl JsonWriter {
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
 pub(crate) fn write_record_prefix(schema: &RecordSchema, version: i16, out: &mut String) {
-    out.add("{\"type\":\"").add(schema.upper_snake_name()).add("\",\"version\":").add_number(version).add(",\"data\":");
+    out.add("{\"type\":\"")
+        .add(schema.upper_snake_name())
+        .add("\",\"version\":")
+        .add_number(version)
+        .add(",\"data\":");
 }
 
 /// Appends a field's key, preceded by a comma unless it is the first.
@@ -175,8 +181,9 @@ mod tests {
     #[test]
     fn redacted_fields_keep_their_position() {
         let config = record("ConfigRecord", 0).set("Name", "k").set("Value", "v");
-        let redact: RedactFn =
-            |data, index| data.name() == "ConfigRecord" && data.layout().fields[index].name == "Value";
+        let redact: RedactFn = |data, index| {
+            data.name() == "ConfigRecord" && data.layout().fields[index].name == "Value"
+        };
         assert_eq!(
             json(&config.to_bytes().unwrap(), Some(redact)),
             "{\"type\":\"CONFIG_RECORD\",\"version\":0,\"data\":{\"resourceType\":0,\
@@ -188,7 +195,9 @@ mod tests {
 
     #[test]
     fn doubles_and_strings_match_jackson() {
-        for (double, text) in [(1024.0, "1024.0"), (1e10, "1.0E10"), (f64::NAN, "\"NaN\""), (0.0, "0.0")] {
+        for (double, text) in
+            [(1024.0, "1024.0"), (1e10, "1.0E10"), (f64::NAN, "\"NaN\""), (0.0, "0.0")]
+        {
             let quota = record("ClientQuotaRecord", 0).set("Value", double).to_bytes().unwrap();
             assert!(json(&quota, None).contains(&format!("\"value\":{text},")), "{text}");
         }

@@ -1,8 +1,9 @@
 //! A fast path that writes high-volume records as JSON in one walk over their bytes.
 //!
-//! A template is a schema narrowed to one version, with its keys and defaults ready as text. Only records that consist of
-//! numbers and ids have one, so a template never handles a secret. It gives up on anything unusual and leaves that to
-//! [`JsonWriter`], which writes the same text; the fuzz target `record` compares the two.
+//! A template is a schema narrowed to one version, with its keys and defaults ready as text. Only
+//! records that consist of numbers and ids have one, so a template never handles a secret. It gives
+//! up on anything unusual and leaves that to [`JsonWriter`], which writes the same text; the fuzz
+//! target `record` compares the two.
 
 use super::JsonWriter;
 use crate::base::bytes::Cursor;
@@ -47,12 +48,17 @@ impl JsonTemplate {
         static TEMPLATES: LazyLock<Vec<Vec<Option<JsonTemplate>>>> = LazyLock::new(|| {
             let schemas = Schemas::builtin();
             let versions = |key| {
-                let highest = schemas.builtin_metadata(key).map_or(-1, |schema| schema.versions.highest());
+                let highest =
+                    schemas.builtin_metadata(key).map_or(-1, |schema| schema.versions.highest());
                 (0..=highest)
-                    .map(|version| JsonTemplate::new(schemas.metadata_for_version(key, version)?, version))
+                    .map(|version| {
+                        JsonTemplate::new(schemas.metadata_for_version(key, version)?, version)
+                    })
                     .collect()
             };
-            (0..=schemas.all_builtin_metadata().last().map_or(0, |schema| schema.type_id)).map(versions).collect()
+            (0..=schemas.all_builtin_metadata().last().map_or(0, |schema| schema.type_id))
+                .map(versions)
+                .collect()
         });
         TEMPLATES.get(frame.api_key as usize)?.get(frame.version as usize)?.as_ref()
     }
@@ -62,17 +68,21 @@ impl JsonTemplate {
         Some(Self {
             schema,
             version,
-            field_templates: fields.map(|field| FieldTemplate::new(field, version)).collect::<Option<_>>()?,
+            field_templates: fields
+                .map(|field| FieldTemplate::new(field, version))
+                .collect::<Option<_>>()?,
         })
     }
 
-    /// Appends the fields in the body of a record as [`JsonWriter::write_fields`] does, and returns a bit for each tag that it has.
-    /// Appends nothing and returns `None` for a body that is damaged, long, or not as Kafka writes it.
+    /// Appends the fields in the body of a record as [`JsonWriter::write_fields`] does, and returns
+    /// a bit for each tag that it has. Appends nothing and returns `None` for a body that is
+    /// damaged, long, or not as Kafka writes it.
     pub fn try_write_returning_tags(&self, body: &[u8], out: &mut String) -> Option<u32> {
         let mut text = [0; 640];
         let (mut length, mut rest) = self.write_fields(body, &mut None, &mut text)?;
         let mut tags = 0u32;
-        // Tagged fields come last on the wire but not in the JSON, so rewrite the text if there are any.
+        // Tagged fields come last on the wire but not in the JSON, so rewrite the text if there are
+        // any.
         if let count @ 1.. = rest.uvarint().ok()? {
             let mut tagged: ValuesByTag<'_> = Default::default();
             for _ in 0..count {
@@ -96,7 +106,8 @@ impl JsonTemplate {
         Some(tags)
     }
 
-    /// Writes the fields and takes the known ones out of `tagged`. Returns the length of the text and where the tags begin.
+    /// Writes the fields and takes the known ones out of `tagged`. Returns the length of the text
+    /// and where the tags begin.
     fn write_fields<'a>(
         &self,
         body: &'a [u8],
@@ -110,9 +121,11 @@ impl JsonTemplate {
                 continue;
             };
             if let Some(value) = tagged.as_mut().and_then(|tagged| tagged.get_mut(*tag)?.take()) {
-                let (mut value, start) = (Cursor::new(value), out.length.saturating_add(template.padded_key_and_len.1));
+                let (mut value, start) =
+                    (Cursor::new(value), out.length.saturating_add(template.padded_key_and_len.1));
                 template.write(&mut value, &mut out)?;
-                // Kafka never writes tagged defaults, and our two JSON forms treat them differently.
+                // Kafka never writes tagged defaults, and our two JSON forms treat them
+                // differently.
                 if value.remaining() > 0 || out.text.get(start..out.length)? == default.as_bytes() {
                     return None;
                 }
@@ -135,7 +148,10 @@ impl FieldTemplate {
             Type::Uuid => Scalar::Uuid,
             _ => return None,
         };
-        let key = (format!("{:32}", field.json_key_prefix).into_bytes().try_into().ok()?, field.json_key_prefix.len());
+        let key = (
+            format!("{:32}", field.json_key_prefix).into_bytes().try_into().ok()?,
+            field.json_key_prefix.len(),
+        );
         let tag_and_default = field.tag.filter(|_| field.is_tagged(version)).map(|tag| {
             let mut default = String::new();
             JsonWriter::default().write_value(dynamic::default_value(field), &mut default);
@@ -194,7 +210,10 @@ impl FixedBuffer<'_> {
         };
         match crate::base::text::lookup_padded_digits(number) {
             Some((digits, used)) => self.put(*digits.as_bytes().first_chunk::<4>()?, used),
-            None => itoa::Buffer::new().format(number).bytes().try_for_each(|digit| self.put([digit], 1)),
+            None => itoa::Buffer::new()
+                .format(number)
+                .bytes()
+                .try_for_each(|digit| self.put([digit], 1)),
         }
     }
 }

@@ -1,10 +1,10 @@
-//! The one model of record schemas: which fields a record has at which version, how they are named and
-//! encoded, and what an absent one means.
+//! The one model of record schemas: which fields a record has at which version, how they are named
+//! and encoded, and what an absent one means.
 //!
-//! The schemas built in are the latest of every record up to Kafka 4.4.0, and as drafts those of 4.5 and
-//! `RegisterBrokerRecord` version 5. Others can be given at run time, as files of Kafka's own notation. Decoders are
-//! either generated from this model (`record::generated`, for the built-in ones) or walk it
-//! (`record::dynamic`).
+//! The schemas built in are the latest of every record up to Kafka 4.4.0, and as drafts those of
+//! 4.5 and `RegisterBrokerRecord` version 5. Others can be given at run time, as files of Kafka's
+//! own notation. Decoders are either generated from this model (`record::generated`, for the
+//! built-in ones) or walk it (`record::dynamic`).
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -21,14 +21,15 @@ use std::sync::{Arc, OnceLock};
 
 /// All schemas of one set: metadata records by apiKey, control records by type.
 ///
-/// An apiKey may have both a user-supplied and a built-in schema. The user-supplied one is used for the versions that
-/// it covers, and the built-in one for the rest.
+/// An apiKey may have both a user-supplied and a built-in schema. The user-supplied one is used for
+/// the versions that it covers, and the built-in one for the rest.
 #[derive(Clone, Debug)]
 pub struct Schemas {
     builtin_metadata: Vec<Arc<RecordSchema>>,
     control: Vec<Arc<RecordSchema>>,
     supplied: Vec<Arc<RecordSchema>>,
-    /// The built-in (apiKey, version) pairs that a user-supplied schema gives a different layout or name.
+    /// The built-in (apiKey, version) pairs that a user-supplied schema gives a different layout or
+    /// name.
     overridden_versions: Vec<(i16, i16)>,
 }
 
@@ -52,7 +53,8 @@ impl Schemas {
 
     /// The schema of a metadata record regardless of version, preferring a user-supplied one.
     pub fn metadata(&self, api_key: i16) -> Option<&Arc<RecordSchema>> {
-        find_by_key(&self.supplied, api_key).or_else(|| find_by_key(&self.builtin_metadata, api_key))
+        find_by_key(&self.supplied, api_key)
+            .or_else(|| find_by_key(&self.builtin_metadata, api_key))
     }
 
     /// The schema that decodes this version of a metadata record.
@@ -77,13 +79,17 @@ impl Schemas {
         find_by_key(&self.builtin_metadata, api_key)
     }
 
-    /// Whether this record version is built in and not overridden by a different user-supplied schema.
+    /// Whether this record version is built in and not overridden by a different user-supplied
+    /// schema.
     pub fn uses_builtin_layout(&self, api_key: i16, version: i16) -> bool {
         self.overridden_versions.binary_search(&(api_key, version)).is_err()
-            && self.builtin_metadata(api_key).is_some_and(|record| record.versions.contains(version))
+            && self
+                .builtin_metadata(api_key)
+                .is_some_and(|record| record.versions.contains(version))
     }
 
-    /// The name of a control or metadata record type, for display. `None` is a record whose type cannot be read.
+    /// The name of a control or metadata record type, for display. `None` is a record whose type
+    /// cannot be read.
     pub(crate) fn type_name(&self, is_control: bool, key: Option<i16>) -> String {
         let Some(key) = key else { return "of unreadable type".to_owned() };
         match if is_control { self.control(key) } else { self.metadata(key) } {
@@ -115,7 +121,11 @@ impl Schemas {
 
     /// A metadata or control record by its schema name, such as `TopicRecord`.
     pub(crate) fn by_name(&self, name: &str) -> Option<&Arc<RecordSchema>> {
-        self.supplied.iter().chain(&self.builtin_metadata).chain(&self.control).find(|r| r.name() == name)
+        self.supplied
+            .iter()
+            .chain(&self.builtin_metadata)
+            .chain(&self.control)
+            .find(|r| r.name() == name)
     }
 }
 
@@ -371,7 +381,10 @@ mod tests {
         let broker = all.by_name("RegisterBrokerRecord").unwrap();
         assert_eq!(broker.versions.highest(), 5);
         let (index, cordoned) = broker.layout.field("CordonedLogDirs").unwrap();
-        assert_eq!((index, cordoned.tag, cordoned.default.clone()), (10, Some(1), DefaultValue::Null));
+        assert_eq!(
+            (index, cordoned.tag, cordoned.default.clone()),
+            (10, Some(1), DefaultValue::Null)
+        );
         assert_eq!(broker.layout.field("Fenced").unwrap().1.default, DefaultValue::Int(1));
         assert_eq!(all.control(5).unwrap().layout.fields[1].json_name, "kRaftVersion");
     }

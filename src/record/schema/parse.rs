@@ -1,5 +1,6 @@
-//! Parses the JSON notation of Kafka's message generator (`MessageSpec`, `FieldSpec`, `StructSpec`) and the simpler
-//! lists of the built-in schemas. The result is uninterpreted and keeps each part's source position.
+//! Parses the JSON notation of Kafka's message generator (`MessageSpec`, `FieldSpec`, `StructSpec`)
+//! and the simpler lists of the built-in schemas. The result is uninterpreted and keeps each part's
+//! source position.
 //!
 //! Fields that begin with `_` are keys that Kafka allows and decoding does not need.
 
@@ -12,7 +13,8 @@ use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-/// A place in the schema text. It is a memory address, because serde gives slices of the text but no offsets.
+/// A place in the schema text. It is a memory address, because serde gives slices of the text but
+/// no offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TextAddress(usize);
 
@@ -43,7 +45,8 @@ impl SchemaError {
     fn from_json(text: &str, prefix: &str, error: &serde_json::Error) -> Self {
         let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
         let message = error.to_string();
-        let message = message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
+        let message =
+            message.rsplit_once(" at line ").map_or(message.as_str(), |(message, _)| message);
         Self::new(TextAddress::from_slice(line), format!("{prefix}{message}"))
     }
 }
@@ -70,7 +73,9 @@ impl<'de> Deserialize<'de> for RawScalar {
         let json = <&RawValue>::deserialize(deserializer)?.get();
         let text = match json.as_bytes() {
             [b'"', ..] => serde_json::from_str(json).map_err(D::Error::custom)?,
-            [b'[' | b'{', ..] | b"null" => return Err(D::Error::custom("expected a string, a number or a boolean")),
+            [b'[' | b'{', ..] | b"null" => {
+                return Err(D::Error::custom("expected a string, a number or a boolean"));
+            }
             _ => json.to_owned(),
         };
         Ok(Self { position: TextAddress::from_slice(json), text })
@@ -134,16 +139,19 @@ pub(super) struct RawField {
 /// Replaces comments with spaces, and keeps the line breaks in them.
 // Kafka: MessageGenerator.JSON_SERDE allows comments and nothing else beyond plain JSON.
 pub(super) fn blank_comments(text: &str) -> Cow<'_, str> {
-    // A string or comment that is not closed matches to the end, so that no part of the text is searched twice.
+    // A string or comment that is not closed matches to the end, so that no part of the text is
+    // searched twice.
     static STRING_OR_COMMENT: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"(?s)"(?:[^"\\]|\\.)*"?|//[^\n]*|/\*.*?(?:\*/|\z)"#).expect("the pattern is valid")
+        Regex::new(r#"(?s)"(?:[^"\\]|\\.)*"?|//[^\n]*|/\*.*?(?:\*/|\z)"#)
+            .expect("the pattern is valid")
     });
     if !text.contains('/') {
         return Cow::Borrowed(text);
     }
     STRING_OR_COMMENT.replace_all(text, |found: &Captures<'_>| {
         let found = found.get(0).map_or("", |found| found.as_str());
-        let is_comment = found.starts_with("//") || (found.starts_with("/*") && found.ends_with("*/"));
+        let is_comment =
+            found.starts_with("//") || (found.starts_with("/*") && found.ends_with("*/"));
         if is_comment { found.replace(|c| c != '\n', " ") } else { found.to_owned() }
     })
 }
@@ -159,22 +167,31 @@ pub(super) fn parse(text: &str) -> SchemaResult<SchemaFile<RawRecord>> {
         _ if text.trim().is_empty() => return Ok(SchemaFile::NotASchema("nothing".to_owned())),
         list => list,
     };
-    let json = serde_json::from_str(text).map_err(|error| SchemaError::from_json(text, "no JSON: ", &error))?;
+    let json = serde_json::from_str(text)
+        .map_err(|error| SchemaError::from_json(text, "no JSON: ", &error))?;
     if let Some(description) = describe_non_schema(&json) {
         return Ok(SchemaFile::NotASchema(description));
     }
-    let records = if json.is_array() { list } else { serde_json::from_str(text).map(|record| vec![record]) };
+    let records =
+        if json.is_array() { list } else { serde_json::from_str(text).map(|record| vec![record]) };
     records.map(SchemaFile::Records).map_err(|error| SchemaError::from_json(text, "", &error))
 }
 
-/// Describes JSON that is neither a metadata record schema nor a list of them. Returns `None` if it is one.
+/// Describes JSON that is neither a metadata record schema nor a list of them. Returns `None` if it
+/// is one.
 fn describe_non_schema(json: &Value) -> Option<String> {
-    let is_record = |json: &Value| ["apiKey", "validVersions", "fields"].iter().all(|key| json.get(key).is_some());
+    let is_record = |json: &Value| {
+        ["apiKey", "validVersions", "fields"].iter().all(|key| json.get(key).is_some())
+    };
     match json {
-        Value::Array(items) => (items.is_empty() || !items.iter().all(is_record)).then(|| "a list".to_owned()),
+        Value::Array(items) => {
+            (items.is_empty() || !items.iter().all(is_record)).then(|| "a list".to_owned())
+        }
         Value::Object(object) => match object.get("type") {
             Some(Value::String(kind)) if kind == "metadata" => None,
-            Some(Value::String(kind)) if object.contains_key("fields") => Some(format!("a schema of type {kind}")),
+            Some(Value::String(kind)) if object.contains_key("fields") => {
+                Some(format!("a schema of type {kind}"))
+            }
             None if is_record(json) => None,
             _ => Some("JSON about something else".to_owned()),
         },

@@ -36,9 +36,9 @@ pub struct SkippedFile {
 }
 
 impl SuppliedSchemas {
-    /// Reads schemas of metadata records in the format of Kafka's message generator, from one file, the `.json` files
-    /// of a directory, those in `kafka-metadata-VERSION.jar`, or in that jar of an installation. Other files are
-    /// skipped.
+    /// Reads schemas of metadata records in the format of Kafka's message generator, from one file,
+    /// the `.json` files of a directory, those in `kafka-metadata-VERSION.jar`, or in that jar of
+    /// an installation. Other files are skipped.
     ///
     /// # Errors
     /// On an I/O error, an invalid schema or a duplicate apiKey, or if no schema is found.
@@ -71,7 +71,9 @@ impl SuppliedSchemas {
                 Err(error) => return Err(error.with_location(Location::file(file))),
             };
             for record in found {
-                if let Some((other, other_file)) = records.iter().find(|(r, _)| r.type_id == record.type_id) {
+                if let Some((other, other_file)) =
+                    records.iter().find(|(r, _)| r.type_id == record.type_id)
+                {
                     let message = format!(
                         "{} has apiKey {}, and so has {} in {}",
                         record.name(),
@@ -102,7 +104,11 @@ fn is_json(file: &Path) -> bool {
 
 /// Decides whether to keep a file from a stream. A standalone file has an empty name.
 fn retain_if_json(file: &Path, _: &[u8]) -> RetainDecision {
-    if is_json(file) || file == Path::new("") { RetainDecision::Retain } else { RetainDecision::Unrelated }
+    if is_json(file) || file == Path::new("") {
+        RetainDecision::Retain
+    } else {
+        RetainDecision::Unrelated
+    }
 }
 
 /// The jar with the schemas in an installation of Kafka, or in its `libs`.
@@ -112,8 +118,11 @@ fn find_metadata_jar(dir: &Path) -> Option<PathBuf> {
         let version = |path: &Path| {
             let name = path.file_name()?.to_str()?;
             let version = name.strip_prefix("kafka-metadata-")?.strip_suffix(".jar")?;
-            let other = ["-sources", "-javadoc", "-test"].iter().any(|kind| version.ends_with(kind));
-            (!other).then(|| version.split(['.', '-']).map_while(|part| part.parse().ok()).collect::<Vec<u32>>())
+            let other =
+                ["-sources", "-javadoc", "-test"].iter().any(|kind| version.ends_with(kind));
+            (!other).then(|| {
+                version.split(['.', '-']).map_while(|part| part.parse().ok()).collect::<Vec<u32>>()
+            })
         };
         paths.filter_map(|path| Some((version(&path)?, path))).max().map(|(_, path)| path)
     };
@@ -141,7 +150,8 @@ fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
 }
 
 impl Schemas {
-    /// Returns these schemas plus the `supplied` metadata schemas, which take precedence. Keeps one per apiKey.
+    /// Returns these schemas plus the `supplied` metadata schemas, which take precedence. Keeps one
+    /// per apiKey.
     pub fn with_supplied(&self, mut supplied: Vec<Arc<RecordSchema>>) -> Self {
         sort_by_key(&mut supplied, |record| record.type_id);
         supplied.dedup_by_key(|record| record.type_id);
@@ -152,28 +162,36 @@ impl Schemas {
             };
             let shared_versions = builtin.versions.intersect(&record.versions);
             // A built-in record has few versions, so this range is small.
-            let versions = (shared_versions.lowest()..=shared_versions.highest()).filter(|&version| {
-                record.name() != builtin.name() || !record.layout.decodes_like(&builtin.layout, version)
-            });
+            let versions =
+                (shared_versions.lowest()..=shared_versions.highest()).filter(|&version| {
+                    record.name() != builtin.name()
+                        || !record.layout.decodes_like(&builtin.layout, version)
+                });
             overridden_versions.extend(versions.map(|version| (record.type_id, version)));
         }
         Self { supplied, overridden_versions, ..self.clone() }
     }
 
-    /// Returns the version ranges of `supplied` that the built-in schemas lack or decode differently, as
-    /// `(low, high, overrides)`. `overrides` is true in the second case.
+    /// Returns the version ranges of `supplied` that the built-in schemas lack or decode
+    /// differently, as `(low, high, overrides)`. `overrides` is true in the second case.
     pub fn added_or_overridden_versions(&self, supplied: &RecordSchema) -> Vec<(i16, i16, bool)> {
         let built_in = self.builtin_metadata(supplied.type_id);
         let mut ranges: Vec<(i16, i16, bool)> = Vec::new();
         let highest = built_in.map_or(-1, |builtin| builtin.versions.highest());
         let mut add = |low: i16, high: i16, overrides: bool| match ranges.last_mut() {
-            Some(last) if last.1.checked_add(1) == Some(low) && last.2 == overrides => last.1 = high,
+            Some(last) if last.1.checked_add(1) == Some(low) && last.2 == overrides => {
+                last.1 = high
+            }
             _ => ranges.push((low, high, overrides)),
         };
         let (low, high) = (supplied.versions.lowest(), supplied.versions.highest());
         for version in low..=high.min(highest) {
             if !self.uses_builtin_layout(supplied.type_id, version) {
-                add(version, version, built_in.is_some_and(|builtin| builtin.versions.contains(version)));
+                add(
+                    version,
+                    version,
+                    built_in.is_some_and(|builtin| builtin.versions.contains(version)),
+                );
             }
         }
         let above = low.max(highest.saturating_add(1));

@@ -1,7 +1,9 @@
-//! Builds and validates record schemas from their notation, so that later code can trust them. The input is untrusted,
-//! so its depth, size and field count are limited.
+//! Builds and validates record schemas from their notation, so that later code can trust them. The
+//! input is untrusted, so its depth, size and field count are limited.
 
-use super::parse::{self, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextAddress};
+use super::parse::{
+    self, RawField, RawRecord, RawScalar, RawStruct, SchemaError, SchemaResult, TextAddress,
+};
 use super::{DefaultValue, Field, RecordSchema, Struct, Type, Versions, upper_snake_case};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Uuid;
@@ -24,16 +26,18 @@ pub enum SchemaFile<R = Arc<RecordSchema>> {
     NotASchema(String),
 }
 
-/// Reads record schemas from a text in the notation of Kafka's message generator: one record as an object, `//`
-/// comments allowed, or several in a list. JSON that is not a metadata record schema is reported as such.
+/// Reads record schemas from a text in the notation of Kafka's message generator: one record as an
+/// object, `//` comments allowed, or several in a list. JSON that is not a metadata record schema
+/// is reported as such.
 ///
 /// # Errors
-/// [`ErrorKind::InvalidSchema`] with line, record and field when the text is not JSON, has a key or a type that is unknown, or
-/// contradicts itself.
+/// [`ErrorKind::InvalidSchema`] with line, record and field when the text is not JSON, has a key or
+/// a type that is unknown, or contradicts itself.
 // Kafka: MessageGenerator, MessageSpec, StructSpec, FieldSpec, FieldType.
 pub fn load(text: &str) -> Result<SchemaFile> {
     // An oversized text is refused as it is, since blanking may shorten it.
-    let text = if text.len() > MAX_SCHEMA_BYTES { text.into() } else { parse::blank_comments(text) };
+    let text =
+        if text.len() > MAX_SCHEMA_BYTES { text.into() } else { parse::blank_comments(text) };
     load_without_comments(&text).map_err(|error| {
         let message = format!("line {}: {}", error.position.line_in(&text), error.message);
         Error::new(ErrorKind::InvalidSchema(message), Location::default())
@@ -80,10 +84,18 @@ fn build_record(raw: RawRecord) -> SchemaResult<Option<RecordSchema>> {
         let message = format!("{} has versions that are not flexible", name.text);
         return Err(SchemaError::new(flexible.position, message));
     }
-    let mut builder =
-        LayoutBuilder { common_structs: &raw.common_structs, remaining_fields: MAX_FIELDS, record_versions: versions };
+    let mut builder = LayoutBuilder {
+        common_structs: &raw.common_structs,
+        remaining_fields: MAX_FIELDS,
+        record_versions: versions,
+    };
     let layout = builder.build_struct(name, &name.text, &raw.fields, 0)?;
-    Ok(Some(RecordSchema { type_id, versions, upper_snake_name: upper_snake_case(&layout.name), layout }))
+    Ok(Some(RecordSchema {
+        type_id,
+        versions,
+        upper_snake_name: upper_snake_case(&layout.name),
+        layout,
+    }))
 }
 
 /// Makes the structs of one record.
@@ -95,7 +107,13 @@ struct LayoutBuilder<'r> {
 }
 
 impl LayoutBuilder<'_> {
-    fn build_struct(&mut self, name: &RawScalar, path: &str, raw: &[RawField], depth: usize) -> SchemaResult<Struct> {
+    fn build_struct(
+        &mut self,
+        name: &RawScalar,
+        path: &str,
+        raw: &[RawField],
+        depth: usize,
+    ) -> SchemaResult<Struct> {
         check_name(name, path)?;
         if depth > MAX_STRUCT_DEPTH {
             let message = format!("{path} is nested deeper than {MAX_STRUCT_DEPTH}, or in itself");
@@ -112,15 +130,20 @@ impl LayoutBuilder<'_> {
                 continue;
             };
             if fields.iter().any(|f| f.json_name == field.json_name) {
-                return Err(SchemaError::new(raw.name.position, format!("{path} is defined twice")));
+                return Err(SchemaError::new(
+                    raw.name.position,
+                    format!("{path} is defined twice"),
+                ));
             }
             fields.push(field);
         }
         let mut tags: Vec<_> = fields.iter().filter_map(|f| f.tag).collect();
         tags.sort_unstable();
-        // Kafka: StructSpec. It sets no limit; we do, because each extra tag slows down reading hostile input.
+        // Kafka: StructSpec. It sets no limit; we do, because each extra tag slows down reading
+        // hostile input.
         if tags.iter().zip(0..).any(|(&tag, wanted)| tag != wanted) || tags.len() > 32 {
-            let message = format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
+            let message =
+                format!("the tags of {} are not 0, 1, 2 and so on, 32 at most", name.text);
             return Err(SchemaError::new(name.position, message));
         }
         let name = name.text.clone();
@@ -128,15 +151,23 @@ impl LayoutBuilder<'_> {
     }
 
     /// Builds a field. Returns `None` if no version of the record has it.
-    fn build_field(&mut self, raw: &RawField, path: &str, depth: usize) -> SchemaResult<Option<Field>> {
+    fn build_field(
+        &mut self,
+        raw: &RawField,
+        path: &str,
+        depth: usize,
+    ) -> SchemaResult<Option<Field>> {
         check_name(&raw.name, path)?;
-        let optional = |raw: &Option<_>| raw.as_ref().map_or(Ok(Versions::NONE), |raw| parse_versions(raw, path));
+        let optional = |raw: &Option<_>| {
+            raw.as_ref().map_or(Ok(Versions::NONE), |raw| parse_versions(raw, path))
+        };
         let versions = parse_versions(&raw.versions, path)?;
         let nullable_versions = optional(&raw.nullable_versions)?.intersect(&versions);
         let tagged_versions = optional(&raw.tagged_versions)?;
         let tag = raw.tag.as_ref().map(|tag| tag.parse_number("tag")).transpose()?;
         let valid_versions_of_field = versions.intersect(&self.record_versions);
-        let error = |message: &str| Err(SchemaError::new(raw.name.position, format!("{path} {message}")));
+        let error =
+            |message: &str| Err(SchemaError::new(raw.name.position, format!("{path} {message}")));
         if tagged_versions.is_empty() == tag.is_some() {
             return error("needs both a tag and tagged versions, or none");
         }
@@ -149,7 +180,8 @@ impl LayoutBuilder<'_> {
             return error("has versions that are not flexible");
         }
         let kind = self.parse_type(&raw.kind, &raw.kind.text, &raw.fields, path, depth)?;
-        let may_be_null = matches!(kind, Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_));
+        let may_be_null =
+            matches!(kind, Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_));
         if !nullable_versions.is_empty() && !may_be_null {
             return error("cannot be nullable");
         }
@@ -164,7 +196,8 @@ impl LayoutBuilder<'_> {
             return Ok(None);
         }
         let mut chars = raw.name.text.chars();
-        let json_name: String = chars.next().map(|c| c.to_ascii_lowercase()).into_iter().chain(chars).collect();
+        let json_name: String =
+            chars.next().map(|c| c.to_ascii_lowercase()).into_iter().chain(chars).collect();
         Ok(Some(Field {
             name: raw.name.text.clone(),
             json_key_prefix: format!(",\"{json_name}\":"),
@@ -186,7 +219,8 @@ impl LayoutBuilder<'_> {
         path: &str,
         depth: usize,
     ) -> SchemaResult<Type> {
-        let error = |message: String| Err(SchemaError::new(token.position, format!("{path} {message}")));
+        let error =
+            |message: String| Err(SchemaError::new(token.position, format!("{path} {message}")));
         if let Some(item) = text.strip_prefix("[]") {
             if item.starts_with("[]") {
                 return error("is a list of lists".to_owned());
@@ -212,7 +246,9 @@ impl LayoutBuilder<'_> {
                 let shared = common.iter().find(|common| common.name.text == name);
                 let fields = match (shared, fields) {
                     (Some(_), [_, ..]) => {
-                        return error(format!("has fields of its own, and {name} is a common struct"));
+                        return error(format!(
+                            "has fields of its own, and {name} is a common struct"
+                        ));
                     }
                     (Some(shared), []) => &shared.fields,
                     (None, []) => {
@@ -221,12 +257,21 @@ impl LayoutBuilder<'_> {
                     (None, fields) => fields,
                 };
                 let text = name.to_owned();
-                let nested = self.build_struct(&RawScalar { position, text }, path, fields, depth.saturating_add(1))?;
+                let nested = self.build_struct(
+                    &RawScalar { position, text },
+                    path,
+                    fields,
+                    depth.saturating_add(1),
+                )?;
                 return Ok(Type::Struct(Arc::new(nested)));
             }
             _ => return error(format!("has the type {text:?}")),
         };
-        if fields.is_empty() { Ok(simple) } else { error("is not a struct, but has fields".to_owned()) }
+        if fields.is_empty() {
+            Ok(simple)
+        } else {
+            error("is not a struct, but has fields".to_owned())
+        }
     }
 }
 
@@ -235,7 +280,10 @@ fn check_name(name: &RawScalar, path: &str) -> SchemaResult<()> {
     if chars && name.text.starts_with(|c: char| c.is_ascii_alphabetic()) {
         Ok(())
     } else {
-        Err(SchemaError::new(name.position, format!("{path:?} is not the name of a record or field")))
+        Err(SchemaError::new(
+            name.position,
+            format!("{path:?} is not the name of a record or field"),
+        ))
     }
 }
 
@@ -247,11 +295,16 @@ fn parse_versions(token: &RawScalar, path: &str) -> SchemaResult<Versions> {
     } else if let Some(low) = text.strip_suffix('+') {
         number(low).map(|low| Versions { low, high: i16::MAX })
     } else if let Some((low, high)) = text.split_once('-') {
-        number(low).zip(number(high)).filter(|(l, h)| l <= h).map(|(low, high)| Versions { low, high })
+        number(low)
+            .zip(number(high))
+            .filter(|(l, h)| l <= h)
+            .map(|(low, high)| Versions { low, high })
     } else {
         number(text).map(|only| Versions { low: only, high: only })
     };
-    range.ok_or_else(|| SchemaError::new(token.position, format!("{path} has the versions {text:?}")))
+    range.ok_or_else(|| {
+        SchemaError::new(token.position, format!("{path} has the versions {text:?}"))
+    })
 }
 
 // Kafka: FieldSpec.fieldDefault. An empty string means the type's zero value.
@@ -268,7 +321,9 @@ fn parse_default(token: &RawScalar, kind: &Type, path: &str) -> SchemaResult<Def
     };
     let parsed = match (token.text.as_str(), kind) {
         ("", _) => Some(DefaultValue::Zero),
-        ("null", Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_)) => Some(DefaultValue::Null),
+        ("null", Type::String | Type::Bytes | Type::Array(_) | Type::Struct(_)) => {
+            Some(DefaultValue::Null)
+        }
         (text, Type::String) => Some(DefaultValue::Text(text.into())),
         ("false", Type::Bool) => Some(DefaultValue::Zero),
         ("true", Type::Bool) => Some(DefaultValue::Int(1)),
@@ -316,14 +371,29 @@ mod tests {
     fn invalid_fields_are_rejected_by_name() {
         for (field, expected) in [
             (r#"{"name":"A","type":"int32","versions":"0+","abuot":"x"}"#, "unknown field `abuot`"),
-            (r#"{"name":"A","type":"int33","versions":"0+"}"#, "OneRecord.A has the type \"int33\""),
-            (r#"{"name":"A","type":"Other","versions":"0+"}"#, "OneRecord.A has the type \"Other\""),
+            (
+                r#"{"name":"A","type":"int33","versions":"0+"}"#,
+                "OneRecord.A has the type \"int33\"",
+            ),
+            (
+                r#"{"name":"A","type":"Other","versions":"0+"}"#,
+                "OneRecord.A has the type \"Other\"",
+            ),
             (r#"{"name":"A","type":"[][]int8","versions":"0+"}"#, "a list of lists"),
             (r#"{"name":"A","type":"int8","versions":"2-1"}"#, "the versions \"2-1\""),
             (r#"{"name":"A","type":"int8","versions":"0+","tag":0}"#, "both a tag and"),
-            (r#"{"name":"A","type":"int8","versions":"1+","taggedVersions":"0+","tag":0}"#, "versions without it"),
-            (r#"{"name":"A","type":"int8","versions":"0+","taggedVersions":"0+","tag":1}"#, "the tags of OneRecord"),
-            (r#"{"name":"A","type":"int8","versions":"0+","nullableVersions":"0+"}"#, "cannot be nullable"),
+            (
+                r#"{"name":"A","type":"int8","versions":"1+","taggedVersions":"0+","tag":0}"#,
+                "versions without it",
+            ),
+            (
+                r#"{"name":"A","type":"int8","versions":"0+","taggedVersions":"0+","tag":1}"#,
+                "the tags of OneRecord",
+            ),
+            (
+                r#"{"name":"A","type":"int8","versions":"0+","nullableVersions":"0+"}"#,
+                "cannot be nullable",
+            ),
             (r#"{"name":"A","type":"int8","versions":"0+","default":"200"}"#, "default \"200\""),
             (r#"{"name":"A","type":"string","versions":"0+","default":"null"}"#, "not nullable"),
             (r#"{"name":"a b","type":"int8","versions":"0+"}"#, "is not the name of"),

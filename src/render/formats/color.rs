@@ -18,7 +18,12 @@ impl Colorizer {
         self.is_enabled
     }
 
-    pub(crate) fn write_page(self, page: &Page, width: Option<usize>, out: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn write_page(
+        self,
+        page: &Page,
+        width: Option<usize>,
+        out: &mut dyn Write,
+    ) -> io::Result<()> {
         for line in page.terminal_lines(width) {
             for (tone, text) in line.spans {
                 match tone {

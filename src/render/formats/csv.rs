@@ -6,15 +6,18 @@ use serde::Serialize;
 use serde_json::Value as Json;
 use std::io::{self, Write};
 
-/// Quotes `text[from..]` as a CSV cell and prevents formula injection. Line breaks are already escaped.
+/// Quotes `text[from..]` as a CSV cell and prevents formula injection. Line breaks are already
+/// escaped.
 #[inline]
 pub(crate) fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
     let cell = &text[from..];
-    // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an apostrophe gets one
-    // too, so that removing one always restores the original.
-    let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..]) && cell.parse::<f64>().is_err();
+    // A leading apostrophe stops spreadsheets from evaluating a formula. Text that starts with an
+    // apostrophe gets one too, so that removing one always restores the original.
+    let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..])
+        && cell.parse::<f64>().is_err();
     let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
-    let has_quotes = quoted && !matches!(kind, FieldType::Numbers | FieldType::Uuids) && cell.contains('"');
+    let has_quotes =
+        quoted && !matches!(kind, FieldType::Numbers | FieldType::Uuids) && cell.contains('"');
     if has_quotes {
         let doubled = cell.replace('"', "\"\"");
         text.truncate(from);
@@ -29,7 +32,8 @@ pub(crate) fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
     }
 }
 
-/// Writes rows that have a JSON form as CSV, one at a time. Lists are joined with commas; null and absent are empty.
+/// Writes rows that have a JSON form as CSV, one at a time. Lists are joined with commas; null and
+/// absent are empty.
 pub(crate) struct CsvWriter(Vec<&'static str>);
 
 impl CsvWriter {
@@ -48,7 +52,8 @@ impl CsvWriter {
             }
         }
         let row = serde_json::to_value(row)?;
-        let cells: Vec<String> = self.0.iter().map(|column| row.get(column).map(cell).unwrap_or_default()).collect();
+        let cells: Vec<String> =
+            self.0.iter().map(|column| row.get(column).map(cell).unwrap_or_default()).collect();
         let mut line = String::new();
         add_csv_row(cells.iter().map(|cell| escape(cell)), &mut line);
         out.write_all(line.as_bytes())

@@ -19,7 +19,10 @@ pub(super) struct Document<'a, T> {
 
 /// Prints an answer as one document.
 pub(crate) fn print(answer: &impl Serialize, out: &mut dyn Write) -> io::Result<()> {
-    serde_json::to_writer_pretty(&mut *out, &Document { version: JSON_OUTPUT_VERSION, body: answer })?;
+    serde_json::to_writer_pretty(
+        &mut *out,
+        &Document { version: JSON_OUTPUT_VERSION, body: answer },
+    )?;
     writeln!(out)
 }
 
@@ -58,7 +61,8 @@ impl OriginJson {
     }
 }
 
-/// A field that differs. A side is omitted if the object or field does not exist there; null is a value.
+/// A field that differs. A side is omitted if the object or field does not exist there; null is a
+/// value.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct ChangedField<'a> {
@@ -73,12 +77,11 @@ pub(crate) struct ChangedField<'a> {
 }
 
 pub(crate) fn changed_fields(fields: &[FieldChange], reveal: bool) -> Vec<ChangedField<'_>> {
-    let side = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
-    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile }| ChangedField {
-        name,
-        before: side(before),
-        after: side(after),
-        volatile: *is_volatile,
+    let side = |value: &Option<Value>| {
+        value.clone().map(|value| if reveal { value.revealed() } else { value })
+    };
+    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile }| {
+        ChangedField { name, before: side(before), after: side(after), volatile: *is_volatile }
     });
     changed.collect()
 }

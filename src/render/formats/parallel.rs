@@ -13,8 +13,9 @@ pub(crate) fn new_chunk_buffer(rows: &Range<usize>) -> String {
     String::with_capacity((rows.len() * 1024).min(CHUNK_BYTES))
 }
 
-/// Formats `rows` in parallel chunks and passes each to `print` in order, with its end row. `format` must format at least
-/// one row and may stop early, ideally once the chunk reaches [`CHUNK_BYTES`] bytes.
+/// Formats `rows` in parallel chunks and passes each to `print` in order, with its end row.
+/// `format` must format at least one row and may stop early, ideally once the chunk reaches
+/// [`CHUNK_BYTES`] bytes.
 pub(crate) fn format_chunks_in_parallel<T: Send>(
     rows: Range<usize>,
     format: &(dyn Fn(Range<usize>) -> (T, usize) + Sync),

@@ -34,8 +34,8 @@ pub(crate) enum RowWriter {
 }
 
 impl RowWriter {
-    /// Starts a JSON document with the fields of `head` and the list `key`, or CSV with its header. Commands write
-    /// their own text, so that format counts as JSON lines here.
+    /// Starts a JSON document with the fields of `head` and the list `key`, or CSV with its header.
+    /// Commands write their own text, so that format counts as JSON lines here.
     pub(crate) fn begin(
         format: RowFormat,
         (head, key): (&impl Serialize, &str),
@@ -44,7 +44,8 @@ impl RowWriter {
     ) -> io::Result<Self> {
         match format {
             RowFormat::Json => {
-                let head = serde_json::to_string(&Document { version: JSON_OUTPUT_VERSION, body: head })?;
+                let head =
+                    serde_json::to_string(&Document { version: JSON_OUTPUT_VERSION, body: head })?;
                 write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
                 Ok(Self::Json("\n"))
             }

@@ -75,7 +75,11 @@ impl RowBuffer<'_> {
                 }
             } else if !matches!(
                 kind,
-                FieldType::Number | FieldType::Real | FieldType::Size | FieldType::Time | FieldType::Bool
+                FieldType::Number
+                    | FieldType::Real
+                    | FieldType::Size
+                    | FieldType::Time
+                    | FieldType::Bool
             ) {
                 quote_csv_cell(&mut self.text, from, *kind);
             }
@@ -95,7 +99,11 @@ impl RowBuffer<'_> {
 
     /// Where the next cell will begin.
     pub(crate) fn position(&self) -> CellPosition {
-        CellPosition { text_len: self.text.len(), cell_count: self.cell_ends.len(), column: self.column }
+        CellPosition {
+            text_len: self.text.len(),
+            cell_count: self.cell_ends.len(),
+            column: self.column,
+        }
     }
 
     /// Repeats cells of an earlier row, which must begin at the current column.
@@ -126,7 +134,8 @@ impl CellWriter for RowBuffer<'_> {
 }
 
 impl TableWriter<'_> {
-    /// Prints `row_count` rows. `write` adds the cells of the rows that [`RowBuffer::next_row`] gives it.
+    /// Prints `row_count` rows. `write` adds the cells of the rows that [`RowBuffer::next_row`]
+    /// gives it.
     pub(crate) fn print(
         &self,
         row_count: usize,
@@ -134,13 +143,17 @@ impl TableWriter<'_> {
         out: &mut dyn Write,
     ) -> io::Result<()> {
         let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
-        let mut text = TextLayout { table: self, widths: names.iter().map(|name| name.len()).collect() };
+        let mut text =
+            TextLayout { table: self, widths: names.iter().map(|name| name.len()).collect() };
         match self.format {
             RowFormat::Text | RowFormat::Jsonl => {}
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
             RowFormat::Json => {
                 let [kind, list] = self.json_kind_and_key;
-                write!(out, "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"{list}\":[")?;
+                write!(
+                    out,
+                    "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"{list}\":["
+                )?;
                 writeln!(out, "{}", if row_count == 0 { "]}" } else { "" })?;
             }
         }
@@ -167,7 +180,10 @@ impl TableWriter<'_> {
             }
             bytes += buffer.text.len();
             buffers.push(buffer);
-            if end < row_count && end - from < MAX_ROWS_ALIGNED_TOGETHER && bytes < MAX_BYTES_ALIGNED_TOGETHER {
+            if end < row_count
+                && end - from < MAX_ROWS_ALIGNED_TOGETHER
+                && bytes < MAX_BYTES_ALIGNED_TOGETHER
+            {
                 return Ok(());
             }
             text.print(&std::mem::take(&mut buffers), from == 0, out)?;
@@ -181,7 +197,8 @@ impl TableWriter<'_> {
     }
 }
 
-/// Column widths for text output. They are based on the first rows and grow if later rows need more space.
+/// Column widths for text output. They are based on the first rows and grow if later rows need more
+/// space.
 struct TextLayout<'s> {
     table: &'s TableWriter<'s>,
     widths: Vec<usize>,
@@ -198,7 +215,8 @@ impl TextLayout<'_> {
             }
             widths
         };
-        let wider = |a: Vec<usize>, b: Vec<usize>| a.into_iter().zip(b).map(|(a, b)| a.max(b)).collect();
+        let wider =
+            |a: Vec<usize>, b: Vec<usize>| a.into_iter().zip(b).map(|(a, b)| a.max(b)).collect();
         self.widths = buffers.par_iter().map(widest).reduce(|| self.widths.clone(), wider);
         if let Some(screen_width) = self.table.screen_width {
             self.shrink_to_screen(screen_width);
@@ -225,7 +243,12 @@ impl TextLayout<'_> {
     }
 
     /// Widens the columns as needed and prints the rows, after a header if `prints_header`.
-    fn print(&mut self, buffers: &[RowBuffer<'_>], prints_header: bool, out: &mut dyn Write) -> io::Result<()> {
+    fn print(
+        &mut self,
+        buffers: &[RowBuffer<'_>],
+        prints_header: bool,
+        out: &mut dyn Write,
+    ) -> io::Result<()> {
         self.widen_columns(buffers);
         if prints_header {
             let names: Vec<&str> = self.table.columns.iter().map(|Column(name, _)| *name).collect();
@@ -256,7 +279,10 @@ impl TextLayout<'_> {
             };
             let blanks = width.saturating_sub(cell_width(cell));
             let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
-            line.extend(std::iter::repeat_n(' ', if n == 0 { before } else { before + COLUMN_GAP }));
+            line.extend(std::iter::repeat_n(
+                ' ',
+                if n == 0 { before } else { before + COLUMN_GAP },
+            ));
             line.push_str(cell);
             line.extend(std::iter::repeat_n(' ', after));
         }

@@ -26,10 +26,15 @@ pub(crate) fn field_rows<'a>(
     reveal: bool,
 ) -> Vec<Row> {
     let is_level = matches!(id, Some(Id::Feature(name)) if **name == *METADATA_VERSION);
-    let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() } {
+    let text = |value: &Value| match &if reveal { value.clone().revealed() } else { value.clone() }
+    {
         Value::Text(text) if text.is_empty() => "\"\"".to_owned(),
-        Value::Int(level) if is_level => MetadataVersionText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string(),
-        Value::List(all) if !all.is_empty() => all.iter().map(Value::to_line).collect::<Vec<_>>().join(","),
+        Value::Int(level) if is_level => {
+            MetadataVersionText(i16::try_from(*level).unwrap_or(i16::MAX)).to_string()
+        }
+        Value::List(all) if !all.is_empty() => {
+            all.iter().map(Value::to_line).collect::<Vec<_>>().join(",")
+        }
         value => value.to_line(),
     };
     let row = |field: &FieldChange| {
@@ -52,30 +57,44 @@ pub(crate) fn field_rows<'a>(
 
 /// The color of an event in the history of an object.
 pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
-    let is_offline = event.field_changes.iter().any(|field| field.name == "leader" && field.after == Some(Value::Null));
+    let is_offline = event
+        .field_changes
+        .iter()
+        .any(|field| field.name == "leader" && field.after == Some(Value::Null));
     use ObjectEventKind as K;
     match event.kind {
-        K::Removed | K::Refused | K::InDamagedBatch | K::Undecoded | K::MissingOffsets | K::LogTruncated => {
-            Some(Tone::Error)
-        }
+        K::Removed
+        | K::Refused
+        | K::InDamagedBatch
+        | K::Undecoded
+        | K::MissingOffsets
+        | K::LogTruncated => Some(Tone::Error),
         K::Aborted | K::InOpenTransaction | K::AppliedWithWarning => Some(Tone::Warning),
         _ => is_offline.then_some(Tone::Error),
     }
 }
 
-/// An event in the history of an object on one line, unescaped: `partition orders-0 changed: leader 3 -> 2`.
+/// An event in the history of an object on one line, unescaped:
+/// `partition orders-0 changed: leader 3 -> 2`.
 pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     const MAX_FIELDS: usize = 4;
     if !event.kind.is_object_event() {
         return event.note.clone().unwrap_or_default();
     }
-    // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are set.
+    // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are
+    // set.
     let has_stable = event.field_changes.iter().any(|field| !field.is_volatile);
-    let is_unset = |field: &FieldChange| [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)]);
-    let fields = event.field_changes.iter().filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
+    let is_unset = |field: &FieldChange| {
+        [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)])
+    };
+    let fields = event
+        .field_changes
+        .iter()
+        .filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
     let rows = field_rows(event.subject.id.as_ref(), fields, reveal);
-    let phrase =
-        |row: &Row| if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) };
+    let phrase = |row: &Row| {
+        if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) }
+    };
     let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
     if rows.len() > MAX_FIELDS {
         parts.push(format!("{} more", rows.len() - MAX_FIELDS));
@@ -92,14 +111,25 @@ impl Page {
     pub(crate) fn add_object_event(&mut self, event: &ObjectEvent<'_>, reveal: bool) {
         let note = event.note.as_deref();
         if !event.kind.is_object_event() {
-            return self.line(format!("-- {} (offset {})", note.unwrap_or_default(), event.offset), Tone::Dim);
+            return self.line(
+                format!("-- {} (offset {})", note.unwrap_or_default(), event.offset),
+                Tone::Dim,
+            );
         }
         let tone = event_tone(event).unwrap_or(Tone::Heading);
         // A snapshot does not say when its objects were set.
         let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
         let time = event.time.filter(|time| time.0 >= 0);
         let time = time.map_or_else(String::new, |time| format!("{before}{}  ", UtcNoSuffix(time)));
-        self.line(format!("{time}{} {} (offset {})", event.subject.describe(), event.kind.label(), event.offset), tone);
+        self.line(
+            format!(
+                "{time}{} {} (offset {})",
+                event.subject.describe(),
+                event.kind.label(),
+                event.offset
+            ),
+            tone,
+        );
         let mut rows = field_rows(event.subject.id.as_ref(), &event.field_changes, reveal);
         if rows.is_empty() && event.kind == ObjectEventKind::Changed {
             rows.push(Row::new("note", "same value as before"));
@@ -107,9 +137,11 @@ impl Page {
         rows.extend(note.map(|note| Row::new("note", note)));
         if let Some(origin) = &event.origin {
             let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
-            let leader = event.quorum_leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
+            let leader =
+                event.quorum_leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
             let (record, byte) = (event.record_type.unwrap_or("record"), origin.position);
-            let text = format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
+            let text =
+                format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
             rows.push(Row::new("record", text).with_tone(Tone::Dim));
         }
         if event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic) {

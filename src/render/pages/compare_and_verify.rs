@@ -1,4 +1,5 @@
-//! The nodes of a cluster side by side: their logs for `compare`, their files and log directories for `verify`.
+//! The nodes of a cluster side by side: their logs for `compare`, their files and log directories
+//! for `verify`.
 
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
 use crate::evidence::{Cluster, CommitProof, NodeIndex, state_changing_records};
@@ -9,7 +10,8 @@ use itertools::Itertools as _;
 /// How the logs of a cluster relate, if there is no problem between them.
 pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     let (count, best) = (cluster.nodes.len(), cluster.best_node());
-    let is_one_node = best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
+    let is_one_node =
+        best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
     if count == 1 {
         "There is only one copy of this cluster.".to_owned()
     } else if !best.has_records() {
@@ -22,7 +24,10 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
             cluster.path_label(cluster.best_node_index)
         )
     } else if !cluster.non_overlapping_pairs.is_empty() {
-        format!("No differences were found between the {count} copies, but some have no offset in common.")
+        format!(
+            "No differences were found between the {count} copies, but some have no offset in \
+             common."
+        )
     } else if cluster.forks.is_empty() {
         format!("The {count} copies agree.")
     } else {
@@ -48,20 +53,28 @@ impl Page {
     }
 
     /// What was checked on each node, and what Kafka would do with it.
-    pub(crate) fn add_verified_files(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+    pub(crate) fn add_verified_files(
+        &mut self,
+        Assessment { cluster, diagnosis, .. }: &Assessment,
+    ) {
         for (index, node) in cluster.nodes.iter().enumerate() {
             let files = node.log.files().len() + node.log.snapshot_paths().count()
                 - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));
-            let size = ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
+            let size =
+                ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
             let batches = counted(Thousands(node.log.batch_count() as u64), "batch", "batches");
-            let checked = format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
+            let checked =
+                format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
             let mut rows = vec![Row::new("checked", checked)];
             let events = &diagnosis.startups[index].events;
             let descriptions = events.iter().map(|event| &event.description).dedup();
-            rows.extend(descriptions.map(|description| Row::new("at start", format!("Kafka {description}"))));
-            let is_refused = diagnosis
-                .actionable_causes()
-                .any(|cause| cause.nodes.contains(&index) && cause.problem.startup_effect.is_some());
+            rows.extend(
+                descriptions
+                    .map(|description| Row::new("at start", format!("Kafka {description}"))),
+            );
+            let is_refused = diagnosis.actionable_causes().any(|cause| {
+                cause.nodes.contains(&index) && cause.problem.startup_effect.is_some()
+            });
             if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {
                 let needs = if node.meta_properties().is_some() {
                     ""
@@ -70,22 +83,39 @@ impl Page {
                 };
                 rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
             }
-            for (dir, classifications) in node.log_dirs.iter().zip(&diagnosis.inventories[index].classifications) {
-                let counts = classifications.iter().map(|dir| dir.class).sorted().dedup_with_count();
-                let classes = counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), class.label()));
+            for (dir, classifications) in
+                node.log_dirs.iter().zip(&diagnosis.inventories[index].classifications)
+            {
+                let counts =
+                    classifications.iter().map(|dir| dir.class).sorted().dedup_with_count();
+                let classes =
+                    counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), class.label()));
                 let classes: Vec<String> = classes.collect();
                 if classes.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
                     continue;
                 }
-                let partitions = if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
+                let partitions =
+                    if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
                 let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
-                rows.push(Row::new("partitions", format!("in {}{id}: {partitions}", dir.path.display())));
-                let renamed: Vec<&str> =
-                    dir.partitions.iter().filter(|p| p.suffix.is_some()).map(|p| &*p.name).collect();
-                rows.extend((!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))));
+                rows.push(Row::new(
+                    "partitions",
+                    format!("in {}{id}: {partitions}", dir.path.display()),
+                ));
+                let renamed: Vec<&str> = dir
+                    .partitions
+                    .iter()
+                    .filter(|p| p.suffix.is_some())
+                    .map(|p| &*p.name)
+                    .collect();
+                rows.extend(
+                    (!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))),
+                );
             }
             self.blank_line();
-            self.optional_line((cluster.nodes.len() > 1).then(|| cluster.path_label(index)), Some(Tone::Dim));
+            self.optional_line(
+                (cluster.nodes.len() > 1).then(|| cluster.path_label(index)),
+                Some(Tone::Dim),
+            );
             self.rows(rows);
         }
     }
@@ -94,36 +124,54 @@ impl Page {
 fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
     let (node, history) = (&cluster.nodes[index], cluster.lineage_of(index));
     let ((epoch, end), is_damaged) = (node.log_end(), cluster.is_damaged(index));
-    let mut parts = vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
-        Some(offset) => format!("damaged at offset {offset}"),
-        None if node.has_records() => format!("up to offset {}, epoch {epoch}", end.plus(-1)),
-        None if is_damaged => "its log is gone".to_owned(),
-        None => "no records".to_owned(),
-    }];
-    let ends = |position: usize| history.nodes.get(position).map(|&node| cluster.nodes[node].log_end().1);
-    match (ends(0).filter(|newest| *newest > end && node.has_records()), ends(1).filter(|second| *second < end)) {
+    let mut parts =
+        vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
+            Some(offset) => format!("damaged at offset {offset}"),
+            None if node.has_records() => format!("up to offset {}, epoch {epoch}", end.plus(-1)),
+            None if is_damaged => "its log is gone".to_owned(),
+            None => "no records".to_owned(),
+        }];
+    let ends =
+        |position: usize| history.nodes.get(position).map(|&node| cluster.nodes[node].log_end().1);
+    match (
+        ends(0).filter(|newest| *newest > end && node.has_records()),
+        ends(1).filter(|second| *second < end),
+    ) {
         _ if !cluster.damaged_headers.is_empty() => {}
-        (Some(newest), _) => {
-            parts.push(format!("{} behind", counted(newest.0.saturating_sub(end.0), "offset", "offsets")))
+        (Some(newest), _) => parts.push(format!(
+            "{} behind",
+            counted(newest.0.saturating_sub(end.0), "offset", "offsets")
+        )),
+        (None, Some(second)) => {
+            parts.push(match state_changing_records(&node.log, second).count() as u64 {
+                0 => "no change that is only here".to_owned(),
+                count => format!(
+                    "{} that no other copy has",
+                    counted(Thousands(count), "change", "changes")
+                ),
+            })
         }
-        (None, Some(second)) => parts.push(match state_changing_records(&node.log, second).count() as u64 {
-            0 => "no change that is only here".to_owned(),
-            count => format!("{} that no other copy has", counted(Thousands(count), "change", "changes")),
-        }),
         (None, None) => {}
     }
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
-    let is_older_copy =
-        node.id().is_some() && node.metadata_dir().is_some() && !cluster.one_copy_per_node().contains(&index);
+    let is_older_copy = node.id().is_some()
+        && node.metadata_dir().is_some()
+        && !cluster.one_copy_per_node().contains(&index);
     let quorum = cluster.best_node().state().image().quorum();
-    let mut former = quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
+    let mut former =
+        quorum.voter_history().iter().flat_map(|set| &set.voters).map(|voter| voter.id);
     let is_removed = former.any(|id| node.id() == Some(id) && !quorum.voter_ids().contains(&id));
     let notes = [
-        (is_damaged && node.has_records() && !cluster.damaged_headers.contains_key(&index), "damaged"),
+        (
+            is_damaged && node.has_records() && !cluster.damaged_headers.contains_key(&index),
+            "damaged",
+        ),
         (is_other_history, "another history"),
         (is_older_copy, "an older copy"),
         (is_removed, "removed from the voters"),
     ];
-    parts.extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
-    Row::new(cluster.node_name(index), parts.join("; ")).with_tone(is_damaged.then_some(Tone::Error))
+    parts
+        .extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
+    Row::new(cluster.node_name(index), parts.join("; "))
+        .with_tone(is_damaged.then_some(Tone::Error))
 }

@@ -6,7 +6,9 @@ use crate::diff::format_setting_value;
 use crate::image::{ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::nodes::EventTime;
-use crate::model::{DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value};
+use crate::model::{
+    DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value,
+};
 use crate::query::tree::{Node, Tree};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools;
@@ -17,17 +19,30 @@ use std::collections::HashSet;
 const MAX_ROWS: usize = 20;
 const MAX_CHANGES: usize = 5;
 
-/// Describes a node of the tree, without a title. A topic comes with its configs, partitions, ACLs and last changes, and
-/// a broker with its dynamic configs; these rows link to their objects.
+/// Describes a node of the tree, without a title. A topic comes with its configs, partitions, ACLs
+/// and last changes, and a broker with its dynamic configs; these rows link to their objects.
 ///
-/// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the limit on rows. Times that
-/// only a snapshot has read "before ...", unless `derived` is `DerivedState::with_full_replay` and the log has the record.
-pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>, verbose: bool) -> Page {
+/// `verbose` adds the fields that are empty, derived or about the record's position, and lifts the
+/// limit on rows. Times that only a snapshot has read "before ...", unless `derived` is
+/// `DerivedState::with_full_replay` and the log has the record.
+pub fn details_page<'a>(
+    tree: &Tree<'a>,
+    node: &Node,
+    derived: &DerivedState<'a>,
+    verbose: bool,
+) -> Page {
     let row_limit = if verbose { usize::MAX } else { MAX_ROWS };
-    let mut details = DetailsBuilder { tree, derived, row_limit, page: Page::default(), last_changes: Vec::new() };
+    let mut details = DetailsBuilder {
+        tree,
+        derived,
+        row_limit,
+        page: Page::default(),
+        last_changes: Vec::new(),
+    };
     let fields = tree.fields(node, derived);
     let Some(object) = tree.object(node) else {
-        let row = |NamedValue { name, value }| Row::new(&*name, format_setting_value(&name, &value));
+        let row =
+            |NamedValue { name, value }| Row::new(&*name, format_setting_value(&name, &value));
         details.page.rows(fields.into_iter().map(row).collect());
         return details.page;
     };
@@ -36,8 +51,10 @@ pub fn details_page<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>
         let field = object.id().kind().fields().find(|field| has_definitions && field.name == name);
         verbose || field.is_none_or(|field| is_shown_by_default(field, value))
     };
-    let shown: Fields = fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
-    let mut rows: Vec<Row> = shown.labeled_lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
+    let shown: Fields =
+        fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
+    let mut rows: Vec<Row> =
+        shown.labeled_lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
     if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
         let since = derived.time_of_record(&object, |object| object.origin_record());
         rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
@@ -84,11 +101,18 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
 fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
     let value = match (value, id) {
         (Value::Time(time), _) if time.0 >= 0 => Value::Text(Utc(time).to_string()),
-        (Value::TimeAtOrBefore(time), _) if time.0 >= 0 => Value::Text(format!("before {}", Utc(time))),
+        (Value::TimeAtOrBefore(time), _) if time.0 >= 0 => {
+            Value::Text(format!("before {}", Utc(time)))
+        }
         (Value::List(steps), _) if name == "life" => Value::Fields(
-            (1..).zip(steps).map(|(n, value)| NamedValue { name: format!("{n}.").into(), value }).collect(),
+            (1..)
+                .zip(steps)
+                .map(|(n, value)| NamedValue { name: format!("{n}.").into(), value })
+                .collect(),
         ),
-        (value, Id::Config(_, key) | Id::StaticConfig(_, key) | Id::Quota(_, key)) if name == "value" => {
+        (value, Id::Config(_, key) | Id::StaticConfig(_, key) | Id::Quota(_, key))
+            if name == "value" =>
+        {
             Value::Text(format_setting_value(key, &value))
         }
         (value, _) => value,
@@ -97,7 +121,11 @@ fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
 }
 
 fn describe_time(since: EventTime) -> String {
-    if since.is_exact { format!("{} (offset {})", Utc(since.time), since.offset) } else { since.to_string() }
+    if since.is_exact {
+        format!("{} (offset {})", Utc(since.time), since.offset)
+    } else {
+        since.to_string()
+    }
 }
 
 struct DetailsBuilder<'t, 'a> {
@@ -119,8 +147,11 @@ impl<'a> DetailsBuilder<'_, 'a> {
     }
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
-        self.last_changes
-            .extend(self.derived.time_of_record(object, |object| object.origin_record()).map(|since| (since, what)));
+        self.last_changes.extend(
+            self.derived
+                .time_of_record(object, |object| object.origin_record())
+                .map(|since| (since, what)),
+        );
     }
 
     /// Adds a section, unless it is empty. `omitted` is the number of rows that did not fit.
@@ -136,7 +167,9 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn add_configs(&mut self, kind: ConfigResourceType, name: &str) {
         let resource = ConfigResource { kind: kind.0, name: name.into() };
         let mut rows = Vec::new();
-        for NamedValue { name: key, value } in self.tree.fields(&Node::ConfigResource(resource.clone()), self.derived) {
+        for NamedValue { name: key, value } in
+            self.tree.fields(&Node::ConfigResource(resource.clone()), self.derived)
+        {
             let id = Id::Config(resource.clone(), key.as_ref().into());
             if let Some(config) = self.derived.object(id.clone()) {
                 self.track_last_change(&config, format!("{key} set"));
@@ -149,22 +182,40 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn add_partitions(&mut self, topic: &'a Topic) {
         let log = self.image().log();
         let object = |partition: &'a Partition| {
-            Object::new(log, Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition))
+            Object::new(
+                log,
+                Id::Partition(topic.id(), partition.id()),
+                ObjectData::Partition(Some(topic), partition),
+            )
         };
         let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
         if listed.len() > self.row_limit {
-            listed.sort_by_key(|partition| Reverse((partition.is_offline(), partition.is_under_replicated())));
+            listed.sort_by_key(|partition| {
+                Reverse((partition.is_offline(), partition.is_under_replicated()))
+            });
         }
         listed.truncate(self.row_limit);
-        let rows = listed.into_iter().map(|partition| self.partition_row(&object(partition), partition)).collect();
-        self.add_section("Partitions", rows, topic.partitions().len().saturating_sub(self.row_limit));
+        let rows = listed
+            .into_iter()
+            .map(|partition| self.partition_row(&object(partition), partition))
+            .collect();
+        self.add_section(
+            "Partitions",
+            rows,
+            topic.partitions().len().saturating_sub(self.row_limit),
+        );
 
-        let changed = topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
+        let changed =
+            topic.partitions().iter().filter(|partition| partition.partition_epoch().0 > 0);
         let times = changed.filter_map(|partition| {
-            Some((self.derived.time_of_record(&object(partition), |object| object.origin_record())?, partition))
+            Some((
+                self.derived.time_of_record(&object(partition), |object| object.origin_record())?,
+                partition,
+            ))
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
-            self.last_changes.push((since, format!("the latest change of a partition ({})", partition.id())));
+            self.last_changes
+                .push((since, format!("the latest change of a partition ({})", partition.id())));
         }
     }
 
@@ -172,7 +223,9 @@ impl<'a> DetailsBuilder<'_, 'a> {
     fn partition_row(&self, object: &Object<'a>, partition: &Partition) -> Row {
         let view = self.image().partition_view(partition);
         let mut text = if partition.is_offline() {
-            let since = self.derived.time_of_record(object, |object| Some(object.partition()?.leader_record()));
+            let since = self
+                .derived
+                .time_of_record(object, |object| Some(object.partition()?.leader_record()));
             since.map_or_else(|| "offline".to_owned(), |since| format!("went offline {since}"))
         } else {
             format!("leader {}", partition.leader())
@@ -180,7 +233,10 @@ impl<'a> DetailsBuilder<'_, 'a> {
         text += &format!("; replicas {}", view.replicas.iter().format(", "));
         if partition.is_under_replicated() && !partition.is_offline() {
             let in_sync: HashSet<i32> = view.isr.iter().collect();
-            text += &format!("; out of sync: {}", view.replicas.iter().filter(|id| !in_sync.contains(id)).format(", "));
+            text += &format!(
+                "; out of sync: {}",
+                view.replicas.iter().filter(|id| !in_sync.contains(id)).format(", ")
+            );
         }
         if partition.is_reassigning() {
             text += "; being reassigned";
@@ -190,18 +246,24 @@ impl<'a> DetailsBuilder<'_, 'a> {
         } else {
             partition.is_under_replicated().then_some(Tone::Warning)
         };
-        self.link_to_object(Row::new(partition.id().to_string(), text).with_tone(tone), object.id().clone())
+        self.link_to_object(
+            Row::new(partition.id().to_string(), text).with_tone(tone),
+            object.id().clone(),
+        )
     }
 
     fn add_acls(&mut self, topic: &Topic) {
         let ids = self.derived.topic_acl_ids(topic.name());
         let (count, mut rows) = (ids.len(), Vec::new());
-        for acl in ids.into_iter().take(self.row_limit).filter_map(|id| self.derived.object(Id::Acl(id))) {
+        for acl in
+            ids.into_iter().take(self.row_limit).filter_map(|id| self.derived.object(Id::Acl(id)))
+        {
             let text = |field| acl.get(field).map(|value| value.to_line()).unwrap_or_default();
             let (principal, operation, name, host) =
                 (text("principal"), text("operation"), text("resourceName"), text("host"));
             let is_denied = text("permissionType") == "DENY";
-            let mut rule = format!("{} {operation}", if is_denied { "is denied" } else { "is allowed" });
+            let mut rule =
+                format!("{} {operation}", if is_denied { "is denied" } else { "is allowed" });
             if text("patternType") == "PREFIXED" {
                 rule += &format!(" on {name}*");
             } else if name == "*" {
@@ -223,34 +285,56 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     /// The newest changes whose results are still there. Those that a snapshot hides share one row.
     fn add_last_changes(&mut self) {
-        let (mut exact, hidden): (Vec<_>, Vec<_>) = self.last_changes.drain(..).partition(|(since, _)| since.is_exact);
+        let (mut exact, hidden): (Vec<_>, Vec<_>) =
+            self.last_changes.drain(..).partition(|(since, _)| since.is_exact);
         sort_by_key(&mut exact, |(since, _)| Reverse(since.offset));
         let row = |(since, what): (EventTime, String)| {
-            Row::new(if since.is_exact { Utc(since.time).to_string() } else { since.to_string() }, what)
+            Row::new(
+                if since.is_exact { Utc(since.time).to_string() } else { since.to_string() },
+                what,
+            )
         };
         let mut rows: Vec<Row> = exact.into_iter().take(MAX_CHANGES).map(row).collect();
-        if let Some(since) = hidden.iter().map(|(since, _)| *since).max_by_key(|since| since.offset) {
-            let what = if rows.is_empty() { "everything; the files do not say when" } else { "the rest" };
-            rows.extend((rows.len() < MAX_CHANGES).then(|| row((since, what.to_owned())).with_tone(Tone::Dim)));
+        if let Some(since) = hidden.iter().map(|(since, _)| *since).max_by_key(|since| since.offset)
+        {
+            let what =
+                if rows.is_empty() { "everything; the files do not say when" } else { "the rest" };
+            rows.extend(
+                (rows.len() < MAX_CHANGES)
+                    .then(|| row((since, what.to_owned())).with_tone(Tone::Dim)),
+            );
         }
         self.add_section("Last changes", rows, 0);
     }
 }
 
-/// Explains why a table of topics, partitions or brokers shows everything as down. `None` if any broker is up.
+/// Explains why a table of topics, partitions or brokers shows everything as down. `None` if any
+/// broker is up.
 pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     let brokers = image.cluster().brokers();
-    if brokers.is_empty() || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown) {
+    if brokers.is_empty()
+        || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown)
+    {
         return None;
     }
     let last = brokers.values().filter_map(|broker| {
-        let record =
-            if broker.in_controlled_shutdown { broker.shutdown_change_record } else { broker.fenced_change_record };
+        let record = if broker.in_controlled_shutdown {
+            broker.shutdown_change_record
+        } else {
+            broker.fenced_change_record
+        };
         Some((EventTime::from(&image.log().origin(record)?), broker))
     });
     let (since, last) = last.max_by_key(|(since, _)| since.offset)?;
-    let what = if last.in_controlled_shutdown { "the cluster was shut down" } else { "the last broker went down" };
-    let offline =
-        counted(Thousands(image.topics().partition_counts().offline as u64), "partition is", "partitions are");
+    let what = if last.in_controlled_shutdown {
+        "the cluster was shut down"
+    } else {
+        "the last broker went down"
+    };
+    let offline = counted(
+        Thousands(image.topics().partition_counts().offline as u64),
+        "partition is",
+        "partitions are",
+    );
     Some(format!("{what} {since}, so {offline} offline"))
 }

@@ -26,9 +26,14 @@ fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
 }
 
 impl Page {
-    /// One cluster in `max_lines`, before wrapping. They go to the steps first, then to the facts, other problems,
-    /// and the evidence. `notes` are further rows that must not be missed.
-    pub(crate) fn add_summary(&mut self, assessment: &Assessment, mut notes: Vec<Row>, max_lines: usize) {
+    /// One cluster in `max_lines`, before wrapping. They go to the steps first, then to the facts,
+    /// other problems, and the evidence. `notes` are further rows that must not be missed.
+    pub(crate) fn add_summary(
+        &mut self,
+        assessment: &Assessment,
+        mut notes: Vec<Row>,
+        max_lines: usize,
+    ) {
         let Assessment { cluster, diagnosis, plan } = assessment;
         self.line(
             assessment.headline(),
@@ -42,27 +47,43 @@ impl Page {
         let room = max_lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
         // Half a plan is worse than none.
         if steps.len() > room.saturating_sub(1) {
-            steps = vec![Row::new("plan", format!("{} steps: `kraftlens audit` shows them", plan.steps.len()))];
+            steps = vec![Row::new(
+                "plan",
+                format!("{} steps: `kraftlens audit` shows them", plan.steps.len()),
+            )];
         }
-        let others: Vec<String> =
-            diagnosis.actionable_causes().skip(1).map(|cause| to_sentence(&cause.title(cluster))).collect();
+        let others: Vec<String> = diagnosis
+            .actionable_causes()
+            .skip(1)
+            .map(|cause| to_sentence(&cause.title(cluster)))
+            .collect();
         if let Some(second) = diagnosis.actionable_causes().nth(1) {
-            let label = if others.len() == 1 { "also".to_owned() } else { format!("{} more", others.len()) };
+            let label = if others.len() == 1 {
+                "also".to_owned()
+            } else {
+                format!("{} more", others.len())
+            };
             notes.push(
                 Row::new(label, others[..others.len().min(2)].join(" "))
                     .with_tone(Tone::from_severity(second.problem.severity)),
             );
         }
         notes.extend(
-            cluster.best_node().log.damage_handling_note().map(|note| Row::new("read", note).with_tone(Tone::Warning)),
+            cluster
+                .best_node()
+                .log
+                .damage_handling_note()
+                .map(|note| Row::new("read", note).with_tone(Tone::Warning)),
         );
         let room = room.saturating_sub(steps.len());
         truncate_rows(&mut notes, room.min(3));
         let behavior = first.and_then(|cause| cause.problem.kafka_behavior.as_ref());
-        let mut evidence: Vec<Row> = behavior.map(|kafka| Row::new("Kafka", kafka)).into_iter().collect();
+        let mut evidence: Vec<Row> =
+            behavior.map(|kafka| Row::new("Kafka", kafka)).into_iter().collect();
         evidence.extend(first.into_iter().flat_map(evidence_rows));
         let room = room - notes.len();
-        let fact_rows = cluster_summary_rows(assessment, room.saturating_sub(evidence.len().min(2)));
+        let fact_rows =
+            cluster_summary_rows(assessment, room.saturating_sub(evidence.len().min(2)));
         evidence.truncate(room.saturating_sub(fact_rows.len()));
         evidence.append(&mut loss);
         self.paragraph([evidence, steps, notes].concat());
@@ -77,16 +98,24 @@ impl Page {
         mut notes: Vec<Row>,
         max_lines: usize,
     ) {
-        let sorted = sorted_by_key(all.iter(), |assessment| Reverse(assessment.diagnosis.worst_severity()));
+        let sorted =
+            sorted_by_key(all.iter(), |assessment| Reverse(assessment.diagnosis.worst_severity()));
         let count = counted(all.len(), "cluster", "clusters");
-        match (all.iter().filter(|assessment| assessment.diagnosis.worst_severity().is_some()).count(), sorted.first())
-        {
+        match (
+            all.iter().filter(|assessment| assessment.diagnosis.worst_severity().is_some()).count(),
+            sorted.first(),
+        ) {
             (bad @ 1.., Some(worst)) => {
                 let verb = if bad == 1 { "has a problem:" } else { "have problems; the worst is" };
-                let text = format!("{bad} of {count} {verb} {}. {}", cluster_label(worst, all), worst.headline());
+                let text = format!(
+                    "{bad} of {count} {verb} {}. {}",
+                    cluster_label(worst, all),
+                    worst.headline()
+                );
                 self.line(text, worst.diagnosis.worst_severity().and_then(Tone::from_severity));
             }
-            _ => self.line(format!("{count} are here. No problem found in any of them."), Tone::Heading),
+            _ => self
+                .line(format!("{count} are here. No problem found in any of them."), Tone::Heading),
         }
         self.blank_line();
         notes.extend(
@@ -124,16 +153,26 @@ fn node_label(node: &Node, all: &[Assessment]) -> String {
 }
 
 /// What clusters that share an id or a beginning have to do with each other, in sentences.
-pub(crate) fn describe_id_collisions(all: &[Assessment], collisions: &[IdCollision]) -> Vec<String> {
-    let nodes = |cluster: usize| join_and(all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)));
+pub(crate) fn describe_id_collisions(
+    all: &[Assessment],
+    collisions: &[IdCollision],
+) -> Vec<String> {
+    let nodes = |cluster: usize| {
+        join_and(all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)))
+    };
     let with = |relation| collisions.iter().filter(move |pair| pair.relation == relation);
     let clusters = |relation| {
-        let indexes: BTreeSet<usize> = with(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
-        (!indexes.is_empty()).then(|| join_and(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
+        let indexes: BTreeSet<usize> =
+            with(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
+        (!indexes.is_empty())
+            .then(|| join_and(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
     };
     let replaced = with(ClusterRelation::Replaced).map(|pair| {
         let (newer, older) = (nodes(pair.newer), nodes(pair.older));
-        format!("{newer}: the current cluster. {older}: an older one with the same cluster.id. Do not start it beside the others.")
+        format!(
+            "{newer}: the current cluster. {older}: an older one with the same cluster.id. Do \
+             not start it beside the others."
+        )
     });
     let formatted = with(ClusterRelation::Reformatted).map(|pair| {
         format!(
@@ -143,10 +182,16 @@ pub(crate) fn describe_id_collisions(all: &[Assessment], collisions: &[IdCollisi
         )
     });
     let clones = clusters(ClusterRelation::Cloned).map(|names| {
-        format!("{names} begin with the same records: a copy was started as a separate cluster. Do not start them side by side.")
+        format!(
+            "{names} begin with the same records: a copy was started as a separate cluster. Do \
+             not start them side by side."
+        )
     });
     let strangers = clusters(ClusterRelation::Unrelated).map(|names| {
-        format!("{names} have only their cluster.id in common, so Kafka cannot notice when a node reaches the wrong cluster.")
+        format!(
+            "{names} have only their cluster.id in common, so Kafka cannot notice when a node \
+             reaches the wrong cluster."
+        )
     });
     replaced.chain(formatted).chain(clones).chain(strangers).collect()
 }
@@ -158,8 +203,11 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         return (describe_what_happens_next(assessment), Vec::new());
     }
     if !plan.has_only_advice_steps() {
-        // Without the fixes for the other errors on the nodes, the steps would lead to a start that fails.
-        let blocks_start = |cause: &Cause| cause.scope != Scope::State && cause.problem.severity == Severity::Error;
+        // Without the fixes for the other errors on the nodes, the steps would lead to a start that
+        // fails.
+        let blocks_start = |cause: &Cause| {
+            cause.scope != Scope::State && cause.problem.severity == Severity::Error
+        };
         let is_shown = |index: usize| index == 0 || blocks_start(&diagnosis.causes[index]);
         return (plan.do_not_start_warning(cluster), step_rows(assessment, &is_shown));
     }
@@ -183,19 +231,26 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     match diagnosis.situation {
         Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => {
             let state = cluster.best_node().state();
-            let mut records =
-                vec![format!("metadata.version {}", metadata_version_name(bootstrap_metadata_version(state)?))];
-            let bootstrap = state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
-            let credentials =
-                [Some(state), bootstrap.as_ref()].into_iter().flatten().flat_map(|state| state.image().scram().keys());
-            let users: BTreeSet<String> = credentials.map(|(_, user)| format!("the SCRAM user {user}")).collect();
+            let mut records = vec![format!(
+                "metadata.version {}",
+                metadata_version_name(bootstrap_metadata_version(state)?)
+            )];
+            let bootstrap =
+                state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
+            let credentials = [Some(state), bootstrap.as_ref()]
+                .into_iter()
+                .flatten()
+                .flat_map(|state| state.image().scram().keys());
+            let users: BTreeSet<String> =
+                credentials.map(|(_, user)| format!("the SCRAM user {user}")).collect();
             records.extend(users);
             if state.image().quorum().voters().is_some() {
                 records.push(format!("the {}", join_with_noun("voter", &cluster.voters().ids)));
                 return Some(format!("The first leader writes {}.", join_and(&records)));
             }
             Some(format!(
-                "In a new cluster the first leader writes {}. In an existing one this node copies the log from the leader.",
+                "In a new cluster the first leader writes {}. In an existing one this node \
+                 copies the log from the leader.",
                 join_and(&records)
             ))
         }
@@ -229,8 +284,9 @@ pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> 
         id => id.unwrap_or("id unknown"),
     };
     let level = image.features().metadata_version().filter(|_| best.has_records());
-    let level =
-        level.map_or_else(String::new, |(level, _)| format!(", metadata.version {}", metadata_version_name(level)));
+    let level = level.map_or_else(String::new, |(level, _)| {
+        format!(", metadata.version {}", metadata_version_name(level))
+    });
     let mut rows = vec![(5, Row::new("cluster", format!("{id}{level}")))];
     let mut state = Vec::new();
     if best.has_records() {
@@ -242,19 +298,19 @@ pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> 
         state.push((4, Row::new("topics", describe_topics(audited_image, &diagnosis.situation))));
     }
     state.extend(
-        evidence_gaps_row(assessment)
-            .map(|row| (if diagnosis.worst_severity() < Some(Severity::Error) { 0 } else { 6 }, row)),
+        evidence_gaps_row(assessment).map(|row| {
+            (if diagnosis.worst_severity() < Some(Severity::Error) { 0 } else { 6 }, row)
+        }),
     );
     if cluster.nodes.len() == 1 {
         rows.push((1, Row::new("this copy", describe_node(best, image))));
     } else if 1 + cluster.nodes.len() + state.len() <= max_rows {
-        rows.extend(
-            cluster
-                .node_indexes()
-                .map(|node| (1, Row::new(cluster.path_label(node), describe_node(&cluster.nodes[node], image)))),
-        );
+        rows.extend(cluster.node_indexes().map(|node| {
+            (1, Row::new(cluster.path_label(node), describe_node(&cluster.nodes[node], image)))
+        }));
     } else {
-        let text = format!("{}; this is the state on {}", cluster.nodes.len(), describe_node(best, image));
+        let text =
+            format!("{}; this is the state on {}", cluster.nodes.len(), describe_node(best, image));
         rows.push((1, Row::new("nodes", text)));
     }
     rows.append(&mut state);
@@ -267,16 +323,23 @@ pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> 
 
 /// What the answer could not take into account.
 pub(crate) fn evidence_gaps_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
-    (!diagnosis.evidence_gaps.is_empty()).then(|| Row::new("not seen", diagnosis.evidence_gaps.join("; ")))
+    (!diagnosis.evidence_gaps.is_empty())
+        .then(|| Row::new("not seen", diagnosis.evidence_gaps.join("; ")))
 }
 
 /// `controller`, `broker`, both or neither, according to `image`.
 pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
     let Some(id) = node.id() else { return Vec::new() };
     let is_controller = is_or_was_controller(image, id);
-    // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another process.
-    let broker = image.cluster().brokers().get(&id.0).and_then(|b| image.records().broker_record(b.registration));
-    let is_broker = broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));
+    // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another
+    // process.
+    let broker = image
+        .cluster()
+        .brokers()
+        .get(&id.0)
+        .and_then(|b| image.records().broker_record(b.registration));
+    let is_broker =
+        broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));
     let all = [(is_controller, "controller"), (is_broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
 }
@@ -301,7 +364,10 @@ fn describe_node(node: &Node, image: &Image) -> String {
 }
 
 fn describe_quorum(image: &Image) -> String {
-    let (voters, leader) = (image.quorum().voter_ids(), image.quorum().leader_history().last().map(|last| last.leader));
+    let (voters, leader) = (
+        image.quorum().voter_ids(),
+        image.quorum().leader_history().last().map(|last| last.leader),
+    );
     let named: Vec<String> = voters
         .iter()
         .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() })
@@ -314,7 +380,8 @@ fn describe_quorum(image: &Image) -> String {
         all => join_with_noun("voter", all),
     }];
     parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));
-    let decommissioned: Vec<i32> = image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
+    let decommissioned: Vec<i32> =
+        image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
     if !decommissioned.is_empty() {
         parts.push(format!("{} decommissioned", join_with_noun("controller", &decommissioned)));
     }
@@ -323,12 +390,14 @@ fn describe_quorum(image: &Image) -> String {
 
 /// Whether the cluster is shut down and its earlier state is unknown.
 fn is_stopped_and_all_fenced(image: &Image, situation: &Situation) -> bool {
-    matches!(situation, Situation::Stopped { .. }) && image.cluster().brokers().values().all(|broker| broker.fenced)
+    matches!(situation, Situation::Stopped { .. })
+        && image.cluster().brokers().values().all(|broker| broker.fenced)
 }
 
 fn describe_brokers(image: &Image, situation: &Situation) -> String {
     let brokers = image.cluster().brokers();
-    let down: Vec<i32> = brokers.values().filter(|broker| broker.fenced).map(|broker| broker.id).collect();
+    let down: Vec<i32> =
+        brokers.values().filter(|broker| broker.fenced).map(|broker| broker.id).collect();
     let until = match situation {
         Situation::Stopped { .. } => " until the shutdown",
         Situation::Starting { .. } => " before the restart",
@@ -349,7 +418,9 @@ fn describe_topics(image: &Image, situation: &Situation) -> String {
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     match Thousands(topics.len() as u64) {
         Thousands(0) => "none".to_owned(),
-        count if offline == 0 || is_stopped_and_all_fenced(image, situation) => format!("{count} with {partitions}"),
+        count if offline == 0 || is_stopped_and_all_fenced(image, situation) => {
+            format!("{count} with {partitions}")
+        }
         count => format!("{count} with {partitions}, {} offline", Thousands(offline)),
     }
 }

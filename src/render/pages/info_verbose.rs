@@ -7,7 +7,10 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
 use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
-use crate::image::{Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally, Voter};
+use crate::image::{
+    Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally,
+    Voter,
+};
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log, file_name};
 use crate::model::availability::AvailabilityCounts;
@@ -21,7 +24,8 @@ use std::collections::BTreeMap;
 
 /// `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`: the most bytes of a batch that a leader writes.
 const MAX_BATCH_BYTES: u32 = 8 << 20;
-/// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`: the most records of a batch that a controller writes.
+/// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`: the most records of a batch that a controller
+/// writes.
 const MAX_BATCH_RECORDS: i32 = 10_000;
 
 /// How many rows one label gets, except for lists of nodes.
@@ -54,7 +58,9 @@ fn rows_under_label(label: &str, max: usize, texts: impl Iterator<Item = String>
 
 /// `, 2026-01-01 00:00:03 UTC`.
 fn time_suffix(time: impl Into<Option<Timestamp>>) -> String {
-    time.into().filter(|time| time.0 > 0).map_or_else(String::new, |time| format!(", {}", Utc(time)))
+    time.into()
+        .filter(|time| time.0 > 0)
+        .map_or_else(String::new, |time| format!(", {}", Utc(time)))
 }
 
 fn since_suffix(log: &Log, record: RecordRef) -> String {
@@ -68,17 +74,26 @@ fn since_suffix(log: &Log, record: RecordRef) -> String {
 fn node_rows(node: &Node) -> Vec<Row> {
     let (log, state) = (&node.log, node.state());
     let Provenance { offset, epoch, time } = state.image().provenance();
-    let mut rows: Vec<Row> = node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
+    let mut rows: Vec<Row> =
+        node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
     if offset.0 >= 0 {
-        rows.push(Row::new("state", format!("up to offset {offset}, epoch {epoch}{}", time_suffix(time))));
+        rows.push(Row::new(
+            "state",
+            format!("up to offset {offset}, epoch {epoch}{}", time_suffix(time)),
+        ));
     }
     rows.extend(log.snapshot().map(|file| {
         let content = match file.kind.snapshot_end() {
-            Some(end) if end.0 <= 0 => "bootstrap records, not yet the state of a cluster".to_owned(),
+            Some(end) if end.0 <= 0 => {
+                "bootstrap records, not yet the state of a cluster".to_owned()
+            }
             Some(end) => format!("up to offset {}", end.plus(-1)),
             None => "its name has no end offset".to_owned(),
         };
-        Row::new("snapshot", format!("{}: {content}, {:#}", file_name(&file.path), ByteSize(file.size)))
+        Row::new(
+            "snapshot",
+            format!("{}: {content}, {:#}", file_name(&file.path), ByteSize(file.size)),
+        )
     }));
     let first = log.segments().iter().find_map(|file| log.file_batches(file).next());
     if let Some((first, end)) = first.zip(log.segments_end()) {
@@ -86,29 +101,50 @@ fn node_rows(node: &Node) -> Vec<Row> {
         let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
         let (first, last) = (first.header.base_offset, end.plus(-1));
         rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
-        // A snapshot is made of committed records, and a single voter commits without waiting for anyone.
+        // A snapshot is made of committed records, and a single voter commits without waiting for
+        // anyone.
         let (from, last) = (log.first_applied_offset(), log.cutoff_offset().unwrap_or(last));
         if from <= last && node.voter_ids().len() != 1 {
-            let text = format!("offsets {from} to {last}: may be uncommitted (the high watermark is not stored)");
+            let text = format!(
+                "offsets {from} to {last}: may be uncommitted (the high watermark is not stored)"
+            );
             rows.push(Row::new("unknown", text));
         }
     }
     rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
     let history = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
-    let ranges = history.as_ref().unwrap_or(log).available_offsets().into_iter().filter(|run| run.last.0 >= 0);
+    let ranges = history
+        .as_ref()
+        .unwrap_or(log)
+        .available_offsets()
+        .into_iter()
+        .filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
-    let ranges = ranges.map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
+    let ranges = ranges
+        .map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
     rows.extend(rows_under_label("--at takes", MAX_ROWS_PER_LABEL, ranges));
-    let ignored = log.ignored_files().iter().map(|file| format!("{}: {}", file_name(&file.path), file.reason));
+    let ignored = log
+        .ignored_files()
+        .iter()
+        .map(|file| format!("{}: {}", file_name(&file.path), file.reason));
     rows.extend(rows_under_label("ignored", MAX_ROWS_PER_LABEL, ignored));
-    let large = log.batches().filter(Batch::may_be_applied).filter_map(|batch| describe_oversized_batch(&batch));
+    let large = log
+        .batches()
+        .filter(Batch::may_be_applied)
+        .filter_map(|batch| describe_oversized_batch(&batch));
     rows.extend(rows_under_label("large", MAX_ROWS_PER_LABEL, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
-        log.schemas().added_or_overridden_versions(record).into_iter().map(move |(first, last, overrides)| {
-            let overrides = if overrides { ", replacing the built-in schema" } else { "" };
-            format!("{} ({}) versions {first} to {last}{overrides}", record.name(), record.type_id)
-        })
+        log.schemas().added_or_overridden_versions(record).into_iter().map(
+            move |(first, last, overrides)| {
+                let overrides = if overrides { ", replacing the built-in schema" } else { "" };
+                format!(
+                    "{} ({}) versions {first} to {last}{overrides}",
+                    record.name(),
+                    record.type_id
+                )
+            },
+        )
     });
     rows.extend(rows_under_label("--schema", MAX_ROWS_PER_LABEL, schemas));
     rows
@@ -120,13 +156,21 @@ fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
     let limit = if header.length > MAX_BATCH_BYTES {
         format!("a leader writes at most {MAX_BATCH_BYTES} bytes")
     } else if header.record_count > MAX_BATCH_RECORDS {
-        format!("a controller writes at most {} records", Thousands(MAX_BATCH_RECORDS.unsigned_abs().into()))
+        format!(
+            "a controller writes at most {} records",
+            Thousands(MAX_BATCH_RECORDS.unsigned_abs().into())
+        )
     } else {
         return None;
     };
-    let records = counted(Thousands(header.record_count.unsigned_abs().into()), "record", "records");
-    let (first, last, size) = (header.base_offset, header.last_offset(), ByteSize(header.length.into()));
-    Some(format!("batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}", batch.position()))
+    let records =
+        counted(Thousands(header.record_count.unsigned_abs().into()), "record", "records");
+    let (first, last, size) =
+        (header.base_offset, header.last_offset(), ByteSize(header.length.into()));
+    Some(format!(
+        "batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}",
+        batch.position()
+    ))
 }
 
 /// Who votes, who leads, and which controllers are registered.
@@ -135,41 +179,69 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     const MAX_NODES: usize = 100;
     let (log, quorum, controllers) = (image.log(), image.quorum(), image.cluster().controllers());
     let kind = match (image.quorum_kind(), image.kraft_version_level()) {
-        (QuorumKind::Dynamic, Some(level)) => format!("dynamic (kraft.version {level}): the voters are in the log"),
+        (QuorumKind::Dynamic, Some(level)) => {
+            format!("dynamic (kraft.version {level}): the voters are in the log")
+        }
         (QuorumKind::Dynamic, None) => {
             "dynamic, according to quorum-state; the voter records are missing here".to_owned()
         }
-        (QuorumKind::Unknown, _) => "unknown: the kraft.version and voter records are missing".to_owned(),
+        (QuorumKind::Unknown, _) => {
+            "unknown: the kraft.version and voter records are missing".to_owned()
+        }
         // Until 4.3 format wrote the same for both.
         _ if log.path().ends_with("bootstrap.checkpoint") => {
             "unknown: this node has not joined a quorum yet".to_owned()
         }
-        _ => "static (kraft.version 0): the voters are in controller.quorum.voters of each node".to_owned(),
+        _ => "static (kraft.version 0): the voters are in controller.quorum.voters of each node"
+            .to_owned(),
     };
     let mut rows = vec![Row::new("quorum", kind)];
     let voter_ids = quorum.voter_ids();
-    rows.extend((quorum.voters().is_none() && !voter_ids.is_empty()).then(|| Row::new("voters", join_and(&voter_ids))));
+    rows.extend(
+        (quorum.voters().is_none() && !voter_ids.is_empty())
+            .then(|| Row::new("voters", join_and(&voter_ids))),
+    );
     let leader = quorum.leader_history().last();
     rows.extend(leader.map(|last| {
-        Row::new("leader", format!("{} of epoch {}{}", last.leader, last.epoch, since_suffix(log, last.record)))
+        Row::new(
+            "leader",
+            format!("{} of epoch {}{}", last.leader, last.epoch, since_suffix(log, last.record)),
+        )
     }));
     rows.extend(log.side_files().quorum_state.as_ref().map(|file| {
-        let leader = if file.leader_id.0 < 0 { "no leader".to_owned() } else { format!("leader {}", file.leader_id) };
-        let voted = if file.voted_id.0 < 0 { String::new() } else { format!(", voted for {}", file.voted_id) };
+        let leader = if file.leader_id.0 < 0 {
+            "no leader".to_owned()
+        } else {
+            format!("leader {}", file.leader_id)
+        };
+        let voted = if file.voted_id.0 < 0 {
+            String::new()
+        } else {
+            format!(", voted for {}", file.voted_id)
+        };
         Row::new("quorum-state", format!("{leader}, epoch {}{voted}", file.leader_epoch))
     }));
     let describe = |voter: &Voter| {
-        let directory =
-            reserved_directory_name(voter.directory_id).map_or_else(|| voter.directory_id.to_string(), str::to_owned);
+        let directory = reserved_directory_name(voter.directory_id)
+            .map_or_else(|| voter.directory_id.to_string(), str::to_owned);
         let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port));
         format!("{}  {directory}  {}", voter.id, join_and(endpoints))
     };
-    let note = |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
+    let note =
+        |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
     let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);
-    rows.extend(rows_under_label("voters", MAX_NODES, voters.map(|voter| describe(voter) + note(voter))));
+    rows.extend(rows_under_label(
+        "voters",
+        MAX_NODES,
+        voters.map(|voter| describe(voter) + note(voter)),
+    ));
     let removed = quorum.voter_history().windows(2).flat_map(|sets| {
-        let is_kept =
-            |old: &Voter| sets[1].voters.iter().any(|new| (new.id, new.directory_id) == (old.id, old.directory_id));
+        let is_kept = |old: &Voter| {
+            sets[1]
+                .voters
+                .iter()
+                .any(|new| (new.id, new.directory_id) == (old.id, old.directory_id))
+        };
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
         gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
@@ -184,10 +256,15 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
             None => if voter_ids.is_empty() { "registered" } else { "not a voter" }.to_owned(),
         };
         let record = image.records().controller_record(controller.registration);
-        let range = record.and_then(|record| record.features.iter().find(|f| f.name == *METADATA_VERSION));
+        let range =
+            record.and_then(|record| record.features.iter().find(|f| f.name == *METADATA_VERSION));
         let range = range.map_or_else(String::new, |range| {
             let (min, max) = (range.min_supported_version, range.max_supported_version);
-            format!(", metadata.version {} to {} ({min}-{max})", metadata_version_name(min), metadata_version_name(max))
+            format!(
+                ", metadata.version {} to {} ({min}-{max})",
+                metadata_version_name(min),
+                metadata_version_name(max)
+            )
         });
         format!("{}: {role}{range}", controller.id)
     });
@@ -199,18 +276,30 @@ fn describe_features(state: &State) -> String {
     let features = state.image().features();
     let level = |level: i16| format!("{} ({level})", metadata_version_name(level));
     let is_missing = state.defects().counts().any(|(code, ..)| code == Code::NoMetadataVersion);
-    let has_data = [state.snapshot_tally(), state.log_tally()].iter().any(|tally| tally.metadata().next().is_some());
-    let formatted = bootstrap_metadata_version(state).filter(|_| !has_data && !state.defects().has_damage_errors());
+    let has_data = [state.snapshot_tally(), state.log_tally()]
+        .iter()
+        .any(|tally| tally.metadata().next().is_some());
+    let formatted = bootstrap_metadata_version(state)
+        .filter(|_| !has_data && !state.defects().has_damage_errors());
     let version = match (features.metadata_version(), formatted) {
         (Some((own, _)), _) => level(own),
-        _ if is_missing => "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it".to_owned(),
-        (None, Some(own)) => {
-            format!("not recorded yet: the first leader writes {}, from bootstrap.checkpoint", level(own))
+        _ if is_missing => {
+            "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it"
+                .to_owned()
         }
-        _ if state.open_transaction().is_some() => "not set yet: a transaction is open that may set it".to_owned(),
+        (None, Some(own)) => {
+            format!(
+                "not recorded yet: the first leader writes {}, from bootstrap.checkpoint",
+                level(own)
+            )
+        }
+        _ if state.open_transaction().is_some() => {
+            "not set yet: a transaction is open that may set it".to_owned()
+        }
         _ => "unknown: the record that sets it is missing or unreadable".to_owned(),
     };
-    let others = features.non_metadata_features().map(|(name, level, _)| format!(", {name} {level}"));
+    let others =
+        features.non_metadata_features().map(|(name, level, _)| format!(", {name} {level}"));
     format!("metadata.version {version}{}", others.collect::<String>())
 }
 
@@ -218,17 +307,28 @@ fn describe_features(state: &State) -> String {
 fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     let (image, mut rows) = (state.image(), vec![Row::new("features", describe_features(state))]);
     let ids = |predicate: &dyn Fn(&Broker) -> bool| {
-        image.cluster().brokers().values().filter(|b| predicate(b)).map(|b| b.id).collect::<Vec<_>>()
+        image
+            .cluster()
+            .brokers()
+            .values()
+            .filter(|b| predicate(b))
+            .map(|b| b.id)
+            .collect::<Vec<_>>()
     };
     let reporting = ids(&|broker| !static_config_ids(image, broker.id).is_empty());
     for (ids, status) in [
         (ids(&|broker| broker.fenced), "fenced"),
         (ids(&|broker| !broker.fenced && broker.in_controlled_shutdown), "in controlled shutdown"),
-        (ids(&|broker| !reporting.is_empty() && !reporting.contains(&broker.id)), "reported no static configs"),
+        (
+            ids(&|broker| !reporting.is_empty() && !reporting.contains(&broker.id)),
+            "reported no static configs",
+        ),
         (reporting.clone(), "reported static configs"),
     ] {
         let label = if ids.len() == 1 { "broker" } else { "brokers" };
-        rows.extend((!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", join_and(&ids)))));
+        rows.extend(
+            (!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", join_and(&ids)))),
+        );
     }
     let partitions = AvailabilityCounts::new(before_shutdown);
     if partitions.partitions > 0 {
@@ -243,7 +343,8 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         let counts = counts.map(|(count, what)| format!("{} {what}", Thousands(count)));
         rows.push(Row::new("partitions", counts.join(", ")));
         let sources = partitions.min_isr_sources.iter();
-        let sources = sources.map(|(source, count)| format!("{} for {}", source.label(), Thousands(*count)));
+        let sources =
+            sources.map(|(source, count)| format!("{} for {}", source.label(), Thousands(*count)));
         rows.push(Row::new("min ISR", format!("set by {}", sources.format(", "))));
     }
     let ends = || state.transactions().iter().map(|transaction| &transaction.end);
@@ -253,22 +354,34 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         (image.scram().len(), "SCRAM credential"),
         (image.delegation_tokens().len(), "delegation token"),
         (image.quotas().iter().map(|(_, quotas)| quotas.len()).sum(), "quota"),
-        (ends().filter(|end| matches!(end, TransactionEnd::Committed(_))).count(), "committed transaction"),
-        (ends().filter(|end| matches!(end, TransactionEnd::Aborted { .. })).count(), "aborted transaction"),
+        (
+            ends().filter(|end| matches!(end, TransactionEnd::Committed(_))).count(),
+            "committed transaction",
+        ),
+        (
+            ends().filter(|end| matches!(end, TransactionEnd::Aborted { .. })).count(),
+            "aborted transaction",
+        ),
     ];
     let others = others.into_iter().filter(|(count, ..)| *count > 0);
-    let others = others.map(|(count, one)| counted(Thousands(count as u64), one, &format!("{one}s"))).join(", ");
+    let others = others
+        .map(|(count, one)| counted(Thousands(count as u64), one, &format!("{one}s")))
+        .join(", ");
     rows.extend((!others.is_empty()).then(|| Row::new("also", others)));
     rows.extend(state.open_transaction().map(|open| {
         let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
         let pending = counted(Thousands(open.record_count as u64), "record", "records");
         Row::new(
             "transaction",
-            format!("{name}open{}: {pending} pending", since_suffix(image.log(), open.begin_record)),
+            format!(
+                "{name}open{}: {pending} pending",
+                since_suffix(image.log(), open.begin_record)
+            ),
         )
     }));
     rows.extend(image.zk_migration().map(|(code, record)| {
-        let (name, since) = (ZkMigrationState(code).display_name(), since_suffix(image.log(), record));
+        let (name, since) =
+            (ZkMigrationState(code).display_name(), since_suffix(image.log(), record));
         Row::new("ZooKeeper", format!("migration state {name} ({code}){since}"))
     }));
     rows
@@ -280,21 +393,30 @@ fn record_type_table(state: &State) -> Vec<Vec<String>> {
     for (column, tally) in [state.snapshot_tally(), state.log_tally()].into_iter().enumerate() {
         let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
         let control = tally.control().map(|(key, count)| (true, Some(key), count));
-        for (is_control, key, count) in
-            data.chain(control).chain([(false, None, tally.unreadable_type)]).filter(|row| row.2.records > 0)
+        for (is_control, key, count) in data
+            .chain(control)
+            .chain([(false, None, tally.unreadable_type)])
+            .filter(|row| row.2.records > 0)
         {
-            types.entry(state.image().log().schemas().type_name(is_control, key)).or_default()[column] = count;
+            types.entry(state.image().log().schemas().type_name(is_control, key)).or_default()
+                [column] = count;
         }
     }
     let total = types.values().map(|[_, log]| log.bytes).sum::<u64>().max(1);
-    let types = sorted_by_key(types, |(_, [snapshot, log])| std::cmp::Reverse(snapshot.bytes + log.bytes));
+    let types =
+        sorted_by_key(types, |(_, [snapshot, log])| std::cmp::Reverse(snapshot.bytes + log.bytes));
     let row = |(name, tallies): (String, [TypeTally; 2])| {
-        let cells = |tally: TypeTally| [Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes))];
-        let share = (tallies[1].records > 0).then(|| format!("{:.1}%", 100.0 * tallies[1].bytes as f64 / total as f64));
-        let counts =
-            tallies.into_iter().flat_map(|tally| if tally.records == 0 { Default::default() } else { cells(tally) });
+        let cells = |tally: TypeTally| {
+            [Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes))]
+        };
+        let share = (tallies[1].records > 0)
+            .then(|| format!("{:.1}%", 100.0 * tallies[1].bytes as f64 / total as f64));
+        let counts = tallies
+            .into_iter()
+            .flat_map(|tally| if tally.records == 0 { Default::default() } else { cells(tally) });
         [name].into_iter().chain(counts).chain([share.unwrap_or_default()]).collect()
     };
-    let head = ["record", "in snapshot", "size", "in log", "size", "share"].map(str::to_owned).to_vec();
+    let head =
+        ["record", "in snapshot", "size", "in log", "size", "share"].map(str::to_owned).to_vec();
     [head].into_iter().chain(types.into_iter().map(row)).collect()
 }

@@ -12,8 +12,12 @@ pub(crate) fn loss_on_start_rows(Assessment { plan, .. }: &Assessment) -> Vec<Ro
     phrases.map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone)).collect()
 }
 
-/// The numbered steps. The advice of a single problem is included if `is_shown` accepts the index of its cause.
-pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, is_shown: &dyn Fn(usize) -> bool) -> Vec<Row> {
+/// The numbered steps. The advice of a single problem is included if `is_shown` accepts the index
+/// of its cause.
+pub(crate) fn step_rows(
+    Assessment { cluster, plan, .. }: &Assessment,
+    is_shown: &dyn Fn(usize) -> bool,
+) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
         Action::Fix { cause_index, .. } => is_shown(cause_index),
         _ => true,
@@ -22,9 +26,13 @@ pub(crate) fn step_rows(Assessment { cluster, plan, .. }: &Assessment, is_shown:
 }
 
 /// A row for each instruction, with its command below it.
-pub(super) fn numbered_steps<'a>(steps: impl Iterator<Item = (String, Option<&'a Command>)>) -> Vec<Row> {
+pub(super) fn numbered_steps<'a>(
+    steps: impl Iterator<Item = (String, Option<&'a Command>)>,
+) -> Vec<Row> {
     let rows = steps.enumerate().flat_map(|(index, (text, command))| {
-        [Row::new(format!("step {}", index + 1), text)].into_iter().chain(command.map(|line| Row::command("", line)))
+        [Row::new(format!("step {}", index + 1), text)]
+            .into_iter()
+            .chain(command.map(|line| Row::command("", line)))
     });
     rows.collect()
 }
@@ -33,8 +41,10 @@ pub(super) fn numbered_steps<'a>(steps: impl Iterator<Item = (String, Option<&'a
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let mut label = "fix";
     let rows = assessment.fixes_for_cause(cause_index).flat_map(|(fix, condition)| {
-        let own = fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
-        let action = Row::new(own.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
+        let own =
+            fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
+        let action =
+            Row::new(own.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
         [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
     });
     rows.collect()

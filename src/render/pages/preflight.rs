@@ -9,8 +9,9 @@ use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::nodes::EventTime;
 use crate::plan::upgrade::{Preflight, RemedyAction, VariantVerdict};
 use crate::predict::upgrade::{
-    Blocker, BlockerCause, BlockingNode, Caveat, ConfigProblem, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE,
-    KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind, VoterSource, format_nodes, gained_capabilities,
+    Blocker, BlockerCause, BlockingNode, Caveat, ConfigProblem, FeatureVerdict,
+    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind,
+    VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
@@ -19,7 +20,9 @@ use std::collections::BTreeMap;
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
 pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
-    let Some((main_verdict, others)) = preflight.variant_verdicts.split_first() else { return page };
+    let Some((main_verdict, others)) = preflight.variant_verdicts.split_first() else {
+        return page;
+    };
     let layout = PreflightPageBuilder { preflight, main_verdict };
     let (headline, is_about_nodes) = layout.headline_and_names_blockers();
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
@@ -27,21 +30,33 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut rows = Vec::new();
     match group_blockers(&main_verdict.blockers).as_slice() {
         _ if !is_about_nodes => {}
-        [all] => {
-            page.line(format!("{} {}.", if all.len() == 1 { "It" } else { "They" }, describe_block_reason(all)), None)
-        }
+        [all] => page.line(
+            format!(
+                "{} {}.",
+                if all.len() == 1 { "It" } else { "They" },
+                describe_block_reason(all)
+            ),
+            None,
+        ),
         groups => {
-            let row =
-                |group: &Vec<&Blocker>| Row::new(format_blockers(group.iter().copied()), describe_block_reason(group));
+            let row = |group: &Vec<&Blocker>| {
+                Row::new(format_blockers(group.iter().copied()), describe_block_reason(group))
+            };
             rows.extend(capped_rows(groups.iter().map(row)));
         }
     }
     rows.extend(layout.refused_config_rows());
     rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
-    let describe = |fix: &Fix| fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action));
-    rows.extend(numbered_steps(preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref()))));
-    let effects =
-        preflight.retirements.iter().filter(|retirement| retirement.is_accepted() && !retirement.retires_voter());
+    let describe = |fix: &Fix| {
+        fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action))
+    };
+    rows.extend(numbered_steps(
+        preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref())),
+    ));
+    let effects = preflight
+        .retirements
+        .iter()
+        .filter(|retirement| retirement.is_accepted() && !retirement.retires_voter());
     rows.extend(effects.map(|retirement| Row::new("effect", &retirement.message)));
     if preflight.can_proceed() {
         rows.extend(layout.gain_and_loss_rows());
@@ -67,10 +82,16 @@ impl PreflightPageBuilder<'_> {
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
-        } else if let Some(refused) = retirements.iter().find(|retirement| !retirement.is_accepted()) {
+        } else if let Some(refused) =
+            retirements.iter().find(|retirement| !retirement.is_accepted())
+        {
             let Retirement { kind, id, message, .. } = refused;
-            format!("No: {} refuses to {kind} controller {id}, because {message}.", required_kafka_label(*kind))
-        } else if let Some(voter) = retirements.iter().find(|retirement| retirement.retires_voter()) {
+            format!(
+                "No: {} refuses to {kind} controller {id}, because {message}.",
+                required_kafka_label(*kind)
+            )
+        } else if let Some(voter) = retirements.iter().find(|retirement| retirement.retires_voter())
+        {
             let Retirement { kind, id, message, .. } = voter;
             format!(
                 "Accepted, but unsafe: {} would {kind} controller {id}, although {message}.",
@@ -78,9 +99,15 @@ impl PreflightPageBuilder<'_> {
             )
         } else if let Some(obstacle) = self.node_independent_refusal() {
             format!("No: {obstacle}.")
-        } else if !preflight.configs.refused.is_empty() && main_verdict.blockers.iter().all(only_needs_upgrade) {
+        } else if !preflight.configs.refused.is_empty()
+            && main_verdict.blockers.iter().all(only_needs_upgrade)
+        {
             let refused: Vec<_> = preflight.configs.refused.iter().collect();
-            format!("No: {} would not start on Kafka {}.", format_nodes_with_configs(&refused), refused[0].release)
+            format!(
+                "No: {} would not start on Kafka {}.",
+                format_nodes_with_configs(&refused),
+                refused[0].release
+            )
         } else if !main_verdict.blockers.is_empty() {
             return (self.blocked_headline(), true);
         } else {
@@ -97,21 +124,29 @@ impl PreflightPageBuilder<'_> {
         }
         let remedy = self.main_verdict.remedy.as_ref()?;
         let first = remedy.actions.iter().find_map(|action| match action {
-            RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => {
-                Some("the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it".to_owned())
-            }
+            RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => Some(
+                "the migration from ZooKeeper is not finished, and Kafka 4.x cannot finish it"
+                    .to_owned(),
+            ),
             RemedyAction::FinishMigration => {
-                let left = format_nodes(cluster.zk_brokers_after_migration.iter().map(|id| BlockingNode::Broker(*id)));
-                Some(format!("the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"))
+                let left = format_nodes(
+                    cluster.zk_brokers_after_migration.iter().map(|id| BlockingNode::Broker(*id)),
+                );
+                Some(format!(
+                    "the migration left {left} in ZooKeeper mode, which Kafka 4.x does not have"
+                ))
             }
             RemedyAction::IntermediateUpgrade { .. } => {
                 let level = metadata_version_name(cluster.level(METADATA_VERSION));
-                Some(format!("Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"))
+                Some(format!(
+                    "Kafka 4.x does not start on {METADATA_VERSION} {level}, which the cluster has"
+                ))
             }
             _ => None,
         });
-        let is_decisive =
-            self.main_verdict.blockers.is_empty() || remedy.actions.is_empty() || remedy.changes_request_to_downgrade();
+        let is_decisive = self.main_verdict.blockers.is_empty()
+            || remedy.actions.is_empty()
+            || remedy.changes_request_to_downgrade();
         let mut verdicts = self.main_verdict.verdicts.iter().filter(|_| is_decisive);
         first.or_else(|| verdicts.find_map(FeatureVerdict::describe_non_node_refusal))
     }
@@ -120,33 +155,51 @@ impl PreflightPageBuilder<'_> {
         let blockers = &self.main_verdict.blockers;
         let (nodes, target) = (format_blockers(blockers), self.describe_target());
         let release = |action: &RemedyAction| {
-            if let RemedyAction::RunRelease { release, .. } = action { Some(*release) } else { None }
+            if let RemedyAction::RunRelease { release, .. } = action {
+                Some(*release)
+            } else {
+                None
+            }
         };
-        let releases: Option<Vec<_>> = self.main_verdict.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
+        let releases: Option<Vec<_>> =
+            self.main_verdict.remedy.iter().flat_map(|r| &r.actions).map(release).collect();
         match releases.and_then(|releases| releases.into_iter().max()) {
             Some(needed)
                 if self.preflight.request.release_metadata_version.is_some()
                     && blockers.iter().all(only_needs_upgrade) =>
             {
-                format!("Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to {target}.")
+                format!(
+                    "Not yet: first run Kafka {needed} on {nodes}, then raise the cluster to \
+                     {target}."
+                )
             }
-            _ => format!("No: {nodes} {} {target}.", if blockers.len() == 1 { "blocks" } else { "block" }),
+            _ => format!(
+                "No: {nodes} {} {target}.",
+                if blockers.len() == 1 { "blocks" } else { "block" }
+            ),
         }
     }
 
     fn accepted_headline(&self) -> String {
         let (retirements, verdicts) = (&self.preflight.retirements, &self.main_verdict.verdicts);
         let retire = |kind: RetirementKind| {
-            let ids: Vec<_> =
-                retirements.iter().filter(|r| r.kind == kind).map(|r| BlockingNode::Controller(r.id)).collect();
-            (!ids.is_empty()).then(|| format!("{} can {kind} {}", required_kafka_label(kind), format_nodes(ids)))
+            let ids: Vec<_> = retirements
+                .iter()
+                .filter(|r| r.kind == kind)
+                .map(|r| BlockingNode::Controller(r.id))
+                .collect();
+            (!ids.is_empty())
+                .then(|| format!("{} can {kind} {}", required_kafka_label(kind), format_nodes(ids)))
         };
         let mut parts: Vec<String> = RetirementKind::ALL.into_iter().filter_map(retire).collect();
         let then = if parts.is_empty() { "" } else { "then " };
         match verdicts.first() {
             None => {}
             Some(_) if verdicts.iter().all(FeatureVerdict::changes_nothing) && parts.is_empty() => {
-                return format!("Yes, but nothing would change: the cluster is already at {}", self.describe_target());
+                return format!(
+                    "Yes, but nothing would change: the cluster is already at {}",
+                    self.describe_target()
+                );
             }
             Some(first) => {
                 let back = if first.change.level < first.current_level { "back " } else { "" };
@@ -154,16 +207,24 @@ impl PreflightPageBuilder<'_> {
             }
         }
         let is_sure = retirements.iter().all(|retirement| retirement.is_voter.is_some());
-        format!("{}: {}", if is_sure { "Yes" } else { "Yes, unless it is a voter" }, parts.join(", and "))
+        format!(
+            "{}: {}",
+            if is_sure { "Yes" } else { "Yes, unless it is a voter" },
+            parts.join(", and ")
+        )
     }
 
     /// The requested target, or the part of it that is refused.
     fn describe_target(&self) -> String {
-        let is_relevant = |verdict: &&FeatureVerdict| self.main_verdict.accepted || !verdict.is_accepted();
-        let verdicts: Vec<&FeatureVerdict> = self.main_verdict.verdicts.iter().filter(is_relevant).collect();
+        let is_relevant =
+            |verdict: &&FeatureVerdict| self.main_verdict.accepted || !verdict.is_accepted();
+        let verdicts: Vec<&FeatureVerdict> =
+            self.main_verdict.verdicts.iter().filter(is_relevant).collect();
         // People know a release by its metadata.version.
         match verdicts.iter().find(|verdict| verdict.change.feature == METADATA_VERSION) {
-            Some(main) if self.preflight.request.release_metadata_version.is_some() => format_change(main),
+            Some(main) if self.preflight.request.release_metadata_version.is_some() => {
+                format_change(main)
+            }
             _ => join_and(verdicts.into_iter().map(format_change)),
         }
     }
@@ -172,12 +233,23 @@ impl PreflightPageBuilder<'_> {
     fn refused_config_rows(&self) -> Vec<Row> {
         let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for problem in &self.preflight.configs.refused {
-            by_value.entry((&problem.key, &problem.value, &problem.reason)).or_default().push(problem);
+            by_value
+                .entry((&problem.key, &problem.value, &problem.reason))
+                .or_default()
+                .push(problem);
         }
         let rows = by_value.into_iter().map(|((key, value, reason), problems)| {
-            let files: Vec<_> = problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
-            let source = if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
-            let message = format!("change {key}={value} in {source}: {}", reason.as_deref().unwrap_or_default());
+            let files: Vec<_> =
+                problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
+            let source = if files.is_empty() {
+                "its server.properties".to_owned()
+            } else {
+                join_and(&files)
+            };
+            let message = format!(
+                "change {key}={value} in {source}: {}",
+                reason.as_deref().unwrap_or_default()
+            );
             Row::new(format_nodes_with_configs(&problems), message).with_tone(Tone::Error)
         });
         capped_rows(rows)
@@ -190,10 +262,15 @@ impl PreflightPageBuilder<'_> {
         }
         let text = match group_blockers(&other.blockers).first() {
             Some(group) => {
-                format!("refuses it: {} {}", format_blockers(group.iter().copied()), describe_block_reason(group))
+                format!(
+                    "refuses it: {} {}",
+                    format_blockers(group.iter().copied()),
+                    describe_block_reason(group)
+                )
             }
             None => {
-                let skipped = other.ignored_decommissioned_ids.iter().map(|id| BlockingNode::Controller(*id));
+                let skipped =
+                    other.ignored_decommissioned_ids.iter().map(|id| BlockingNode::Controller(*id));
                 format!("accepts it: it ignores decommissioned {}", format_nodes(skipped))
             }
         };
@@ -204,14 +281,20 @@ impl PreflightPageBuilder<'_> {
     fn gain_and_loss_rows(&self) -> Vec<Row> {
         let Preflight { cluster, request, losses, .. } = self.preflight;
         let gains = Some(gained_capabilities(cluster, request)).filter(|gains| !gains.is_empty());
-        let mut rows: Vec<Row> = gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
+        let mut rows: Vec<Row> =
+            gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
         let from = cluster.level(METADATA_VERSION);
-        let raised = request.changes.iter().find(|change| change.feature == METADATA_VERSION && change.level > from);
+        let raised = request
+            .changes
+            .iter()
+            .find(|change| change.feature == METADATA_VERSION && change.level > from);
         let floor = raised.and_then(|change| downgrade_blocker(change.level, from));
-        let floor = floor.map(|level| format!("Kafka cannot downgrade below {} afterwards", level.name));
+        let floor =
+            floor.map(|level| format!("Kafka cannot downgrade below {} afterwards", level.name));
         rows.extend(floor.map(|text| Row::new("no way back", text)));
         if self.preflight.raises_kraft_version() && !cluster.ignores_kraft_version_raise() {
-            let edit = "replace controller.quorum.voters with controller.quorum.bootstrap.servers, node by node";
+            let edit = "replace controller.quorum.voters with \
+                 controller.quorum.bootstrap.servers, node by node";
             rows.push(Row::new("afterwards", edit));
             rows.push(Row::new("no way back", "a dynamic quorum cannot become static again"));
         }
@@ -228,9 +311,16 @@ impl PreflightPageBuilder<'_> {
     /// What else matters for the decision, and what could not be checked.
     fn note_rows(&self) -> Vec<Row> {
         let Preflight { cluster, configs, notes, request, retirements, .. } = self.preflight;
-        let is_pending = |condition: &&Caveat| **condition != Caveat::NoEffect || self.preflight.can_proceed();
-        let conditions = self.main_verdict.verdicts.iter().flat_map(|verdict| &verdict.conditions).filter(is_pending);
-        let mut rows: Vec<Row> = conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
+        let is_pending =
+            |condition: &&Caveat| **condition != Caveat::NoEffect || self.preflight.can_proceed();
+        let conditions = self
+            .main_verdict
+            .verdicts
+            .iter()
+            .flat_map(|verdict| &verdict.conditions)
+            .filter(is_pending);
+        let mut rows: Vec<Row> =
+            conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
 
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
         configs.removed.iter().for_each(|p| by_key.entry((&p.key, p.release)).or_default().push(p));
@@ -240,9 +330,10 @@ impl PreflightPageBuilder<'_> {
         });
         rows.extend(capped_rows(removed));
 
-        let are_registered = |ids: &Vec<i32>| ids.iter().all(|id| cluster.controllers.contains_key(id));
-        let are_all_voters_checked =
-            cluster.checks_controller_ranges() && cluster.live_voters.as_ref().is_some_and(are_registered);
+        let are_registered =
+            |ids: &Vec<i32>| ids.iter().all(|id| cluster.controllers.contains_key(id));
+        let are_all_voters_checked = cluster.checks_controller_ranges()
+            && cluster.live_voters.as_ref().is_some_and(are_registered);
         let active = &cluster.active_controller;
         let is_assumed = !matches!(active.source, RangeSource::Given | RangeSource::Registration);
         let matters = is_assumed && !are_all_voters_checked && !request.changes.is_empty();
@@ -250,15 +341,21 @@ impl PreflightPageBuilder<'_> {
             let text = format!("the active controller runs Kafka {release}; if not, add --release");
             rows.push(Row::new("assumed", text));
         }
-        let lacks_voters = cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
+        let lacks_voters =
+            cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
         if (lacks_voters && cluster.checks_controller_ranges())
             || retirements.iter().any(|r| r.is_voter.is_none() && r.is_accepted())
         {
-            rows.push(Row::new("not checked", "controller.quorum.voters; add --server-properties FILE"));
+            rows.push(Row::new(
+                "not checked",
+                "controller.quorum.voters; add --server-properties FILE",
+            ));
         }
         if !configs.unchecked_brokers.is_empty() && !self.main_verdict.commands.is_empty() {
-            let brokers = format_nodes(configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)));
-            let message = format!("the static configs of {brokers}; add --server-properties FILE for each");
+            let brokers =
+                format_nodes(configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)));
+            let message =
+                format!("the static configs of {brokers}; add --server-properties FILE for each");
             rows.push(Row::new("not checked", message));
         }
         let important = notes.iter().filter(|note| note.is_important());
@@ -268,13 +365,17 @@ impl PreflightPageBuilder<'_> {
 
     fn add_details(&self, page: &mut Page) {
         let Preflight { variant_verdicts, cluster, configs, notes, .. } = self.preflight;
-        let head = ["feature", "now", "asked"].into_iter().chain(variant_verdicts.iter().map(|a| a.variant.label()));
+        let head = ["feature", "now", "asked"]
+            .into_iter()
+            .chain(variant_verdicts.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for (index, verdict) in self.main_verdict.verdicts.iter().enumerate() {
             let feature = &verdict.change.feature;
-            let levels = [verdict.current_level, verdict.change.level].map(|level| format_level(feature, level));
+            let levels = [verdict.current_level, verdict.change.level]
+                .map(|level| format_level(feature, level));
             let verdicts = variant_verdicts.iter().filter_map(|answer| answer.verdicts.get(index));
-            let accepted = verdicts.map(|verdict| if verdict.is_accepted() { "yes" } else { "no" }.to_owned());
+            let accepted =
+                verdicts.map(|verdict| if verdict.is_accepted() { "yes" } else { "no" }.to_owned());
             table.push([feature.clone()].into_iter().chain(levels).chain(accepted).collect());
         }
         if table.len() > 1 {
@@ -282,8 +383,10 @@ impl PreflightPageBuilder<'_> {
             page.table(table);
         }
 
-        let leader =
-            cluster.active_controller.leader.map(|leader| format!("controller {} (epoch {})", leader.id, leader.epoch));
+        let leader = cluster
+            .active_controller
+            .leader
+            .map(|leader| format!("controller {} (epoch {})", leader.id, leader.epoch));
         let release = cluster.active_controller.release.map(|release| format!("Kafka {release}"));
         let source = match cluster.active_controller.source {
             RangeSource::Given => "according to --release",
@@ -292,26 +395,47 @@ impl PreflightPageBuilder<'_> {
             RangeSource::Brokers => "like the newest broker",
             RangeSource::NewestRelease => "the newest known release",
         };
-        let (leader, release) = (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
+        let (leader, release) =
+            (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
         let voters = match cluster.voters_that_must_register() {
             [] => "none has to be registered".to_owned(),
-            ids if cluster.checks_dynamic_voters() => format!("{} must be registered", join_and(ids)),
-            ids => format!("{} must be registered ({})", join_and(ids), cluster.static_voters.source.describe()),
+            ids if cluster.checks_dynamic_voters() => {
+                format!("{} must be registered", join_and(ids))
+            }
+            ids => format!(
+                "{} must be registered ({})",
+                join_and(ids),
+                cluster.static_voters.source.describe()
+            ),
         };
         let mut rows = vec![
-            Row::new("decided by", format!("{leader} on {}, {source}", release.unwrap_or("an unknown release"))),
+            Row::new(
+                "decided by",
+                format!("{leader} on {}, {source}", release.unwrap_or("an unknown release")),
+            ),
             Row::new("voters", voters),
         ];
-        let blockers: BTreeMap<_, _> = variant_verdicts.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
+        let blockers: BTreeMap<_, _> =
+            variant_verdicts.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
         let blockers = blockers.into_values().filter_map(|blocker| {
             let registered = blocker.registered?;
-            let message =
-                format!("{}, registered {registered} (offset {})", blocker.endpoints.join(", "), registered.offset);
+            let message = format!(
+                "{}, registered {registered} (offset {})",
+                blocker.endpoints.join(", "),
+                registered.offset
+            );
             Some(Row::new(format_blockers([blocker]), message))
         });
         rows.extend(capped_rows(blockers.collect::<Vec<_>>().into_iter()));
-        rows.extend((!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))));
-        rows.extend(notes.iter().filter(|note| !note.is_important()).map(|note| Row::new("note", &note.message)));
+        rows.extend(
+            (!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))),
+        );
+        rows.extend(
+            notes
+                .iter()
+                .filter(|note| !note.is_important())
+                .map(|note| Row::new("note", &note.message)),
+        );
         page.paragraph(rows);
     }
 }
@@ -321,19 +445,31 @@ fn required_kafka_label(kind: RetirementKind) -> &'static str {
 }
 
 fn format_level(feature: &str, level: i16) -> String {
-    if feature == METADATA_VERSION { metadata_version_name(level).into_owned() } else { level.to_string() }
+    if feature == METADATA_VERSION {
+        metadata_version_name(level).into_owned()
+    } else {
+        level.to_string()
+    }
 }
 
 fn format_change(verdict: &FeatureVerdict) -> String {
-    format!("{} {}", verdict.change.feature, format_level(&verdict.change.feature, verdict.change.level))
+    format!(
+        "{} {}",
+        verdict.change.feature,
+        format_level(&verdict.change.feature, verdict.change.level)
+    )
 }
 
 fn describe_condition(condition: Caveat) -> String {
     let releases = format!("Kafka {KRAFT_VERSION_UPGRADE_SINCE}");
     match condition {
-        Caveat::NoEffect => format!("{KRAFT_VERSION} stays 0, because only {releases} and later raise it"),
+        Caveat::NoEffect => {
+            format!("{KRAFT_VERSION} stays 0, because only {releases} and later raise it")
+        }
         Caveat::EveryVoterUp => {
-            format!("{KRAFT_VERSION} is raised only while every voter is up with {releases} or later")
+            format!(
+                "{KRAFT_VERSION} is raised only while every voter is up with {releases} or later"
+            )
         }
     }
 }
@@ -341,7 +477,8 @@ fn describe_condition(condition: Caveat) -> String {
 /// The nodes that have these configs; a file represents a node that is not registered.
 fn format_nodes_with_configs(problems: &[&ConfigProblem]) -> String {
     let nodes: Vec<BlockingNode> = problems.iter().filter_map(|problem| problem.node).collect();
-    let mut files: Vec<_> = problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
+    let mut files: Vec<_> =
+        problems.iter().filter(|p| p.node.is_none()).filter_map(|p| p.file.as_ref()).collect();
     files.dedup();
     let files = files.into_iter().map(|file| format!("the node of {file}"));
     join_and((!nodes.is_empty()).then(|| format_nodes(nodes)).into_iter().chain(files))
@@ -350,7 +487,10 @@ fn format_nodes_with_configs(problems: &[&ConfigProblem]) -> String {
 /// Whether a node is in use and merely runs an older release.
 fn only_needs_upgrade(blocker: &Blocker) -> bool {
     blocker.status.is_none()
-        && matches!(blocker.cause, BlockerCause::Registration | BlockerCause::Software | BlockerCause::TooOld)
+        && matches!(
+            blocker.cause,
+            BlockerCause::Registration | BlockerCause::Software | BlockerCause::TooOld
+        )
 }
 
 fn format_blockers<'a>(blockers: impl IntoIterator<Item = &'a Blocker>) -> String {
@@ -366,9 +506,12 @@ fn group_blockers(blockers: &[Blocker]) -> Vec<Vec<&Blocker>> {
     groups.into_values().collect()
 }
 
-/// What follows the names of a group of nodes: `last registered on 2026-03-02 with Kafka 3.9 (levels 1 to 21)`.
+/// What follows the names of a group of nodes:
+/// `last registered on 2026-03-02 with Kafka 3.9 (levels 1 to 21)`.
 fn describe_block_reason(group: &[&Blocker]) -> String {
-    let Some(Blocker { cause, feature, range, release, status, .. }) = group.first() else { return String::new() };
+    let Some(Blocker { cause, feature, range, release, status, .. }) = group.first() else {
+        return String::new();
+    };
     let by_number = |one, many| if group.len() == 1 { one } else { many };
     let levels = match range {
         Some((min, max)) if feature == METADATA_VERSION => format!("levels {min} to {max}"),
@@ -380,16 +523,30 @@ fn describe_block_reason(group: &[&Blocker]) -> String {
     match cause {
         BlockerCause::Software => format!("runs {software}"),
         BlockerCause::TooOld => {
-            format!("last registered with Kafka {}", release.map(|release| release.to_string()).unwrap_or_default())
+            format!(
+                "last registered with Kafka {}",
+                release.map(|release| release.to_string()).unwrap_or_default()
+            )
         }
         BlockerCause::NotRegistered => format!("{is} among the voters, but not registered"),
-        BlockerCause::DecommissionedVoter => format!("{is} decommissioned, but still among the voters"),
+        BlockerCause::DecommissionedVoter => {
+            format!("{is} decommissioned, but still among the voters")
+        }
         BlockerCause::Registration => {
-            let times = group.iter().filter_map(|blocker| blocker.registered).filter(|since| since.time.0 >= 0);
-            let day = |since: EventTime| Rfc3339(since.time).to_string().chars().take(10).collect::<String>();
+            let times = group
+                .iter()
+                .filter_map(|blocker| blocker.registered)
+                .filter(|since| since.time.0 >= 0);
+            let day = |since: EventTime| {
+                Rfc3339(since.time).to_string().chars().take(10).collect::<String>()
+            };
             let when = match (times.clone().map(day).min(), times.clone().map(day).max()) {
-                (_, Some(last)) if times.clone().any(|since| !since.is_exact) => format!(" on {last} or earlier"),
-                (Some(first), Some(last)) if first != last => format!(" between {first} and {last}"),
+                (_, Some(last)) if times.clone().any(|since| !since.is_exact) => {
+                    format!(" on {last} or earlier")
+                }
+                (Some(first), Some(last)) if first != last => {
+                    format!(" between {first} and {last}")
+                }
                 (_, last) => last.map(|last| format!(" on {last}")).unwrap_or_default(),
             };
             let status = status.map(|status| match status {

@@ -12,21 +12,33 @@ use crate::render::{Block, Page, Row, SEVERITY_WIDTH, Tone};
 use std::path::Path;
 
 impl Page {
-    /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan puts them in an order.
-    /// `list` is the command that lists the affected partitions.
-    pub(crate) fn add_cause(&mut self, assessment: &Assessment, index: usize, list: Option<String>) {
+    /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan
+    /// puts them in an order. `list` is the command that lists the affected partitions.
+    pub(crate) fn add_cause(
+        &mut self,
+        assessment: &Assessment,
+        index: usize,
+        list: Option<String>,
+    ) {
         let cause = &assessment.diagnosis.causes[index];
         let list = list.map(|command| Row::command("all of them", command));
         let kafka = cause.problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka));
-        self.add_cause_block(assessment, index, evidence_rows(cause).into_iter().chain(list).chain(kafka).collect());
+        self.add_cause_block(
+            assessment,
+            index,
+            evidence_rows(cause).into_iter().chain(list).chain(kafka).collect(),
+        );
     }
 
     /// Like [`Page::add_cause`], with all the evidence and the first few symptoms.
     pub(crate) fn add_verbose_cause(&mut self, assessment: &Assessment, index: usize) {
         const MAX_SYMPTOMS: usize = 10;
         let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
-        let dir =
-            cause.nodes.first().and_then(|&node| cluster.nodes[node].log.dir()).filter(|_| cluster.nodes.len() == 1);
+        let dir = cause
+            .nodes
+            .first()
+            .and_then(|&node| cluster.nodes[node].log.dir())
+            .filter(|_| cluster.nodes.len() == 1);
         let mut rows = verbose_rows(&cause.problem, dir);
         rows.extend(cause.symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
             let location_text = if symptom.location == Location::default() {
@@ -36,7 +48,9 @@ impl Page {
             };
             Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
         }));
-        rows.extend(Row::and_n_more(cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count));
+        rows.extend(Row::and_n_more(
+            cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count,
+        ));
         self.add_cause_block(assessment, index, rows);
     }
 
@@ -48,7 +62,8 @@ impl Page {
             Severity::Info => "INFO",
         };
         let tone = Tone::from_severity(cause.problem.severity);
-        let heading = Row::new(label, capitalize(&cause.title(&assessment.cluster))).with_tone(tone);
+        let heading =
+            Row::new(label, capitalize(&cause.title(&assessment.cluster))).with_tone(tone);
         self.blocks.push(Block::ProblemHeading(heading, cause.problem.code.as_str()));
         if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
             rows.extend(super::plan::fix_rows(assessment, index));
@@ -84,9 +99,14 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
     rows.extend(symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
         let same = || format!("the same at {}", format_relative_location(&symptom.location, dir));
-        Row::new("also", if symptom.summary == problem.summary { same() } else { symptom.summary.clone() })
+        Row::new(
+            "also",
+            if symptom.summary == problem.summary { same() } else { symptom.summary.clone() },
+        )
     }));
-    rows.extend(Row::and_n_more(symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count));
+    rows.extend(Row::and_n_more(
+        symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count,
+    ));
     rows
 }
 
@@ -99,7 +119,9 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         rows.push(Row::new("at", format_relative_location(&problem.location, dir)));
     }
     let values = [("expected", &problem.expected), ("found", &problem.found)];
-    rows.extend(values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))));
+    rows.extend(
+        values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))),
+    );
     let others = [("against", &problem.conflict), ("because", &problem.caused_by)];
     rows.extend(others.into_iter().filter_map(|(label, other)| {
         let (other_location, what) = other.as_ref()?;
@@ -110,7 +132,11 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         let crc = if batch.verified_crc.is_some() { "CRC right" } else { "CRC not checked" };
         let (first, last) = batch.first_and_last_offset;
         let records = counted(Thousands(batch.complete_record_count), "record", "records");
-        let text = format!("byte {}: {}, {records}, {crc}, not applied", batch.position, describe_offsets(first, last));
+        let text = format!(
+            "byte {}: {}, {records}, {crc}, not applied",
+            batch.position,
+            describe_offsets(first, last)
+        );
         rows.push(Row::new(if n == 0 { "readable" } else { "" }, text));
     }
     if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_OBJECTS_OR_BATCHES) {
@@ -138,7 +164,8 @@ fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
         .map(|object| {
             let location_text = describe_log_offset(&object.location)
                 .map_or_else(String::new, |location_text| format!(" ({location_text})"));
-            Row::new(&*object.name, format!("{}{location_text}", object.description)).with_link(&*object.tree_path)
+            Row::new(&*object.name, format!("{}{location_text}", object.description))
+                .with_link(&*object.tree_path)
         })
         .collect();
     rows.extend(Row::and_n_more(affected.count.saturating_sub(max as u64)));
@@ -175,14 +202,18 @@ fn describe_loss(loss: &DataLoss) -> Option<String> {
 /// The offset of a record, unless it is in a snapshot, where all records share one.
 fn describe_log_offset(location: &Location) -> Option<String> {
     let name = location.file.as_deref().and_then(Path::file_name);
-    let in_snapshot =
-        name.and_then(|name| FileKind::from_name(&name.to_string_lossy())).is_some_and(FileKind::is_snapshot);
+    let in_snapshot = name
+        .and_then(|name| FileKind::from_name(&name.to_string_lossy()))
+        .is_some_and(FileKind::is_snapshot);
     location.offset.filter(|_| !in_snapshot).map(|offset| format!("offset {offset}"))
 }
 
 /// A place, with its file by its name in the directory.
 fn format_relative_location(location: &Location, dir: Option<&Path>) -> String {
-    let file = location.file.as_deref().map(|file| dir.and_then(|dir| file.strip_prefix(dir).ok()).unwrap_or(file));
+    let file = location
+        .file
+        .as_deref()
+        .map(|file| dir.and_then(|dir| file.strip_prefix(dir).ok()).unwrap_or(file));
     Location { file: file.map(Into::into), ..location.clone() }.to_string()
 }
 

@@ -23,8 +23,9 @@ fn note_rows(note: &Note, verbose: bool) -> Vec<Row> {
         "" => format!("- {}", item.subject),
         detail => format!("- {} ({detail})", item.subject),
     });
-    let more = (shown < note.items.len())
-        .then(|| format!("- and {} more: -v lists them", Thousands((note.items.len() - shown) as u64)));
+    let more = (shown < note.items.len()).then(|| {
+        format!("- and {} more: -v lists them", Thousands((note.items.len() - shown) as u64))
+    });
     [Row::new(label, note.message).with_tone(tone)]
         .into_iter()
         .chain(items.chain(more).map(|text| Row::new("", text)))
@@ -35,7 +36,8 @@ fn format_node_ids(plan: &RecoveryPlan) -> String {
     plan.disks.iter().map(|disk| disk.node).dedup().join(", ")
 }
 
-/// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the plan file.
+/// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the
+/// plan file.
 pub(crate) fn recovery_page(
     recovery: &Recovery,
     simpler_repair: Option<SimplerRepair>,
@@ -47,10 +49,15 @@ pub(crate) fn recovery_page(
     let mut page = Page::default();
     let advice = simpler_repair.map(|repair| match repair {
         SimplerRepair::PlainStart => {
-            format!("No repair seems necessary: `{audit_command}` finds nothing that prevents a start.")
+            format!(
+                "No repair seems necessary: `{audit_command}` finds nothing that prevents a start."
+            )
         }
         SimplerRepair::ByHand => {
-            format!("A smaller repair by hand loses nothing, so consider it first: `{audit_command}` shows its steps.")
+            format!(
+                "A smaller repair by hand loses nothing, so consider it first: `{audit_command}` \
+                 shows its steps."
+            )
         }
     });
     page.optional_line(advice, Some(Tone::Heading));
@@ -61,7 +68,10 @@ pub(crate) fn recovery_page(
         count(outcome.partitions, "partition", "partitions")
     );
     if recovery.may_have_losses() {
-        page.line(format!("This plan brings back {size}, but not everything: read what is lost."), Tone::Error);
+        page.line(
+            format!("This plan brings back {size}, but not everything: read what is lost."),
+            Tone::Error,
+        );
     } else {
         page.line(format!("This plan brings back {size}. No loss was found."), Tone::Heading);
     }
@@ -70,13 +80,24 @@ pub(crate) fn recovery_page(
             Row::new("starts from", format!("{}: {}", source.path, source.reason)),
             Row::new(
                 "",
-                format!("It ends at {} (offset {}). Later changes are unknown.", Utc(source.time), source.offset),
+                format!(
+                    "It ends at {} (offset {}). Later changes are unknown.",
+                    Utc(source.time),
+                    source.offset
+                ),
             ),
         ],
-        None => vec![Row::new("starts from", "the partition directories alone: no copy of the metadata is left")],
+        None => vec![Row::new(
+            "starts from",
+            "the partition directories alone: no copy of the metadata is left",
+        )],
     };
     let quorum = if outcome.is_dynamic { "dynamic" } else { "static" };
-    let nodes = format!("voters {} ({quorum}); brokers {}", join_and(&outcome.voters), join_and(&outcome.brokers));
+    let nodes = format!(
+        "voters {} ({quorum}); brokers {}",
+        join_and(&outcome.voters),
+        join_and(&outcome.brokers)
+    );
     let version = MetadataVersionText(outcome.metadata_version);
     rows.push(Row::new("cluster", format!("{}, metadata.version {version}", plan.cluster_id)));
     rows.push(Row::new("nodes", nodes));
@@ -88,12 +109,18 @@ pub(crate) fn recovery_page(
     page.paragraph(rows);
     page.blank_line();
     match saved_plan_path {
-        None => page.line("Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.", Tone::Dim),
+        None => page.line(
+            "Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.",
+            Tone::Dim,
+        ),
         Some(path) => {
             page.line(format!("Plan {} is saved. It contains secrets.", plan.id()), Tone::Heading);
             let nodes = format_node_ids(plan);
             page.rows(vec![
-                Row::new("step 1", format!("run this on each of the nodes {nodes}, and start none of them yet")),
+                Row::new(
+                    "step 1",
+                    format!("run this on each of the nodes {nodes}, and start none of them yet"),
+                ),
                 Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
                 Row::new("step 2", "start all nodes together, then restart the clients"),
             ]);
@@ -102,28 +129,45 @@ pub(crate) fn recovery_page(
     page
 }
 
-pub(crate) fn apply_preview_page(repair: &crate::recover::apply::NodeRepair<'_>, node: i32, is_undo: bool) -> Page {
+pub(crate) fn apply_preview_page(
+    repair: &crate::recover::apply::NodeRepair<'_>,
+    node: i32,
+    is_undo: bool,
+) -> Page {
     let plan = repair.plan;
     let mut page = Page::default();
     if is_undo {
         page.line(format!("This takes back plan {} on node {node}.", plan.id()), Tone::Heading);
         page.line(
-            "Do not continue if any other node has started on the plan: its old files no longer fit.",
+            "Do not continue if any other node has started on the plan: its old files no longer \
+             fit.",
             Tone::Warning,
         );
     } else {
         page.line(
-            format!("This applies plan {} to node {node} of cluster {}.", plan.id(), plan.cluster_id),
+            format!(
+                "This applies plan {} to node {node} of cluster {}.",
+                plan.id(),
+                plan.cluster_id
+            ),
             Tone::Heading,
         );
     }
     for (dir, disk, backup) in repair.disk_repairs() {
         let mut rows = vec![Row::new("directory", dir.display().to_string())];
         if !is_undo {
-            let written = disk.has_metadata.then(|| format!("new metadata: {}", plan.snapshot_name()));
-            rows.extend(written.into_iter().chain(disk.files.keys().cloned()).map(|name| Row::new("write", name)));
+            let written =
+                disk.has_metadata.then(|| format!("new metadata: {}", plan.snapshot_name()));
+            rows.extend(
+                written
+                    .into_iter()
+                    .chain(disk.files.keys().cloned())
+                    .map(|name| Row::new("write", name)),
+            );
             rows.extend(disk.set_aside.iter().map(|name| Row::new("set aside", name)));
-            rows.extend(disk.renames().map(|(from, to)| Row::new("rename", format!("{from} to {to}"))));
+            rows.extend(
+                disk.renames().map(|(from, to)| Row::new("rename", format!("{from} to {to}"))),
+            );
         }
         rows.push(Row::new("old files", backup.join("old").display().to_string()));
         page.paragraph(rows);
@@ -138,7 +182,10 @@ pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -
     } else {
         page.line(format!("Plan {} is applied to node {node}.", plan.id()), Tone::Heading);
         page.line(
-            format!("Start no node until the same plan is applied to all of them: {}.", format_node_ids(plan)),
+            format!(
+                "Start no node until the same plan is applied to all of them: {}.",
+                format_node_ids(plan)
+            ),
             None,
         );
     }

@@ -13,7 +13,9 @@ const MAX_ROWS: usize = 12;
 /// The first rows, and a count of the others, which are not built.
 pub(super) fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
     let more = all.len().saturating_sub(MAX_ROWS);
-    let rest = (more > 0).then(|| Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64))));
+    let rest = (more > 0).then(|| {
+        Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64)))
+    });
     all.take(MAX_ROWS).chain(rest).collect()
 }
 
@@ -24,15 +26,22 @@ pub(crate) fn add_shutdown_note(page: &mut Page, audit: &Audit) {
     let text = if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
         "The cluster is shut down, and these files do not have its earlier state.".to_owned()
     } else {
-        format!("This is based on the state before the shutdown at {}.", Utc(shutdown.last_event.time))
+        format!(
+            "This is based on the state before the shutdown at {}.",
+            Utc(shutdown.last_event.time)
+        )
     };
     page.line(text, None);
 }
 
 /// The failure of each broker in turn. `command` makes the command line that shows a single one.
-pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: impl Fn(i32) -> String) -> Page {
+pub(crate) fn outage_per_broker_page(
+    all: &BTreeMap<i32, Outage<'_>>,
+    command: impl Fn(i32) -> String,
+) -> Page {
     let mut page = Page::default();
-    let safe: Vec<i32> = all.iter().filter(|(_, outage)| outage.is_safe_to_stop()).map(|(id, _)| *id).collect();
+    let safe: Vec<i32> =
+        all.iter().filter(|(_, outage)| outage.is_safe_to_stop()).map(|(id, _)| *id).collect();
     let (text, tone) = match safe.as_slice() {
         _ if all.is_empty() => ("There are no brokers here.".to_owned(), Tone::Heading),
         [] => ("No broker can be switched off safely.".to_owned(), Tone::Error),
@@ -40,12 +49,19 @@ pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: i
         many if many.len() == all.len() => {
             (format!("Any one of the {} brokers can be switched off.", many.len()), Tone::Heading)
         }
-        many => (format!("Brokers {} can be switched off, one at a time.", join_and(many)), Tone::Heading),
+        many => (
+            format!("Brokers {} can be switched off, one at a time.", join_and(many)),
+            Tone::Heading,
+        ),
     };
     page.line(text, tone);
     page.blank_line();
     let rows = all.iter().map(|(id, outage)| {
-        let already = if outage.includes_fenced_broker() { "down already; if its disk is lost: " } else { "" };
+        let already = if outage.includes_fenced_broker() {
+            "down already; if its disk is lost: "
+        } else {
+            ""
+        };
         Row::new(format!("broker {id}"), format!("{already}{}", describe_impact(outage)))
             .with_tone(outage.is_harmful().then_some(Tone::Warning))
     });
@@ -55,7 +71,9 @@ pub(crate) fn outage_per_broker_page(all: &BTreeMap<i32, Outage<'_>>, command: i
         let text = match voters.len() {
             0 => "unknown: the log names no voters".to_owned(),
             1 => format!("{}, the only voter: without it no metadata changes", join_and(voters)),
-            _ if voters.len() > *majority => format!("any one of {} can be switched off", join_and(voters)),
+            _ if voters.len() > *majority => {
+                format!("any one of {} can be switched off", join_and(voters))
+            }
             _ => format!("none can be switched off (voters {})", join_and(voters)),
         };
         rows.push(Row::new("controllers", text));
@@ -74,14 +92,16 @@ fn describe_impact(outage: &Outage<'_>) -> String {
         let (one, many) = match impact {
             Impact::UncleanElection => ("loses records", "lose records"),
             Impact::NoLeader => ("goes offline", "go offline"),
-            Impact::LosesLastReplica => {
-                ("that is offline loses the replica that it needs", "that are offline lose the replicas that they need")
-            }
+            Impact::LosesLastReplica => (
+                "that is offline loses the replica that it needs",
+                "that are offline lose the replicas that they need",
+            ),
             Impact::UnderMinIsr => ("refuses writes with acks=all", "refuse writes with acks=all"),
         };
         counted(Thousands(*count), &format!("partition {one}"), &format!("partitions {many}"))
     });
-    let quorum = (outage.quorum.has_majority == Some(false)).then(|| "the controllers lose their majority".to_owned());
+    let quorum = (outage.quorum.has_majority == Some(false))
+        .then(|| "the controllers lose their majority".to_owned());
     let all: Vec<String> = partitions.chain(quorum).collect();
     match (all.as_slice(), outage.new_leaders_by_broker.values().sum()) {
         ([], 0) => "nothing stops".to_owned(),
@@ -97,20 +117,38 @@ fn describe_impact(outage: &Outage<'_>) -> String {
 pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut page = Page::default();
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
-    page.line(format!("Without {}: {}.", join_and(&outage.failed.requested_names), describe_impact(outage)), tone);
-    let mut rows = capped_rows(outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)));
+    page.line(
+        format!(
+            "Without {}: {}.",
+            join_and(&outage.failed.requested_names),
+            describe_impact(outage)
+        ),
+        tone,
+    );
+    let mut rows = capped_rows(
+        outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)),
+    );
     let may_lose = |affected: &AffectedPartition<'_>| {
-        let is_open = affected.impact == Impact::NoLeader && !outage.unclean_policy.is_setting_known(affected.topic);
-        is_open && !outage.predict_election(affected.topic, affected.partition).candidates.out_of_sync_active.is_empty()
+        let is_open = affected.impact == Impact::NoLeader
+            && !outage.unclean_policy.is_setting_known(affected.topic);
+        is_open
+            && !outage
+                .predict_election(affected.topic, affected.partition)
+                .candidates
+                .out_of_sync_active
+                .is_empty()
     };
     if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
-        let text = "whether unclean.leader.election.enable is set on the controllers; if so, others lead and records \
-                     are lost: add --server-properties FILE";
+        let text = "whether unclean.leader.election.enable is set on the controllers; if so, \
+             others lead and records are lost: add --server-properties FILE";
         rows.push(Row::new("unknown", text).with_tone(Tone::Warning));
     }
     if !outage.new_leaders_by_broker.is_empty() {
-        let leaders = sorted_by_key(&outage.new_leaders_by_broker, |(_, count)| std::cmp::Reverse(**count)).into_iter();
-        let leaders = leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
+        let leaders =
+            sorted_by_key(&outage.new_leaders_by_broker, |(_, count)| std::cmp::Reverse(**count))
+                .into_iter();
+        let leaders =
+            leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("new leaders", join_and(leaders)));
     }
     rows.push(quorum_row(&outage.quorum));
@@ -134,8 +172,13 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
         None => {
             let until = match complete.as_slice() {
                 [] => "offline: no replica is known to have all records".to_owned(),
-                others if outage.count_electable_on_return(affected, others.len()) < others.len() => {
-                    format!("offline until broker {} is back, whichever stopped last", join_or(others))
+                others
+                    if outage.count_electable_on_return(affected, others.len()) < others.len() =>
+                {
+                    format!(
+                        "offline until broker {} is back, whichever stopped last",
+                        join_or(others)
+                    )
                 }
                 others => format!("offline until broker {} is back", join_or(others)),
             };
@@ -167,8 +210,8 @@ fn quorum_row(voters: &QuorumOutcome) -> Row {
             let unplaced = join_and(&voters.voters_with_unknown_rack);
             let first = voters.voters_with_unknown_rack.first().copied().unwrap_or_default();
             let text = format!(
-                "unknown: the metadata has no racks for controllers. If {unplaced} run in that rack, add them: \
-                 rack:NAME,controller:{first}"
+                "unknown: the metadata has no racks for controllers. If {unplaced} run in that \
+                 rack, add them: rack:NAME,controller:{first}"
             );
             Row::new("quorum", text).with_tone(Tone::Warning)
         }
@@ -177,7 +220,8 @@ fn quorum_row(voters: &QuorumOutcome) -> Row {
         }
         Some(true) => Row::new("quorum", counts),
         Some(false) => {
-            Row::new("quorum", format!("{counts}: no metadata changes until a majority is back")).with_tone(Tone::Error)
+            Row::new("quorum", format!("{counts}: no metadata changes until a majority is back"))
+                .with_tone(Tone::Error)
         }
     }
 }

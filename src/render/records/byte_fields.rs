@@ -1,4 +1,5 @@
-//! Breaks batch headers and records down into fields, with their bytes, decoded values and redaction.
+//! Breaks batch headers and records down into fields, with their bytes, decoded values and
+//! redaction.
 
 use super::redaction::{self, should_redact_field};
 use crate::base::text::{Escaped, JavaDouble, counted};
@@ -67,7 +68,11 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
 }
 
 /// The fields of a record, starting with its length. Positions are relative to its buffer.
-pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: bool) -> Vec<ByteField<'a>> {
+pub(crate) fn record_fields<'a>(
+    batch: &Batch<'a>,
+    record: &Record<'_>,
+    reveal: bool,
+) -> Vec<ByteField<'a>> {
     let has_valid_crc = batch.has_valid_crc();
     let is_control = batch.header.is_control();
     let value = record.value.unwrap_or_default();
@@ -84,7 +89,8 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
         let field = bytes.get(label.span.clone());
         // A single zero byte means no tagged fields.
         let is_empty = label.path.ends_with("(tags)") && field == Some(&[0_u8][..]);
-        let hidden = !reveal && !is_empty && should_redact_span(&label, hides_value, redacts_unparsed_bytes);
+        let hidden =
+            !reveal && !is_empty && should_redact_span(&label, hides_value, redacts_unparsed_bytes);
         ByteField {
             position: start + label.span.start as u64,
             length: label.span.len(),
@@ -97,13 +103,19 @@ pub(crate) fn record_fields<'a>(batch: &Batch<'a>, record: &Record<'_>, reveal: 
     label_bytes(bytes, is_control, schemas).into_iter().map(to_field).collect()
 }
 
-/// Whether to redact a span. Framing numbers and non-secret fields are shown unless the whole value is hidden.
-fn should_redact_span(label: &LabeledSpan<'_>, redacts_entire_value: bool, redacts_unparsed_bytes: bool) -> bool {
+/// Whether to redact a span. Framing numbers and non-secret fields are shown unless the whole value
+/// is hidden.
+fn should_redact_span(
+    label: &LabeledSpan<'_>,
+    redacts_entire_value: bool,
+    redacts_unparsed_bytes: bool,
+) -> bool {
     let in_value = label.depth > 0 || label.path == "value";
     match label.field {
         _ if redacts_entire_value && in_value => true,
         Some((data, index)) => {
-            !matches!(label.value, SpanValue::Value(Value::Null)) && should_redact_field(&data, index)
+            !matches!(label.value, SpanValue::Value(Value::Null))
+                && should_redact_field(&data, index)
         }
         None => redacts_unparsed_bytes && !matches!(label.value, SpanValue::Number(_)),
     }

@@ -39,8 +39,13 @@ impl<'l> RecordContent<'l> {
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         match self {
             Self::Metadata(decoded) => decoded.defect(location),
-            Self::Control(Err(error)) => Some(Defect::new(Code::BadControlRecord, location(), error.to_string())),
-            Self::Control(Ok(ParsedControlRecord { record: ControlRecord::Unknown { type_id }, .. })) => {
+            Self::Control(Err(error)) => {
+                Some(Defect::new(Code::BadControlRecord, location(), error.to_string()))
+            }
+            Self::Control(Ok(ParsedControlRecord {
+                record: ControlRecord::Unknown { type_id },
+                ..
+            })) => {
                 let summary = format!("control record of type {type_id}, which no release writes");
                 Some(Defect::new(Code::BadControlRecord, location(), summary))
             }
@@ -85,27 +90,35 @@ impl<'l> RecordContext<'_, 'l> {
         }
     }
 
-    /// Whether the record matches `selector`, including through any voter or static config that it contains.
+    /// Whether the record matches `selector`, including through any voter or static config that it
+    /// contains.
     pub(crate) fn matches(&self, selector: &Selector) -> bool {
         let matches_id = |id: Id| selector.matches(&self.topic_names.subject(id));
         if selector.matches(&self.subject()) {
             return true;
         }
-        if let RecordContent::Control(Ok(ParsedControlRecord { record: ControlRecord::Voters(set), .. })) = self.content
+        if let RecordContent::Control(Ok(ParsedControlRecord {
+            record: ControlRecord::Voters(set),
+            ..
+        })) = self.content
         {
             return set.voters.iter().any(|voter| matches_id(Id::Voter(voter.voter_id)));
         }
         match self.content.metadata_record() {
             Some(MetadataRecord::RegisterBroker(broker)) => {
-                let mut keys = broker.static_configs.present().into_iter().flat_map(|configs| configs.iter());
-                keys.any(|config| matches_id(Id::StaticConfig(broker.broker_id, config.name.to_str().into())))
+                let mut keys =
+                    broker.static_configs.present().into_iter().flat_map(|configs| configs.iter());
+                keys.any(|config| {
+                    matches_id(Id::StaticConfig(broker.broker_id, config.name.to_str().into()))
+                })
             }
             _ => false,
         }
     }
 }
 
-/// Calls `visit` with the record at `handle`, without transaction context. Returns `None` if no record can be read there.
+/// Calls `visit` with the record at `handle`, without transaction context. Returns `None` if no
+/// record can be read there.
 pub(crate) fn with_record<'l, T>(
     log: &'l Log,
     handle: RecordRef,
@@ -114,5 +127,11 @@ pub(crate) fn with_record<'l, T>(
 ) -> Option<T> {
     let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
     let content = RecordContent::decode(&batch, &record);
-    Some(visit(&RecordContext { batch: &batch, record: &record, content: &content, topic_names, transaction: None }))
+    Some(visit(&RecordContext {
+        batch: &batch,
+        record: &record,
+        content: &content,
+        topic_names,
+        transaction: None,
+    }))
 }

@@ -31,7 +31,10 @@ impl Display for RecordFields<'_, '_> {
             write!(f, "{space}{}=", view.field.json_name)?;
             space = " ";
             match value {
-                _ if !self.reveal && !matches!(value, Value::Null) && should_redact_field(self.data, view.index) => {
+                _ if !self.reveal
+                    && !matches!(value, Value::Null)
+                    && should_redact_field(self.data, view.index) =>
+                {
                     f.write_str(REDACTED)?
                 }
                 Value::Int(ms) if name.ends_with("Timestamp") => Rfc3339(Timestamp(ms)).fmt(f)?,
@@ -42,7 +45,12 @@ impl Display for RecordFields<'_, '_> {
     }
 }
 
-fn write_value(f: &mut fmt::Formatter<'_>, value: Value<'_>, is_directory_id: bool, reveal: bool) -> fmt::Result {
+fn write_value(
+    f: &mut fmt::Formatter<'_>,
+    value: Value<'_>,
+    is_directory_id: bool,
+    reveal: bool,
+) -> fmt::Result {
     match value {
         Value::Null => f.write_str("null"),
         Value::Bool(b) => b.fmt(f),
@@ -93,7 +101,8 @@ pub(crate) struct QuotedIfNeeded<'a>(pub(crate) &'a str);
 
 impl Display for QuotedIfNeeded<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let plain = !self.0.is_empty() && !self.0.contains([' ', ',', '=', '[', ']', '{', '}', '"']);
+        let plain =
+            !self.0.is_empty() && !self.0.contains([' ', ',', '=', '[', ']', '{', '}', '"']);
         if plain { Escaped(self.0).fmt(f) } else { write!(f, "\"{}\"", Escaped(self.0)) }
     }
 }

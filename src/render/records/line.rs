@@ -7,12 +7,16 @@ use super::transactions::TransactionSpan;
 use crate::base::ids::Timestamp;
 use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
 use crate::image::{DecodedRecord, TransactionEnd};
-use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType};
+use crate::kafka::codes::{
+    AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType,
+};
 use crate::kafka::{decommission_marker, levels, secrets};
 use crate::model::{Kind, RecordSubject};
 use crate::record::dynamic::DynamicRecord;
 use crate::record::schema::{Schemas, snake_case};
-use crate::record::{ControlRecord, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic};
+use crate::record::{
+    ControlRecord, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text, dynamic,
+};
 use crate::render::Tone;
 use crate::render::formats::color::Colorizer;
 use itertools::Itertools;
@@ -33,17 +37,27 @@ pub(crate) struct RecordLine<'s, 'w, 'l> {
 impl Display for RecordLine<'_, '_, '_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.context.content {
-            RecordContent::Metadata(DecodedRecord::Builtin(parsed)) => self.write_metadata(f, Ok(parsed))?,
-            RecordContent::Metadata(DecodedRecord::Undecodable(error)) => self.write_metadata(f, Err(error))?,
+            RecordContent::Metadata(DecodedRecord::Builtin(parsed)) => {
+                self.write_metadata(f, Ok(parsed))?
+            }
+            RecordContent::Metadata(DecodedRecord::Undecodable(error)) => {
+                self.write_metadata(f, Err(error))?
+            }
             RecordContent::Metadata(external) => self.write_supplied_schema_record(f, external)?,
             RecordContent::Control(Ok(parsed)) => self.write_control(f, parsed)?,
-            RecordContent::Control(Err(error)) => self.write_unreadable(f, format!("unreadable: {error}"))?,
+            RecordContent::Control(Err(error)) => {
+                self.write_unreadable(f, format!("unreadable: {error}"))?
+            }
         }
         self.write_unusual_fields(f)?;
-        let Some(TransactionSpan { name, begin, end }) = self.context.transaction else { return Ok(()) };
+        let Some(TransactionSpan { name, begin, end }) = self.context.transaction else {
+            return Ok(());
+        };
         // A committed transaction is labelled only on its first record.
         let tone = match end {
-            TransactionEnd::Committed(_) if *begin != self.context.record.reference => return Ok(()),
+            TransactionEnd::Committed(_) if *begin != self.context.record.reference => {
+                return Ok(());
+            }
             TransactionEnd::Committed(_) => Tone::Dim,
             TransactionEnd::Aborted { .. } | TransactionEnd::Open => Tone::Warning,
         };
@@ -67,16 +81,22 @@ impl<'l> RecordLine<'_, '_, 'l> {
     ) -> fmt::Result {
         let value = self.context.record.value.unwrap_or_default();
         let key = self.context.record.api_key();
-        let hidden = !self.reveal && redaction::redacts_entire_value(self.context.batch.has_valid_crc(), key, value);
+        let hidden = !self.reveal
+            && redaction::redacts_entire_value(self.context.batch.has_valid_crc(), key, value);
         if !self.omits_type_and_subject {
             f.write_str(&record_type_label(self.context))?;
         }
         let (frame, error) = match content {
-            Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => return write!(f, "  {REDACTED}"),
+            Ok(_) | Err(ParseError::TrailingBytes(..)) if hidden => {
+                return write!(f, "  {REDACTED}");
+            }
             Ok(parsed) => {
                 self.write_record(f, value, &parsed.record)?;
-                let decoded = (parsed.unknown_tag_count > 0).then(|| dynamic::decode(Schemas::builtin(), value).ok());
-                return decoded.flatten().map_or(Ok(()), |decoded| self.write_unknown_tags(f, &decoded));
+                let decoded = (parsed.unknown_tag_count > 0)
+                    .then(|| dynamic::decode(Schemas::builtin(), value).ok());
+                return decoded
+                    .flatten()
+                    .map_or(Ok(()), |decoded| self.write_unknown_tags(f, &decoded));
             }
             Err(ParseError::TrailingBytes(_, record, leftover)) => {
                 self.write_record(f, value, record)?;
@@ -85,9 +105,10 @@ impl<'l> RecordLine<'_, '_, 'l> {
             Err(ParseError::Frame(error)) => (None, format!("not a metadata record: {error}")),
             Err(ParseError::UnknownType(frame)) => (Some(frame), "unknown type".to_owned()),
             Err(ParseError::UnknownVersion(frame)) => (Some(frame), "unknown version".to_owned()),
-            Err(ParseError::MalformedBody(frame, error)) => {
-                (Some(frame), format!("unreadable at byte {} of its value: {error}", error.position))
-            }
+            Err(ParseError::MalformedBody(frame, error)) => (
+                Some(frame),
+                format!("unreadable at byte {} of its value: {error}", error.position),
+            ),
         };
         if let Some(frame) = frame {
             write!(f, " version {}: ", frame.version)?;
@@ -96,12 +117,18 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 
     /// Writes a record decoded with a user-supplied or assumed schema.
-    fn write_supplied_schema_record(&self, f: &mut fmt::Formatter<'_>, external: &DecodedRecord<'_>) -> fmt::Result {
+    fn write_supplied_schema_record(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        external: &DecodedRecord<'_>,
+    ) -> fmt::Result {
         let Some(decoded) = external.dynamic() else { return Ok(()) };
         if !self.omits_type_and_subject {
             f.write_str(&schema_name_to_label(decoded.schema.name()))?;
         }
-        if !self.reveal && redaction::redacts_supplied_schema_value(self.context.batch.has_valid_crc(), decoded) {
+        if !self.reveal
+            && redaction::redacts_supplied_schema_value(self.context.batch.has_valid_crc(), decoded)
+        {
             write!(f, "  {REDACTED}")?;
         } else {
             self.write_subject(f)?;
@@ -109,13 +136,20 @@ impl<'l> RecordLine<'_, '_, 'l> {
         }
         match external {
             DecodedRecord::AssumedCompatible(_, _, frame) => {
-                let text = format!("of unknown version {}, read as {}", frame.version, decoded.frame.version);
+                let text = format!(
+                    "of unknown version {}, read as {}",
+                    frame.version, decoded.frame.version
+                );
                 write!(f, "  {}", self.paint.colorize(Tone::Warning, text))?;
             }
-            DecodedRecord::CustomSchemaIncompatible(_, error) => {
-                write!(f, "  {}", self.paint.colorize(Tone::Error, format!("not applied: {error}")))?
+            DecodedRecord::CustomSchemaIncompatible(_, error) => write!(
+                f,
+                "  {}",
+                self.paint.colorize(Tone::Error, format!("not applied: {error}"))
+            )?,
+            DecodedRecord::CustomSchemaTrailingBytes(_) => {
+                self.write_leftover(f, decoded.leftover)?
             }
-            DecodedRecord::CustomSchemaTrailingBytes(_) => self.write_leftover(f, decoded.leftover)?,
             _ => {}
         }
         self.write_unknown_tags(f, decoded)
@@ -136,7 +170,12 @@ impl<'l> RecordLine<'_, '_, 'l> {
         write!(f, "{} bytes: {}", value.len(), self.format_unparsed(value))
     }
 
-    fn write_record(&self, f: &mut fmt::Formatter<'_>, value: &[u8], record: &MetadataRecord<'_>) -> fmt::Result {
+    fn write_record(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        value: &[u8],
+        record: &MetadataRecord<'_>,
+    ) -> fmt::Result {
         use MetadataRecord as R;
         let mut except = fields_shown_in_subject(&self.context.subject());
         self.write_subject(f)?;
@@ -144,7 +183,11 @@ impl<'l> RecordLine<'_, '_, 'l> {
             R::Config(r) => {
                 let Some(value) = r.value.map(Text::to_str) else { return f.write_str(" removed") };
                 if !self.reveal
-                    && secrets::is_secret_config(ConfigResourceType(r.resource_type), &r.name.to_str(), &value)
+                    && secrets::is_secret_config(
+                        ConfigResourceType(r.resource_type),
+                        &r.name.to_str(),
+                        &value,
+                    )
                 {
                     return write!(f, " = {REDACTED}");
                 }
@@ -154,7 +197,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
             R::ClientQuota(r) => return write!(f, " = {}", JavaDouble(r.value)),
             R::FeatureLevel(r) => {
                 write!(f, " = {}", r.feature_level)?;
-                let level = levels::level(r.feature_level).filter(|_| r.name == levels::METADATA_VERSION);
+                let level =
+                    levels::level(r.feature_level).filter(|_| r.name == levels::METADATA_VERSION);
                 return level.map_or(Ok(()), |level| write!(f, " ({})", level.name));
             }
             R::AccessControlEntry(r) => {
@@ -193,34 +237,57 @@ impl<'l> RecordLine<'_, '_, 'l> {
             }
             _ => {}
         }
-        dynamic::decode(Schemas::builtin(), value).map_or(Ok(()), |decoded| self.write_fields(f, &decoded, except))
+        dynamic::decode(Schemas::builtin(), value)
+            .map_or(Ok(()), |decoded| self.write_fields(f, &decoded, except))
     }
 
-    fn write_fields(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>, except: &[&str]) -> fmt::Result {
-        let fields = RecordFields { data: &decoded.data, omitted_fields: except, reveal: self.reveal }.to_string();
+    fn write_fields(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        decoded: &DynamicRecord<'_>,
+        except: &[&str],
+    ) -> fmt::Result {
+        let fields =
+            RecordFields { data: &decoded.data, omitted_fields: except, reveal: self.reveal }
+                .to_string();
         if fields.is_empty() { Ok(()) } else { write!(f, "  {fields}") }
     }
 
     fn write_leftover(&self, f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-        let label = self.paint.colorize(Tone::Error, format_args!("{} bytes left over:", bytes.len()));
+        let label =
+            self.paint.colorize(Tone::Error, format_args!("{} bytes left over:", bytes.len()));
         write!(f, "  {label} {}", self.format_unparsed(bytes))
     }
 
-    fn write_unknown_tags(&self, f: &mut fmt::Formatter<'_>, decoded: &DynamicRecord<'_>) -> fmt::Result {
+    fn write_unknown_tags(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        decoded: &DynamicRecord<'_>,
+    ) -> fmt::Result {
         let mut result = Ok(());
         dynamic::unknown_tags::for_each_unknown_tag(&decoded.data, &mut |path, tag, bytes| {
             let location = if path.is_root() { String::new() } else { format!(" in {path}") };
-            let label = self.paint.colorize(Tone::Warning, format_args!("unknown tag {tag}{location}:"));
+            let label =
+                self.paint.colorize(Tone::Warning, format_args!("unknown tag {tag}{location}:"));
             result = result.and_then(|()| write!(f, "  {label} {}", self.format_unparsed(bytes)));
         });
         result
     }
 
-    fn write_control(&self, f: &mut fmt::Formatter<'_>, parsed: &ParsedControlRecord<'_>) -> fmt::Result {
-        let (label, gap) = if self.omits_type_and_subject { ("", "") } else { (control_name(&parsed.record), "  ") };
+    fn write_control(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        parsed: &ParsedControlRecord<'_>,
+    ) -> fmt::Result {
+        let (label, gap) = if self.omits_type_and_subject {
+            ("", "")
+        } else {
+            (control_name(&parsed.record), "  ")
+        };
         f.write_str(label)?;
         match &parsed.record {
-            ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
+            ControlRecord::Abort { coordinator_epoch }
+            | ControlRecord::Commit { coordinator_epoch } => {
                 write!(f, "{gap}coordinatorEpoch={coordinator_epoch}")?
             }
             ControlRecord::Unknown { type_id } => {
@@ -229,21 +296,38 @@ impl<'l> RecordLine<'_, '_, 'l> {
             }
             ControlRecord::LeaderChange(change) => {
                 let [voters, granting] = [change.voters, change.granting_voters].map(|list| {
-                    if list.is_empty() { "none".to_owned() } else { list.iter().map(|voter| voter.voter_id).join(", ") }
+                    if list.is_empty() {
+                        "none".to_owned()
+                    } else {
+                        list.iter().map(|voter| voter.voter_id).join(", ")
+                    }
                 });
-                write!(f, "{gap}leader {}, voters {voters}, granted by {granting}", change.leader_id)?;
+                write!(
+                    f,
+                    "{gap}leader {}, voters {voters}, granted by {granting}",
+                    change.leader_id
+                )?;
             }
             ControlRecord::SnapshotHeader(header) => {
-                write!(f, "{gap}last contained time {}", Rfc3339(Timestamp(header.last_contained_log_timestamp)))?;
+                write!(
+                    f,
+                    "{gap}last contained time {}",
+                    Rfc3339(Timestamp(header.last_contained_log_timestamp))
+                )?;
             }
             ControlRecord::SnapshotFooter(_) => {}
-            ControlRecord::KRaftVersion(version) => write!(f, "{gap}kraft.version = {}", version.kraft_version)?,
+            ControlRecord::KRaftVersion(version) => {
+                write!(f, "{gap}kraft.version = {}", version.kraft_version)?
+            }
             ControlRecord::Voters(_) => {
                 let key = self.context.record.key.unwrap_or_default();
                 let value = self.context.record.value.unwrap_or_default();
                 if let Ok(Some(control)) = dynamic::decode_control(Schemas::builtin(), key, value) {
-                    let fields =
-                        RecordFields { data: &control.data, omitted_fields: &["Version"], reveal: self.reveal };
+                    let fields = RecordFields {
+                        data: &control.data,
+                        omitted_fields: &["Version"],
+                        reveal: self.reveal,
+                    };
                     write!(f, "{gap}{fields}")?;
                 }
             }
@@ -251,7 +335,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
         if parsed.leftover.is_empty() { Ok(()) } else { self.write_leftover(f, parsed.leftover) }
     }
 
-    /// Writes what metadata records normally lack: a key, headers, attributes or their own timestamp.
+    /// Writes what metadata records normally lack: a key, headers, attributes or their own
+    /// timestamp.
     fn write_unusual_fields(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
@@ -262,7 +347,8 @@ impl<'l> RecordLine<'_, '_, 'l> {
             if hidden {
                 write!(f, "  header: {REDACTED}")?;
             } else {
-                let value = value.map_or_else(|| "null".to_owned(), |value| hex_or_redacted(value, false));
+                let value =
+                    value.map_or_else(|| "null".to_owned(), |value| hex_or_redacted(value, false));
                 write!(f, "  header {}: {value}", QuotedIfNeeded(&Text::new(key).to_str()))?;
             }
         }
@@ -276,9 +362,11 @@ impl<'l> RecordLine<'_, '_, 'l> {
     }
 }
 
-/// A record's line without its type, subject and colors, for a table that has those in other columns.
+/// A record's line without its type, subject and colors, for a table that has those in other
+/// columns.
 pub(crate) fn describe_value(context: &RecordContext<'_, '_>, reveal: bool) -> String {
-    let line = RecordLine { context, reveal, paint: Colorizer::new(false), omits_type_and_subject: true };
+    let line =
+        RecordLine { context, reveal, paint: Colorizer::new(false), omits_type_and_subject: true };
     line.to_string().trim_start().to_owned()
 }
 
@@ -337,6 +425,10 @@ fn hex_or_redacted(bytes: &[u8], hidden: bool) -> String {
         _ if hidden => REDACTED.to_owned(),
         0 => "empty".to_owned(),
         1..=MAX_HEX_BYTES => Hex(bytes).to_string(),
-        length => format!("{} and {} more", Hex(&bytes[..MAX_HEX_BYTES]), Thousands((length - MAX_HEX_BYTES) as u64)),
+        length => format!(
+            "{} and {} more",
+            Hex(&bytes[..MAX_HEX_BYTES]),
+            Thousands((length - MAX_HEX_BYTES) as u64)
+        ),
     }
 }

@@ -14,14 +14,18 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
     (!reveal && secrets::carries_secrets(api_key)).then_some(should_redact_field)
 }
 
-/// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that no field rules apply.
+/// Whether a user-supplied schema reuses a secret-carrying apiKey for a different record, so that
+/// no field rules apply.
 pub(crate) fn reuses_secret_api_key(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
     schema.is_some_and(|schema| secrets::redefines_secret_record_type(frame.api_key, schema.name()))
 }
 
 /// Whether to redact the whole value of a record decoded with a user-supplied schema.
-pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &DynamicRecord<'_>) -> bool {
+pub(crate) fn redacts_supplied_schema_value(
+    has_valid_crc: bool,
+    record: &DynamicRecord<'_>,
+) -> bool {
     let key = record.frame.api_key;
     let secret = secrets::carries_secrets(key);
     (secret && (!has_valid_crc || !record.leftover.is_empty()))
@@ -29,9 +33,13 @@ pub(crate) fn redacts_supplied_schema_value(has_valid_crc: bool, record: &Dynami
         || secrets::redefines_secret_record_type(key, record.schema.name())
 }
 
-/// Whether to redact a whole value because its fields cannot be identified reliably: its type may carry secrets or may
-/// itself be corrupt.
-pub(crate) fn redacts_entire_value(has_valid_crc: bool, api_key: Option<i16>, value: &[u8]) -> bool {
+/// Whether to redact a whole value because its fields cannot be identified reliably: its type may
+/// carry secrets or may itself be corrupt.
+pub(crate) fn redacts_entire_value(
+    has_valid_crc: bool,
+    api_key: Option<i16>,
+    value: &[u8],
+) -> bool {
     match (has_valid_crc, secrets::should_redact_raw_value(api_key)) {
         (true, false) => false,
         (false, true) => true,
@@ -39,8 +47,8 @@ pub(crate) fn redacts_entire_value(has_valid_crc: bool, api_key: Option<i16>, va
     }
 }
 
-/// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values. With a bad CRC the
-/// type may be corrupt too, so no type is safe.
+/// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values.
+/// With a bad CRC the type may be corrupt too, so no type is safe.
 pub(crate) fn redacts_unparsed_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {
     let may_be_secret = if batch.header.is_control() {
         // Kafka's own control types contain no secrets. Abort and commit markers have no schema.

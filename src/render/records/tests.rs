@@ -29,19 +29,31 @@ fn directories() -> BTreeSet<PathBuf> {
 }
 
 /// Collects the subject of every history event into `subjects`.
-fn collect_subjects(log: &Arc<Log>, selector: Selector, subjects: &mut HashMap<Id, RecordSubject<'static>>) {
-    let history = ObjectHistory::new(log, selector, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
-        let RecordSubject { kind, id, topic, .. } = &event.subject;
-        if let Some(id) = id {
-            let topic = topic.map(|topic| Text::new(topic.to_str().into_owned().leak().as_bytes()));
-            let subject = RecordSubject { kind: *kind, id: Some(id.clone()), topic, ..RecordSubject::default() };
-            subjects.insert(id.clone(), subject);
-        }
-    });
+fn collect_subjects(
+    log: &Arc<Log>,
+    selector: Selector,
+    subjects: &mut HashMap<Id, RecordSubject<'static>>,
+) {
+    let history =
+        ObjectHistory::new(log, selector, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
+            let RecordSubject { kind, id, topic, .. } = &event.subject;
+            if let Some(id) = id {
+                let topic =
+                    topic.map(|topic| Text::new(topic.to_str().into_owned().leak().as_bytes()));
+                let subject = RecordSubject {
+                    kind: *kind,
+                    id: Some(id.clone()),
+                    topic,
+                    ..RecordSubject::default()
+                };
+                subjects.insert(id.clone(), subject);
+            }
+        });
     history.read(log, &()).unwrap();
 }
 
-/// The leaves below a directory that represent an object: its id, the directory of the leaf, and its path.
+/// The leaves below a directory that represent an object: its id, the directory of the leaf, and
+/// its path.
 fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>) {
     let parent = tree.path(directory);
     for child in tree.children(directory).iter() {
@@ -70,7 +82,9 @@ fn leaf_paths_select_their_objects() {
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
         let mut below: HashMap<_, Vec<_>> = HashMap::new();
         for (id, parent, path) in all.into_iter().filter(|(id, ..)| id.kind().appears_in_diffs()) {
-            let Some(record) = Object::find(&state, id.clone()).and_then(|object| object.origin_record()) else {
+            let Some(record) =
+                Object::find(&state, id.clone()).and_then(|object| object.origin_record())
+            else {
                 continue;
             };
             let kind = id.kind();
@@ -83,10 +97,16 @@ fn leaf_paths_select_their_objects() {
             // The directory selects among all objects, and the leaf among those.
             let siblings = below.entry((kind, parent)).or_insert_with_key(|(_, parent)| {
                 let parent = Selector::from_path(parent);
-                subjects.iter().filter(|(id, subject)| id.kind() == kind && parent.matches(subject)).collect()
+                subjects
+                    .iter()
+                    .filter(|(id, subject)| id.kind() == kind && parent.matches(subject))
+                    .collect()
             });
-            let found: Vec<&Id> =
-                siblings.iter().filter(|(_, subject)| selector.matches(subject)).map(|(id, _)| *id).collect();
+            let found: Vec<&Id> = siblings
+                .iter()
+                .filter(|(_, subject)| selector.matches(subject))
+                .map(|(id, _)| *id)
+                .collect();
             // Several topics may have had the same name.
             let is_match = found == [&id] || (path.contains("/byName/") && found.contains(&&id));
             assert!(is_match, "{directory:?} {path}: {found:?}");

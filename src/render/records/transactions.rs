@@ -1,5 +1,5 @@
-//! Finds the metadata transactions in the segments before printing, because only a later record shows whether a
-//! transaction commits.
+//! Finds the metadata transactions in the segments before printing, because only a later record
+//! shows whether a transaction commits.
 
 use crate::image::{DecodedRecord, TransactionEnd};
 use crate::log::Batch;
@@ -27,23 +27,30 @@ impl Transactions {
         self.all.get(n)
     }
 
-    /// Finds the transactions in subsequent batches, carrying over one that is still open. By the controller's rules,
-    /// a nested begin and an unmatched end are ignored.
+    /// Finds the transactions in subsequent batches, carrying over one that is still open. By the
+    /// controller's rules, a nested begin and an unmatched end are ignored.
     pub(crate) fn scan_appended<'l>(&self, batches: impl Iterator<Item = Batch<'l>>) -> Self {
         let carried_over = self.all.last().filter(|last| last.end == TransactionEnd::Open);
         let mut spans = Vec::from_iter(carried_over.cloned());
-        let batches =
-            batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot() && !batch.header.is_control());
-        for (log, record) in batches.flat_map(|batch| batch.records().flatten().map(move |record| (batch.log, record)))
+        let batches = batches.filter(|batch| {
+            batch.may_be_applied() && !batch.in_snapshot() && !batch.header.is_control()
+        });
+        for (log, record) in batches
+            .flat_map(|batch| batch.records().flatten().map(move |record| (batch.log, record)))
         {
             if !matches!(record.api_key(), Some(23..=25)) {
                 continue;
             }
             let open = spans.last_mut().filter(|last| last.end == TransactionEnd::Open);
-            match (DecodedRecord::decode(log, &record).parsed().map(|parsed| &parsed.record), open) {
+            match (DecodedRecord::decode(log, &record).parsed().map(|parsed| &parsed.record), open)
+            {
                 (Some(MetadataRecord::BeginTransaction(begin)), None) => {
                     let name = begin.name.value().map(|name| name.to_str().into_owned());
-                    spans.push(TransactionSpan { name, begin: record.reference, end: TransactionEnd::Open });
+                    spans.push(TransactionSpan {
+                        name,
+                        begin: record.reference,
+                        end: TransactionEnd::Open,
+                    });
                 }
                 (Some(MetadataRecord::EndTransaction(_)), Some(open)) => {
                     open.end = TransactionEnd::Committed(record.reference)

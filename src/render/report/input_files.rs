@@ -11,7 +11,11 @@ use maud::{Markup, html};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties], report: &Report<'_>) -> Markup {
+pub(super) fn to_html(
+    cluster: &Cluster,
+    server_properties: &[ServerProperties],
+    report: &Report<'_>,
+) -> Markup {
     // The files by directory, each with the log that it belongs to.
     let mut dirs: BTreeMap<&Path, BTreeMap<&Path, &Log>> = BTreeMap::new();
     for node in &cluster.nodes {
@@ -23,9 +27,17 @@ pub(super) fn to_html(cluster: &Cluster, server_properties: &[ServerProperties],
             side.partition_metadata.as_ref().map(|file| &*file.path),
             log.storage().archive().map(|archive| &**archive.path()),
         ];
-        let files = log.files().iter().map(|file| &*file.path).chain(log.snapshot_paths().map(|path| &**path));
-        let files = files.chain(log.ignored_files().iter().map(|file| &*file.path)).chain(others.into_iter().flatten());
-        for path in files.chain(server_properties.iter().chain(&node.config).map(|file| &*file.path)) {
+        let files = log
+            .files()
+            .iter()
+            .map(|file| &*file.path)
+            .chain(log.snapshot_paths().map(|path| &**path));
+        let files = files
+            .chain(log.ignored_files().iter().map(|file| &*file.path))
+            .chain(others.into_iter().flatten());
+        for path in
+            files.chain(server_properties.iter().chain(&node.config).map(|file| &*file.path))
+        {
             dirs.entry(path.parent().unwrap_or(path)).or_default().insert(path, log);
         }
     }
@@ -66,6 +78,7 @@ fn size_and_sha256(path: &Path, log: &Log, computes_sha256: bool) -> Option<(u64
     // Opening a path would look into an archive.
     let storage = if Storage::Disk.is_file(path) { &Storage::Disk } else { log.storage() };
     let source = SourceBuffers::default();
-    let buffer = computes_sha256.then(|| storage.load(&source, path, log.options().mmap, &mut Defects::default()).ok());
+    let buffer = computes_sha256
+        .then(|| storage.load(&source, path, log.options().mmap, &mut Defects::default()).ok());
     Some((storage.size(path)?, buffer.flatten().and_then(|buffer| hash(source.bytes(buffer)))))
 }

@@ -11,11 +11,17 @@ use maud::{Markup, html};
 /// The longest list that a reader can be expected to go through.
 pub(super) const MAX_ROWS: usize = 200;
 
-/// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as code.
+/// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as
+/// code.
 pub(super) fn text_to_html(sentence: &str) -> Markup {
     let escaped = escape_keeping_shell_quotes(sentence);
-    match escaped.split_once("`kraftlens ").and_then(|(before, rest)| Some((before, rest.split_once('`')?))) {
-        Some((before, (command, after))) => html! { (before) code { "kraftlens " (command) } (after) },
+    match escaped
+        .split_once("`kraftlens ")
+        .and_then(|(before, rest)| Some((before, rest.split_once('`')?)))
+    {
+        Some((before, (command, after))) => {
+            html! { (before) code { "kraftlens " (command) } (after) }
+        }
         None => html! { (escaped) },
     }
 }
@@ -66,17 +72,25 @@ pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
     } }
 }
 
-/// The objects of a kind with the usual columns of `list`, except those that are empty in every row.
+/// The objects of a kind with the usual columns of `list`, except those that are empty in every
+/// row.
 pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
     let objects = Table::from_derived(derived, kind, false);
     let (mut cursor, mut fields): (_, Vec<&Field>) =
         (objects.cursor(), kind.fields().filter(|field| field.is_default_column).collect());
     let values = |row| {
         let object = cursor.seek(row)?;
-        Some(fields.iter().map(|field| (field.name, field.value(object, Some(objects.derived())))).collect())
+        Some(
+            fields
+                .iter()
+                .map(|field| (field.name, field.value(object, Some(objects.derived()))))
+                .collect(),
+        )
     };
     let rows: Vec<Vec<(&str, Value)>> = objects.rows().take(MAX_ROWS).filter_map(values).collect();
-    fields.retain(|field| rows.iter().flatten().any(|(name, value)| *name == field.name && !value.is_empty()));
+    fields.retain(|field| {
+        rows.iter().flatten().any(|(name, value)| *name == field.name && !value.is_empty())
+    });
     let head: Vec<String> = fields.iter().map(|field| column_heading(field.name)).collect();
     let row = |cells: &Vec<(&str, Value)>| {
         let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));

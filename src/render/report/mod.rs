@@ -1,6 +1,7 @@
 //! The report: one HTML page for somebody who will never run the tool.
 //!
-//! It only lays out an [`Assessment`] and a history. `maud` escapes all text, and the page needs no other file.
+//! It only lays out an [`Assessment`] and a history. `maud` escapes all text, and the page needs no
+//! other file.
 
 mod input_files;
 mod markup;
@@ -23,8 +24,12 @@ use std::path::PathBuf;
 use timeline::Timeline;
 
 /// The kinds of objects that decide who may do what.
-const ACCESS_CONTROL_KINDS: [(Kind, &str); 4] =
-    [(Kind::Acl, "ACLs"), (Kind::Scram, "SCRAM users"), (Kind::Token, "Delegation tokens"), (Kind::Quota, "Quotas")];
+const ACCESS_CONTROL_KINDS: [(Kind, &str); 4] = [
+    (Kind::Acl, "ACLs"),
+    (Kind::Scram, "SCRAM users"),
+    (Kind::Token, "Delegation tokens"),
+    (Kind::Quota, "Quotas"),
+];
 const SECTION_TITLES: [&str; 7] = [
     "Problems and plan",
     "Outages and events",
@@ -84,7 +89,11 @@ impl Report<'_> {
             }
         };
         // Line breaks keep the file readable for diff and grep.
-        page.into_string().replace("<tr", "\n<tr").replace("<g>", "\n<g>").replace("<section", "\n<section") + "\n"
+        page.into_string()
+            .replace("<tr", "\n<tr")
+            .replace("<g>", "\n<g>")
+            .replace("<section", "\n<section")
+            + "\n"
     }
 
     fn verdict_table(&self, title: &str) -> Markup {
@@ -114,7 +123,8 @@ impl ClusterReport<'_> {
     /// The reasons to doubt the verdict.
     fn verdict_caveats(&self, report: &Report<'_>) -> Vec<String> {
         let node = self.assessment.cluster.best_node();
-        let incomplete = IncompleteState::from_state(node.state()).map(|incomplete| incomplete.summary.join(" "));
+        let incomplete = IncompleteState::from_state(node.state())
+            .map(|incomplete| incomplete.summary.join(" "));
         let read_errors = report.read_errors.iter().map(|error| format!("Not read: {error}"));
         incomplete
             .into_iter()
@@ -127,7 +137,11 @@ impl ClusterReport<'_> {
     fn verdict_class(&self, report: &Report<'_>) -> &'static str {
         let diagnosis = &self.assessment.diagnosis;
         match diagnosis.worst_severity() {
-            None if self.verdict_caveats(report).is_empty() && diagnosis.no_problem_caveat().is_none() => "good",
+            None if self.verdict_caveats(report).is_empty()
+                && diagnosis.no_problem_caveat().is_none() =>
+            {
+                "good"
+            }
             None => "warning",
             severity => markup::severity_class(severity),
         }
@@ -136,14 +150,17 @@ impl ClusterReport<'_> {
     fn article(&self, cluster_number: usize, report: &Report<'_>) -> Markup {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let (state, caveats) = (cluster.best_node().state(), self.verdict_caveats(report));
-        let (end, derived) =
-            (state.image().provenance(), || DerivedState::with_server_properties(state, &self.server_properties));
+        let (end, derived) = (state.image().provenance(), || {
+            DerivedState::with_server_properties(state, &self.server_properties)
+        });
         let objects = |kind| object_table(derived().with_full_replay(), kind);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
         let timelines: Vec<_> = self.histories_by_lineage.iter().map(timeline).collect();
-        let count = |severity| diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count();
+        let count = |severity| {
+            diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count()
+        };
         let unknown_configs = describe_unknown_configs(&derived());
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
@@ -163,7 +180,8 @@ impl ClusterReport<'_> {
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
             },
             html! {
-                p.intro { "Configs whose value is not the same on all brokers, with broker ids in brackets." }
+                p.intro { "Configs whose value is not the same on all brokers, with broker ids in \
+                     brackets." }
                 (objects(Kind::ConfigDifference))
                 @if let Some(limit) = &unknown_configs { p { (limit) } }
             },
@@ -218,10 +236,15 @@ impl ClusterReport<'_> {
         } } }
     }
 
-    /// The problems as `audit -v` shows them, and the plan. Notes come without their advice, which is no part of it.
+    /// The problems as `audit -v` shows them, and the plan. Notes come without their advice, which
+    /// is no part of it.
     fn problems_section(&self) -> Markup {
         let assessment @ Assessment { cluster, diagnosis, plan } = self.assessment;
-        let steps = if plan.has_only_advice_steps() { Vec::new() } else { step_rows(assessment, &|_| true) };
+        let steps = if plan.has_only_advice_steps() {
+            Vec::new()
+        } else {
+            step_rows(assessment, &|_| true)
+        };
         let plan_rows: Vec<Row> = [loss_on_start_rows(assessment), steps].concat();
         let (problems, notes): (Vec<_>, Vec<_>) =
             diagnosis.causes.iter().enumerate().partition(|(_, cause)| cause.needs_action());
@@ -230,10 +253,9 @@ impl ClusterReport<'_> {
             lines.add_verbose_cause(assessment, index);
             page_to_html(&lines)
         };
-        let notes = notes
-            .iter()
-            .take(MAX_ROWS)
-            .map(|(_, note)| Row::new(note.problem.code.as_str(), to_sentence(&note.title(cluster))));
+        let notes = notes.iter().take(MAX_ROWS).map(|(_, note)| {
+            Row::new(note.problem.code.as_str(), to_sentence(&note.title(cluster)))
+        });
         html! {
             @if problems.is_empty() { p.empty { "No problem found in the files that were read." } }
             @for (index, _) in problems.iter().take(MAX_ROWS) { div.card { (card(*index)) } }
@@ -251,12 +273,14 @@ impl ClusterReport<'_> {
     fn access_changes(&self, has_history: bool) -> Markup {
         let mut changes: BTreeMap<_, Vec<NodeIndex>> = BTreeMap::new();
         for (nodes, history) in &self.histories_by_lineage {
-            for event in history.expanded_events().into_iter().filter(|event| is_access_change(event)) {
+            for event in
+                history.expanded_events().into_iter().filter(|event| is_access_change(event))
+            {
                 changes.entry((event.start, event.summary())).or_default().extend(nodes);
             }
         }
-        let head =
-            &["Time", "Offset", "Change", "Recorded on"][..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
+        let head = &["Time", "Offset", "Change", "Recorded on"]
+            [..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
                 td.time { (UtcNoSuffix(point.time)) } td.number { (point.offset) } td.what { (text_to_html(&capitalize(summary))) }
@@ -281,16 +305,20 @@ impl ClusterReport<'_> {
     /// What these files cannot show, a sentence each.
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let mut gaps: Vec<String> = diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
+        let mut gaps: Vec<String> =
+            diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
         for (nodes, history) in &self.histories_by_lineage {
             let on = if self.histories_by_lineage.len() > 1 {
                 format!("on {}, ", cluster.node_names(nodes))
             } else {
                 String::new()
             };
-            if let Some((first, _)) = history.replayed_range.filter(|(first, _)| first.offset.0 > 0) {
+            if let Some((first, _)) = history.replayed_range.filter(|(first, _)| first.offset.0 > 0)
+            {
                 let (time, offset) = (Utc(first.time), first.offset);
-                gaps.push(to_sentence(&format!("{on}what happened before {time} (offset {offset}) is unknown")));
+                gaps.push(to_sentence(&format!(
+                    "{on}what happened before {time} (offset {offset}) is unknown"
+                )));
             }
             if history.replayed_range.is_none() {
                 gaps.push(to_sentence(&format!("{on}the history is unknown: there is no log")));
@@ -299,10 +327,18 @@ impl ClusterReport<'_> {
                 .expanded_events()
                 .into_iter()
                 .filter(|event| matches!(event.kind, ClusterEventKind::MissingOffsets { .. }));
-            gaps.extend(missing.take(MAX_ROWS).map(|event| to_sentence(&format!("{on}{}", event.summary()))));
+            gaps.extend(
+                missing
+                    .take(MAX_ROWS)
+                    .map(|event| to_sentence(&format!("{on}{}", event.summary()))),
+            );
         }
         gaps.push("Kafka records what changed and when, but not who asked for it.".to_owned());
-        gaps.push("Access through super.users, certificates or another authorizer is not in the metadata.".to_owned());
+        gaps.push(
+            "Access through super.users, certificates or another authorizer is not in the \
+             metadata."
+                .to_owned(),
+        );
         gaps.push("Times come from the clock of the controller that was the leader.".to_owned());
         gaps
     }
@@ -311,17 +347,22 @@ impl ClusterReport<'_> {
 fn describe_unknown_configs(derived: &DerivedState<'_>) -> Option<String> {
     let brokers = derived.state().image().cluster().brokers().keys();
     let count = brokers.filter(|id| !derived.broker_configs().knows_static_configs(**id)).count();
-    (count > 0).then(|| format!("The static configs of {} are unknown.", counted(count, "broker", "brokers")))
+    (count > 0).then(|| {
+        format!("The static configs of {} are unknown.", counted(count, "broker", "brokers"))
+    })
 }
 
 fn is_access_change(event: &ClusterEvent) -> bool {
-    event.object_update().is_some_and(|update| ACCESS_CONTROL_KINDS.iter().any(|(kind, _)| *kind == update.id.kind()))
+    event.object_update().is_some_and(|update| {
+        ACCESS_CONTROL_KINDS.iter().any(|(kind, _)| *kind == update.id.kind())
+    })
 }
 
 /// The newest events, folded as in `history`. Changes of access have their own section.
 fn event_table(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup {
     let is_listed = |event: &&ClusterEvent| {
-        Some(event.end.offset) >= from_offset && !is_access_change(event.children.first().unwrap_or(event))
+        Some(event.end.offset) >= from_offset
+            && !is_access_change(event.children.first().unwrap_or(event))
     };
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {

@@ -31,7 +31,8 @@ enum Lane {
 }
 
 named! {
-    /// What a bar means, the least severe first. Its name is the CSS class, and its label is in the legend.
+    /// What a bar means, the least severe first. Its name is the CSS class, and its label is in the
+    /// legend.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
     enum BarSeverity {
         Up = "good" => "up",
@@ -86,22 +87,32 @@ pub(super) struct Timeline {
 impl Timeline {
     /// `None` if the history has no records within the bounds.
     pub(super) fn new(history: &ClusterHistory, log: &Log, bounds: HistoryBounds) -> Option<Self> {
-        let (first, last) = history.replayed_range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
+        let (first, last) =
+            history.replayed_range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
         let time = |bound: Option<Moment>| match bound? {
             Moment::Time(time) => Some(time),
             Moment::Offset(offset) => Some(log.trusted_batch_at(offset)?.header.max_timestamp),
         };
         let from_ms = time(bounds.from).map_or(first.time, |time| time.max(first.time)).0.max(0);
-        let to_ms = time(bounds.to).map_or(last.time, |time| time.min(last.time)).0.max(from_ms.saturating_add(1));
+        let to_ms = time(bounds.to)
+            .map_or(last.time, |time| time.min(last.time))
+            .0
+            .max(from_ms.saturating_add(1));
         let mut lanes: BTreeMap<Lane, Vec<LaneInterval>> = BTreeMap::new();
         for interval in &history.intervals {
             let (lane, severity) = match interval.kind {
                 IntervalKind::QuorumLeader { .. } => (Lane::QuorumLeader, BarSeverity::Up),
                 IntervalKind::NoQuorumLeader => (Lane::QuorumLeader, BarSeverity::Failed),
-                IntervalKind::Broker { id, state: BrokerPhase::Up } => (Lane::Broker(id), BarSeverity::Up),
-                IntervalKind::Broker { id, state: BrokerPhase::Down } => (Lane::Broker(id), BarSeverity::Failed),
+                IntervalKind::Broker { id, state: BrokerPhase::Up } => {
+                    (Lane::Broker(id), BarSeverity::Up)
+                }
+                IntervalKind::Broker { id, state: BrokerPhase::Down } => {
+                    (Lane::Broker(id), BarSeverity::Failed)
+                }
                 IntervalKind::Broker { id, .. } => (Lane::Broker(id), BarSeverity::PlannedDowntime),
-                IntervalKind::PartitionsOffline { .. } => (Lane::OfflinePartitions, BarSeverity::Failed),
+                IntervalKind::PartitionsOffline { .. } => {
+                    (Lane::OfflinePartitions, BarSeverity::Failed)
+                }
                 IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
                 IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
@@ -120,11 +131,16 @@ impl Timeline {
             };
             match spans.last_mut().filter(is_same_outage) {
                 Some(last) => {
-                    (last.interval.end, last.interval.is_ongoing) = (interval.end, interval.is_ongoing);
+                    (last.interval.end, last.interval.is_ongoing) =
+                        (interval.end, interval.is_ongoing);
                     if severity > last.severity
-                        || matches!(last.interval.kind, IntervalKind::Broker { state: BrokerPhase::ShuttingDown, .. })
+                        || matches!(
+                            last.interval.kind,
+                            IntervalKind::Broker { state: BrokerPhase::ShuttingDown, .. }
+                        )
                     {
-                        (last.severity, last.title, last.interval.kind) = (severity, span.title, span.interval.kind);
+                        (last.severity, last.title, last.interval.kind) =
+                            (severity, span.title, span.interval.kind);
                     }
                 }
                 None => spans.push(span),
@@ -150,14 +166,16 @@ impl Timeline {
 
     pub(super) fn to_svg_figure(&self) -> Markup {
         let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.severity).max();
-        let mut lanes =
-            sorted_by_key(self.lanes.iter(), |(lane, spans)| (matches!(lane, Lane::Broker(_)), Reverse(worst(spans))));
+        let mut lanes = sorted_by_key(self.lanes.iter(), |(lane, spans)| {
+            (matches!(lane, Lane::Broker(_)), Reverse(worst(spans)))
+        });
         let omitted = lanes.split_off(lanes.len().min(MAX_LANES)).len();
         sort_by_key(&mut lanes, |(lane, _)| **lane);
         let lane_height = if lanes.len() > 20 { 17 } else { 28 };
         let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
-        let is_used =
-            |severity: &BarSeverity| lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity));
+        let is_used = |severity: &BarSeverity| {
+            lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity))
+        };
         let (from, to) = (UtcNoSuffix(Timestamp(self.from_ms)), UtcNoSuffix(Timestamp(self.to_ms)));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
@@ -178,20 +196,22 @@ impl Timeline {
     }
 
     fn x_of_time(&self, time: i64) -> i64 {
-        let share =
-            (time.clamp(self.from_ms, self.to_ms) - self.from_ms) as f64 / (self.to_ms - self.from_ms).max(1) as f64;
+        let share = (time.clamp(self.from_ms, self.to_ms) - self.from_ms) as f64
+            / (self.to_ms - self.from_ms).max(1) as f64;
         LANE_LABEL_WIDTH + (share * (WIDTH - LANE_LABEL_WIDTH - MIN_BAR_WIDTH) as f64) as i64
     }
 
     /// Up to ten round times, each with its day if that is new.
     fn draw_axis(&self, height: i64) -> Markup {
-        const TICK_SECONDS: [i64; 15] = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
+        const TICK_SECONDS: [i64; 15] =
+            [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
         let shortest = (self.to_ms - self.from_ms) / 9;
         let step = TICK_SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
         let step = step.unwrap_or((shortest / DAY_MS + 1) * DAY_MS);
         let ticks = (self.from_ms / step..=self.to_ms / step).map(|index| index * step);
-        let ticks: Vec<i64> =
-            ticks.filter(|time| *time >= self.from_ms && self.x_of_time(*time) < WIDTH - 24).collect();
+        let ticks: Vec<i64> = ticks
+            .filter(|time| *time >= self.from_ms && self.x_of_time(*time) < WIDTH - 24)
+            .collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
             @let (x, text) = (self.x_of_time(time), UtcNoSuffix(Timestamp(time)).to_string());
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
@@ -209,19 +229,22 @@ impl Timeline {
             let bars = bars.entry(span.severity).or_default();
             // Two terms of leaders stay apart, unless one is too short to be seen.
             let overlap = if span.severity == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
-            match bars
-                .last_mut()
-                .filter(|bar| left <= bar.right && (overlap == 0 || right <= bar.right + overlap) && right >= bar.left)
-            {
+            match bars.last_mut().filter(|bar| {
+                left <= bar.right
+                    && (overlap == 0 || right <= bar.right + overlap)
+                    && right >= bar.left
+            }) {
                 Some(bar) => {
                     (bar.left, bar.right) = (bar.left.min(left), bar.right.max(right));
                     bar.interval_count += 1;
-                    bar.longest = std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
+                    bar.longest =
+                        std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
                 }
                 None => bars.push(Bar { left, right, interval_count: 1, longest: span }),
             }
         }
-        // A label goes into its bar, or else beside it, wherever it covers no outage and no other label.
+        // A label goes into its bar, or else beside it, wherever it covers no outage and no other
+        // label.
         let outages = bars.range(BarSeverity::PlannedDowntime..).flat_map(|(_, bars)| bars);
         let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.left, bar.right)).collect();
         let mut labels = Vec::new();
@@ -232,10 +255,11 @@ impl Timeline {
                 (LANE_LABEL_WIDTH..=WIDTH - width).contains(x)
                     && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
             };
-            let inside = Some((bar.left + bar.right - width) / 2).filter(|x| *x >= bar.left && (!is_up || is_free(x)));
-            if let Some(x) =
-                inside.or_else(|| [bar.right, bar.left - width].into_iter().filter(|_| !is_up).find(is_free))
-            {
+            let inside = Some((bar.left + bar.right - width) / 2)
+                .filter(|x| *x >= bar.left && (!is_up || is_free(x)));
+            if let Some(x) = inside.or_else(|| {
+                [bar.right, bar.left - width].into_iter().filter(|_| !is_up).find(is_free)
+            }) {
                 taken.push((x, x + width));
                 labels.push((x + width / 2, label, inside.is_some() && !is_up));
             }
@@ -266,8 +290,12 @@ impl Timeline {
 
     /// In log order. If there are too many, the most severe and then the longest are kept.
     pub(super) fn outage_table(&self, from_offset: Option<Offset>) -> Markup {
-        let mut outages: Vec<&LaneInterval> =
-            self.lanes.values().flatten().filter(|span| span.severity > BarSeverity::AccessChange).collect();
+        let mut outages: Vec<&LaneInterval> = self
+            .lanes
+            .values()
+            .flatten()
+            .filter(|span| span.severity > BarSeverity::AccessChange)
+            .collect();
         outages.retain(|span| Some(span.interval.end.offset) >= from_offset);
         let count = outages.len();
         sort_by_key(&mut outages, |span| Reverse((span.severity, span.interval.duration())));

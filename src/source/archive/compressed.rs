@@ -33,7 +33,8 @@ impl Compression {
     }
 }
 
-/// A stream of one or more gzip members or zstd frames, read to the end so that all checksums are verified.
+/// A stream of one or more gzip members or zstd frames, read to the end so that all checksums are
+/// verified.
 pub(super) struct Decompressor<R: BufRead> {
     compression: Compression,
     /// The input between two frames.
@@ -61,7 +62,9 @@ impl<R: BufRead> Read for Decompressor<R> {
                 self.frame = Some(match self.compression {
                     Compression::Gzip => FrameDecoder::Gzip(Box::new(GzDecoder::new(input))),
                     // The library refuses windows above 128 MiB, which bounds the memory.
-                    Compression::Zstd => FrameDecoder::Zstd(ZstdDecoder::with_buffer(input)?.single_frame()),
+                    Compression::Zstd => {
+                        FrameDecoder::Zstd(ZstdDecoder::with_buffer(input)?.single_frame())
+                    }
                 });
             }
             let (read, input) = match &mut self.frame {
@@ -100,7 +103,9 @@ impl<R: BufRead> TarInput for Decompressor<R> {
         let (mut rest, mut block) = (self.take(MAX_PADDING), [0; _]);
         while fill(&mut rest, &mut block)? == block.len() {
             if is_header(&block) {
-                return Err(io::Error::other("a second archive is appended to it; give each as a file of its own"));
+                return Err(io::Error::other(
+                    "a second archive is appended to it; give each as a file of its own",
+                ));
             }
         }
         Ok(())

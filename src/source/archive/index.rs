@@ -3,7 +3,9 @@
 use super::member::DeferredMember;
 use super::retain::{Chunk, RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE};
 use super::tar::{self, TarEntryKind, TarInput, TarReader};
-use super::{Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_member_path, zip};
+use super::{
+    Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_member_path, zip,
+};
 use crate::source::{Bytes, fill_until_error};
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
@@ -31,7 +33,8 @@ impl Archive {
             self.report_damage(ArchiveDamage { position: 0, message });
             return false;
         }
-        let duplicate_count = self.members.get(&name).map_or(0, |earlier| earlier.duplicate_count.saturating_add(1));
+        let duplicate_count =
+            self.members.get(&name).map_or(0, |earlier| earlier.duplicate_count.saturating_add(1));
         self.members.insert(name, Member { size, data, permissions, duplicate_count });
         true
     }
@@ -42,9 +45,13 @@ impl Archive {
         }
     }
 
-    /// Indexes a tar. Members are borrowed from `contents` if given; otherwise the relevant ones are copied from the
-    /// stream.
-    pub(super) fn index_tar<S: TarInput>(&mut self, mut tar: TarReader<S>, contents: Option<&Arc<Bytes>>) {
+    /// Indexes a tar. Members are borrowed from `contents` if given; otherwise the relevant ones
+    /// are copied from the stream.
+    pub(super) fn index_tar<S: TarInput>(
+        &mut self,
+        mut tar: TarReader<S>,
+        contents: Option<&Arc<Bytes>>,
+    ) {
         let mut links = Vec::new();
         // The data partition directory currently being read.
         let mut data_partition: Option<PathBuf> = None;
@@ -59,16 +66,22 @@ impl Archive {
                 }
                 TarEntryKind::Link { target, is_symbolic } => {
                     // Links are charged like members, even dangling ones.
-                    if !self.budget.try_take(member_cost(&entry.name).saturating_add(member_cost(&target))) {
+                    if !self
+                        .budget
+                        .try_take(member_cost(&entry.name).saturating_add(member_cost(&target)))
+                    {
                         tar.report_damage("too many links; the rest is ignored");
                         break;
                     }
                     links.push((entry.name, target, is_symbolic));
                     continue;
                 }
-                TarEntryKind::Unreadable(ref reason) => MemberData::Unreadable(reason.as_str().into()),
+                TarEntryKind::Unreadable(ref reason) => {
+                    MemberData::Unreadable(reason.as_str().into())
+                }
                 TarEntryKind::File
-                    if entry.size > MAX_ALWAYS_RETAINED_SIZE && data_partition.as_deref() == Some(dir) =>
+                    if entry.size > MAX_ALWAYS_RETAINED_SIZE
+                        && data_partition.as_deref() == Some(dir) =>
                 {
                     MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into())
                 }
@@ -86,7 +99,9 @@ impl Archive {
                             }
                             Ok(retained) if retained.decision == RetainDecision::Unrelated => {
                                 self.budget.add(retained.charged_bytes);
-                                MemberData::Unreadable("it is ignored inside an archive; unpack it".into())
+                                MemberData::Unreadable(
+                                    "it is ignored inside an archive; unpack it".into(),
+                                )
                             }
                             Ok(retained) => retained.into_data(),
                             Err(reason) => MemberData::Unreadable(reason),
@@ -113,14 +128,21 @@ impl Archive {
     }
 
     /// The members directly in a directory.
-    fn members_in<'a>(&'a mut self, dir: &'a Path) -> impl Iterator<Item = (&'a PathBuf, &'a mut Member)> {
+    fn members_in<'a>(
+        &'a mut self,
+        dir: &'a Path,
+    ) -> impl Iterator<Item = (&'a PathBuf, &'a mut Member)> {
         let from_dir = self.members.range_mut::<Path, _>((Bound::Included(dir), Bound::Unbounded));
-        from_dir.take_while(move |(name, _)| name.starts_with(dir)).filter(move |(name, _)| name.parent() == Some(dir))
+        from_dir
+            .take_while(move |(name, _)| name.starts_with(dir))
+            .filter(move |(name, _)| name.parent() == Some(dir))
     }
 
     /// Frees the files that were kept before the directory turned out to be a data partition.
     fn discard_topic_data(&mut self, dir: &Path) {
-        for (_, member) in self.members_in(dir).filter(|(_, member)| member.size > MAX_ALWAYS_RETAINED_SIZE) {
+        for (_, member) in
+            self.members_in(dir).filter(|(_, member)| member.size > MAX_ALWAYS_RETAINED_SIZE)
+        {
             member.data = MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into());
         }
     }
@@ -129,7 +151,8 @@ impl Archive {
     fn compress_older_snapshots(&mut self, name: &Path) {
         /// Smaller ones are left as they are.
         const MIN_SIZE_TO_COMPRESS: u64 = 256 << 10;
-        let is_snapshot = |name: &Path| name.extension().is_some_and(|extension| extension == "checkpoint");
+        let is_snapshot =
+            |name: &Path| name.extension().is_some_and(|extension| extension == "checkpoint");
         let Some(dir) = name.parent().filter(|_| is_snapshot(name)) else {
             return;
         };
@@ -163,7 +186,10 @@ impl Archive {
                     let (size, data) = (member.size, member.data.clone());
                     self.try_add_member(name, size, data, None);
                 } else if round == MAX_LINK_DEPTH {
-                    let message = format!("it is a link to {}, which is not in the archive", target.display());
+                    let message = format!(
+                        "it is a link to {}, which is not in the archive",
+                        target.display()
+                    );
                     self.try_add_member(name, 0, MemberData::Unreadable(message.into()), None);
                 } else {
                     left.push((name, target, is_symbolic));
@@ -181,10 +207,13 @@ impl Archive {
             let mut member_position = 0u64;
             loop {
                 let (read, error) = fill_until_error(&mut stream, &mut buffer);
-                damage = error
-                    .map(|error| ArchiveDamage { position: stream.archive_position(), message: error.to_string() });
+                damage = error.map(|error| ArchiveDamage {
+                    position: stream.archive_position(),
+                    message: error.to_string(),
+                });
                 let bytes = buffer.get(..read).unwrap_or_default();
-                let chunk = Chunk { bytes, member_position, archive_position: stream.archive_position() };
+                let chunk =
+                    Chunk { bytes, member_position, archive_position: stream.archive_position() };
                 if read == 0 || !consume(chunk) || damage.is_some() {
                     return None;
                 }
@@ -212,8 +241,18 @@ impl Archive {
             }
             let (size, data) = match entry.data {
                 Ok(stored) => {
-                    let size = if stored.is_deflated { entry.uncompressed_size } else { stored.range.len() as u64 };
-                    (size, MemberData::Deferred(Arc::new(DeferredMember::new(Arc::clone(contents), stored))))
+                    let size = if stored.is_deflated {
+                        entry.uncompressed_size
+                    } else {
+                        stored.range.len() as u64
+                    };
+                    (
+                        size,
+                        MemberData::Deferred(Arc::new(DeferredMember::new(
+                            Arc::clone(contents),
+                            stored,
+                        ))),
+                    )
                 }
                 Err(reason) => (entry.uncompressed_size, MemberData::Unreadable(reason.into())),
             };
@@ -228,7 +267,8 @@ impl Archive {
 fn borrow_member(contents: &Arc<Bytes>, entry: &tar::TarEntry) -> MemberData {
     let length = contents.len();
     let clamp = |n: u64| usize::try_from(n).unwrap_or(length).min(length);
-    let range = clamp(entry.content_position)..clamp(entry.content_position.saturating_add(entry.size));
+    let range =
+        clamp(entry.content_position)..clamp(entry.content_position.saturating_add(entry.size));
     MemberData::Plain { buffer: Arc::clone(contents), range, damage: None }
 }
 

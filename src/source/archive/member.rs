@@ -14,7 +14,8 @@ type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
 pub(super) struct DeferredMember {
     stored_bytes: Arc<Bytes>,
     pub(super) data_location: zip::DataLocation,
-    /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no decompression.
+    /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no
+    /// decompression.
     tail: Box<[u8]>,
     decompressed: OnceLock<MemberContent<Arc<Bytes>>>,
 }
@@ -50,25 +51,40 @@ impl DeferredMember {
 }
 
 impl Archive {
-    /// Returns a member's bytes and any damage. With `prefix_len`, only that many leading bytes are needed.
-    pub(crate) fn read_member(&self, path: &Path, prefix_len: Option<u64>) -> io::Result<(Bytes, Option<Arc<str>>)> {
+    /// Returns a member's bytes and any damage. With `prefix_len`, only that many leading bytes are
+    /// needed.
+    pub(crate) fn read_member(
+        &self,
+        path: &Path,
+        prefix_len: Option<u64>,
+    ) -> io::Result<(Bytes, Option<Arc<str>>)> {
         let member = self.member(path).ok_or(io::ErrorKind::NotFound)?;
         let content = match &member.data {
             MemberData::Plain { buffer, range, damage } => {
                 Ok((Bytes::Slice(Arc::clone(buffer), range.clone()), damage.clone()))
             }
             MemberData::Deferred(deferred) if !deferred.data_location.is_deflated => {
-                let bytes = Bytes::Slice(Arc::clone(&deferred.stored_bytes), deferred.data_location.range.clone());
+                let bytes = Bytes::Slice(
+                    Arc::clone(&deferred.stored_bytes),
+                    deferred.data_location.range.clone(),
+                );
                 let damage = match prefix_len {
                     None => deferred.data_location.describe_crc_mismatch(&bytes).map(Into::into),
                     Some(_) => None,
                 };
                 Ok((bytes, damage))
             }
-            MemberData::Deferred(deferred) => match prefix_len.filter(|limit| *limit < member.size) {
-                Some(limit) if !self.member_probe_budget.try_take(limit) => Err(OVER_LIMIT_REASON.into()),
+            MemberData::Deferred(deferred) => match prefix_len.filter(|limit| *limit < member.size)
+            {
+                Some(limit) if !self.member_probe_budget.try_take(limit) => {
+                    Err(OVER_LIMIT_REASON.into())
+                }
                 Some(limit) => {
-                    let (bytes, _) = deferred.data_location.decompress(&deferred.stored_bytes, member.size, limit);
+                    let (bytes, _) = deferred.data_location.decompress(
+                        &deferred.stored_bytes,
+                        member.size,
+                        limit,
+                    );
                     Ok((Bytes::Owned(bytes.into()), None))
                 }
                 None => deferred.decompress_all(member.size, &self.budget),
@@ -80,9 +96,13 @@ impl Archive {
 
     /// The last bytes of a member.
     pub(crate) fn tail(&self, path: &Path, limit: usize) -> io::Result<Vec<u8>> {
-        let last = |bytes: &[u8]| bytes.get(bytes.len().saturating_sub(limit)..).unwrap_or_default().to_vec();
+        let last = |bytes: &[u8]| {
+            bytes.get(bytes.len().saturating_sub(limit)..).unwrap_or_default().to_vec()
+        };
         match self.member(path).map(|member| &member.data) {
-            Some(MemberData::Deferred(deferred)) if deferred.tail.len() >= limit => Ok(last(&deferred.tail)),
+            Some(MemberData::Deferred(deferred)) if deferred.tail.len() >= limit => {
+                Ok(last(&deferred.tail))
+            }
             _ => Ok(last(&self.read_member(path, None)?.0)),
         }
     }

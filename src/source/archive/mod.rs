@@ -1,8 +1,9 @@
 //! Presents a tar or zip, a tar or file in gzip or zstd, or piped input as a directory tree.
 //!
-//! Uncompressed data (plain tars, stored zip members) is borrowed from the mapped file, and other zip members are
-//! decompressed on demand. Everything else is streamed once, keeping only files relevant to metadata. Decompression
-//! draws on one [`MemoryBudget`] that scales with the archive's size, so a small file cannot exhaust memory.
+//! Uncompressed data (plain tars, stored zip members) is borrowed from the mapped file, and other
+//! zip members are decompressed on demand. Everything else is streamed once, keeping only files
+//! relevant to metadata. Decompression draws on one [`MemoryBudget`] that scales with the archive's
+//! size, so a small file cannot exhaust memory.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -35,7 +36,8 @@ pub(crate) const BUNDLE_COMMENT: &[u8] = b"kraftlens bundle";
 const INITIAL_PROBE_BUDGET: u64 = 1 << 30;
 /// Bytes needed to detect a format, including a tar header inside a gzip.
 const SNIFF_BYTES: usize = 4 << 10;
-/// Enough bytes to decompress a tar header from zstd, which decodes only whole blocks of up to 128 KiB.
+/// Enough bytes to decompress a tar header from zstd, which decodes only whole blocks of up to 128
+/// KiB.
 const ZSTD_SNIFF_BYTES: usize = 129 << 10;
 /// The maximum size of a piped tar: 256 GiB.
 const MAX_PIPED_TAR_BYTES: u64 = 256 << 30;
@@ -128,7 +130,11 @@ impl ArchiveFormat {
             // On error, use what was decompressed so far.
             let _ = decoder.take(512).read_to_end(&mut head);
             let is_tar = is_tar(&head);
-            return Some(if is_tar { Self::CompressedTar(compression) } else { Self::CompressedFile(compression) });
+            return Some(if is_tar {
+                Self::CompressedTar(compression)
+            } else {
+                Self::CompressedFile(compression)
+            });
         }
         is_tar(bytes).then_some(Self::Tar)
     }
@@ -136,13 +142,16 @@ impl ArchiveFormat {
 
 /// Detects a tar header by its magic or, for older formats, its checksum.
 fn is_tar(bytes: &[u8]) -> bool {
-    bytes.first_chunk::<512>().is_some_and(|header| header.get(257..262) == Some(b"ustar") || tar::is_header(header))
+    bytes
+        .first_chunk::<512>()
+        .is_some_and(|header| header.get(257..262) == Some(b"ustar") || tar::is_header(header))
 }
 
 /// Whether a file is an archive that can be opened, by its content.
 pub(super) fn is_archive(path: &Path) -> bool {
     let mut head = Vec::new();
-    let read = std::fs::File::open(path).and_then(|f| f.take(SNIFF_BYTES as u64).read_to_end(&mut head));
+    let read =
+        std::fs::File::open(path).and_then(|f| f.take(SNIFF_BYTES as u64).read_to_end(&mut head));
     read.is_ok() && (Compression::detect(&head).is_some() || ArchiveFormat::detect(&head).is_some())
 }
 
@@ -166,7 +175,8 @@ impl Archive {
     pub(super) fn load(path: &Path, options: ArchiveOptions) -> io::Result<Self> {
         let contents = Arc::new(read_or_map(path, options.mmap)?);
         let bytes: &[u8] = &contents;
-        let format = ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
+        let format =
+            ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
         let mut archive = Self::new(path, format, options);
         archive.detect_bundle(bytes);
         archive.grow_budgets(bytes.len() as u64);
@@ -175,7 +185,9 @@ impl Archive {
         let input: &mut dyn BufRead = &mut { bytes };
         match format {
             ArchiveFormat::Zip => archive.index_zip(&contents),
-            ArchiveFormat::Tar => archive.index_tar(TarReader::new(count_bytes(input), u64::MAX), Some(&contents)),
+            ArchiveFormat::Tar => {
+                archive.index_tar(TarReader::new(count_bytes(input), u64::MAX), Some(&contents))
+            }
             _ => archive.index_stream(input, Path::new(name), u64::MAX),
         }
         Ok(archive)
@@ -188,13 +200,18 @@ impl Archive {
         let head = piped.peek(if is_zstd { ZSTD_SNIFF_BYTES } else { SNIFF_BYTES })?;
         if head.is_empty() {
             let what = if path == Path::new(STDIN) { "standard input" } else { "the pipe" };
-            let message = format!("{what} is empty; check the error output of the command that feeds the pipe");
+            let message = format!(
+                "{what} is empty; check the error output of the command that feeds the pipe"
+            );
             return Err(io::Error::new(io::ErrorKind::UnexpectedEof, message));
         }
         // An empty tar is all zeros.
         let is_empty_tar = head.len() >= 1024 && head.iter().all(|b| *b == 0);
-        let format = if is_empty_tar { Some(ArchiveFormat::Tar) } else { ArchiveFormat::detect(head) };
-        let format = format.filter(|format| *format != ArchiveFormat::Zip).unwrap_or(ArchiveFormat::PipedFile);
+        let format =
+            if is_empty_tar { Some(ArchiveFormat::Tar) } else { ArchiveFormat::detect(head) };
+        let format = format
+            .filter(|format| *format != ArchiveFormat::Zip)
+            .unwrap_or(ArchiveFormat::PipedFile);
         let mut archive = Self::new(path, format, options);
         archive.detect_bundle(head);
         archive.index_stream(&mut piped, Path::new(""), MAX_PIPED_TAR_BYTES);
@@ -206,7 +223,9 @@ impl Archive {
         use ArchiveFormat::{CompressedFile, CompressedTar, PipedFile, Tar, Zip};
         match self.format {
             Tar => self.index_tar(TarReader::new(count_bytes(input), max_bytes), None),
-            CompressedTar(codec) => self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None),
+            CompressedTar(codec) => {
+                self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None)
+            }
             CompressedFile(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
             Zip | PipedFile => self.index_single_file(name, count_bytes(input)),
         }
@@ -217,7 +236,9 @@ impl Archive {
         const GZIP_HEADER_BYTES: usize = 10;
         // It may be cut within the comment.
         let rest = head.get(GZIP_HEADER_BYTES..).unwrap_or_default();
-        if self.format != ArchiveFormat::PipedFile && rest.iter().zip(BUNDLE_COMMENT).all(|(a, b)| a == b) {
+        if self.format != ArchiveFormat::PipedFile
+            && rest.iter().zip(BUNDLE_COMMENT).all(|(a, b)| a == b)
+        {
             (self.is_bundle, self.input_bytes_in_budget) = (true, 0);
         }
     }
@@ -230,7 +251,8 @@ impl Archive {
         self.member_probe_budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
     }
 
-    /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps the budget at 8 GiB.
+    /// Like [`Self::grow_budgets`] for a stream, of which only the first 64 MiB count. That caps
+    /// the budget at 8 GiB.
     fn grow_budgets_capped(&mut self, total_input_bytes: u64) {
         self.grow_budgets(total_input_bytes.min(64 << 20));
     }
@@ -262,7 +284,8 @@ impl Archive {
     }
 
     fn report_damage(&mut self, damage: ArchiveDamage) {
-        let location = Location::file(Arc::clone(&self.path)).with_position(Position(damage.position));
+        let location =
+            Location::file(Arc::clone(&self.path)).with_position(Position(damage.position));
         let message = format!("the archive is damaged: {}", damage.message);
         self.defects.push(Defect::new(Code::BadArchive, location, message));
     }
@@ -286,15 +309,18 @@ impl Archive {
     pub(super) fn is_compressed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
             MemberData::Plain { .. } => {
-                matches!(self.format, ArchiveFormat::CompressedTar(_) | ArchiveFormat::CompressedFile(_))
+                matches!(
+                    self.format,
+                    ArchiveFormat::CompressedTar(_) | ArchiveFormat::CompressedFile(_)
+                )
             }
             MemberData::Deferred(deferred) => deferred.data_location.is_deflated,
             MemberData::Unreadable(_) => false,
         })
     }
 
-    /// The members at or below `relative`, starting at `from`. Paths sort by component, so descendants follow their
-    /// parent.
+    /// The members at or below `relative`, starting at `from`. Paths sort by component, so
+    /// descendants follow their parent.
     fn descendants<'a>(
         &'a self,
         relative: &'a Path,
@@ -309,7 +335,8 @@ impl Archive {
         let Ok(relative) = path.strip_prefix(&self.path) else {
             return false;
         };
-        let mut directories = self.explicit_dirs.range::<Path, _>((Bound::Included(relative), Bound::Unbounded));
+        let mut directories =
+            self.explicit_dirs.range::<Path, _>((Bound::Included(relative), Bound::Unbounded));
         // A single piped file has the empty name.
         (relative == Path::new("") && !self.members.contains_key(relative))
             || directories.next().is_some_and(|(name, _)| name.starts_with(relative))
@@ -334,8 +361,10 @@ impl Archive {
                 descendants = self.descendants(relative, Path::new(&next));
             }
         }
-        let directories = self.explicit_dirs.range::<Path, _>((Bound::Excluded(relative), Bound::Unbounded));
-        let directories = directories.map_while(|(name, _)| name.strip_prefix(relative).ok()?.components().next());
+        let directories =
+            self.explicit_dirs.range::<Path, _>((Bound::Excluded(relative), Bound::Unbounded));
+        let directories = directories
+            .map_while(|(name, _)| name.strip_prefix(relative).ok()?.components().next());
         found.extend(directories.map(|child| dir.join(child)));
         found.sort();
         found.dedup();
@@ -349,7 +378,8 @@ impl Archive {
         for (name, member) in self.descendants(relative, relative) {
             if member.duplicate_count > 0 {
                 let count = member.duplicate_count.saturating_add(1);
-                let message = format!("the archive has {count} members of this name; the last is read");
+                let message =
+                    format!("the archive has {count} members of this name; the last is read");
                 let location = Location::file(self.path.join(name));
                 let defect = Defect::new(Code::BadArchive, location, message);
                 defects.push(defect.severity(Severity::Warning));

@@ -1,4 +1,5 @@
-//! Decides which streamed files to keep in memory: anything relevant to metadata, and no topic data.
+//! Decides which streamed files to keep in memory: anything relevant to metadata, and no topic
+//! data.
 
 use super::{Archive, MemberData, OVER_LIMIT_REASON};
 use crate::source::growing::GrowingBuffer;
@@ -51,8 +52,8 @@ impl BufferedMember {
 }
 
 impl Archive {
-    /// Buffers a file of at most `size` bytes, stopping if it is not worth keeping. `read` supplies the chunks and
-    /// returns a description of any damage.
+    /// Buffers a file of at most `size` bytes, stopping if it is not worth keeping. `read` supplies
+    /// the chunks and returns a description of any damage.
     pub(super) fn buffer_member(
         &mut self,
         name: &Path,
@@ -66,7 +67,8 @@ impl Archive {
         /// Smaller files are copied to the heap instead of keeping their own mapping.
         const MAX_HEAP_COPY_BYTES: usize = 16 << 10;
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
-        let buffer = GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
+        let buffer =
+            GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
         let (mut decision, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
         let (mut rejection, mut charged_bytes) = (None, 0u64);
         let damage = read(&mut |chunk| {
@@ -79,8 +81,9 @@ impl Archive {
                 return false;
             }
             charged_bytes = charged_bytes.saturating_add(cost);
-            let hole =
-                usize::try_from(chunk.member_position).unwrap_or(usize::MAX).saturating_sub(buffer.bytes().len());
+            let hole = usize::try_from(chunk.member_position)
+                .unwrap_or(usize::MAX)
+                .saturating_sub(buffer.bytes().len());
             let length = hole.saturating_add(chunk.bytes.len());
             let added = buffer.append(length, |spare| {
                 if !is_blank && let Some(spare) = spare.get_mut(hole..length) {
@@ -112,8 +115,11 @@ impl Archive {
         {
             decision = RetainDecision::TopicData;
         }
-        let bytes =
-            if content.len() <= MAX_HEAP_COPY_BYTES { Bytes::Owned(content.into()) } else { Bytes::Growing(buffer) };
+        let bytes = if content.len() <= MAX_HEAP_COPY_BYTES {
+            Bytes::Owned(content.into())
+        } else {
+            Bytes::Growing(buffer)
+        };
         Ok(BufferedMember { bytes, decision, charged_bytes, damage: damage.map(Into::into) })
     }
 }

@@ -1,7 +1,7 @@
 //! Reads tar members sequentially, from a file or a decompressing stream.
 //!
-//! The entry iterator of the `tar` crate ends at the first bad header and reads long names of any size into memory, so
-//! only its header types are used.
+//! The entry iterator of the `tar` crate ends at the first bad header and reads long names of any
+//! size into memory, so only its header types are used.
 
 use super::retain::{Chunk, ChunkConsumer};
 use super::{ArchiveDamage, FilePermissions, resolve_member_path};
@@ -108,7 +108,14 @@ pub(super) fn is_header(block: &[u8; BLOCK_SIZE as usize]) -> bool {
 impl<S: TarInput> TarReader<S> {
     /// Creates a reader that consumes at most `max_bytes` bytes.
     pub(super) fn new(stream: S, max_bytes: u64) -> Self {
-        Self { stream, tar_bytes_consumed: 0, unread_content: 0, padding: 0, max_bytes, damages: Vec::new() }
+        Self {
+            stream,
+            tar_bytes_consumed: 0,
+            unread_content: 0,
+            padding: 0,
+            max_bytes,
+            damages: Vec::new(),
+        }
     }
 
     /// The read position in the archive file.
@@ -117,7 +124,10 @@ impl<S: TarInput> TarReader<S> {
     }
 
     pub(super) fn report_damage(&mut self, message: impl Into<String>) {
-        self.damages.push(ArchiveDamage { position: self.stream.archive_position(), message: message.into() });
+        self.damages.push(ArchiveDamage {
+            position: self.stream.archive_position(),
+            message: message.into(),
+        });
     }
 
     /// Returns the next member. Damage is recorded and skipped where possible.
@@ -142,7 +152,9 @@ impl<S: TarInput> TarReader<S> {
             if skipped < left {
                 return Err(io::Error::other(match self.unread_content.saturating_sub(skipped) {
                     0 => TRUNCATED_END_MESSAGE.to_owned(),
-                    missing => format!("it is truncated: {missing} bytes of its last member are missing"),
+                    missing => {
+                        format!("it is truncated: {missing} bytes of its last member are missing")
+                    }
                 }));
             }
             (self.unread_content, self.padding) = (0, 0);
@@ -150,7 +162,11 @@ impl<S: TarInput> TarReader<S> {
             let read = fill(&mut self.stream, &mut block)?;
             self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(read as u64);
             if read < block.len() {
-                return if is_resyncing { Ok(None) } else { Err(io::Error::other(TRUNCATED_END_MESSAGE)) };
+                return if is_resyncing {
+                    Ok(None)
+                } else {
+                    Err(io::Error::other(TRUNCATED_END_MESSAGE))
+                };
             }
             if block.iter().all(|b| *b == 0) && !is_resyncing {
                 return Ok(None);
@@ -158,7 +174,9 @@ impl<S: TarInput> TarReader<S> {
             let header = Header::from_byte_slice(&block);
             let (true, Ok(size)) = (is_header(&block), header.entry_size()) else {
                 if !is_resyncing {
-                    self.report_damage("a member header is missing: the data up to the next header is lost");
+                    self.report_damage(
+                        "a member header is missing: the data up to the next header is lost",
+                    );
                 }
                 is_resyncing = true;
                 extended = ExtendedHeader::default();
@@ -226,7 +244,11 @@ impl<S: TarInput> TarReader<S> {
         Ok(())
     }
 
-    fn parse_entry(&mut self, header: &Header, extended: ExtendedHeader) -> io::Result<Option<TarEntry>> {
+    fn parse_entry(
+        &mut self,
+        header: &Header,
+        extended: ExtendedHeader,
+    ) -> io::Result<Option<TarEntry>> {
         // A size beyond 8 GiB does not fit the field, and then is in the attributes.
         let size = extended.size.unwrap_or(self.unread_content);
         self.expect_content(size);
@@ -234,7 +256,11 @@ impl<S: TarInput> TarReader<S> {
         let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
         let id = |id: io::Result<u64>| u32::try_from(id.ok()?).ok();
         let permissions = || {
-            Some(FilePermissions { uid: id(header.uid())?, gid: id(header.gid())?, mode: header.mode().ok()? & 0o7777 })
+            Some(FilePermissions {
+                uid: id(header.uid())?,
+                gid: id(header.gid())?,
+                mode: header.mode().ok()? & 0o7777,
+            })
         };
         let mut entry = TarEntry {
             content_position: self.tar_bytes_consumed,
@@ -272,8 +298,8 @@ impl<S: TarInput> TarReader<S> {
                 Some((1, 0)) => self.read_pax_sparse_map(extended.sparse_size, &mut entry)?,
                 Some((major, minor)) => {
                     let message = format!(
-                        "a sparse file in the form {major}.{minor}, which is not read: pack it without \
-                         --sparse"
+                        "a sparse file in the form {major}.{minor}, which is not read: pack it \
+                         without --sparse"
                     );
                     entry.kind = TarEntryKind::Unreadable(message);
                 }
@@ -361,14 +387,21 @@ impl<S: TarInput> TarReader<S> {
         }
         let is_complete = numbers.len() == wanted;
         let regions = numbers.into_iter().skip(1).tuples();
-        set_sparse_regions(entry, size.filter(|_| is_complete), regions.collect(), self.unread_content);
+        set_sparse_regions(
+            entry,
+            size.filter(|_| is_complete),
+            regions.collect(),
+            self.unread_content,
+        );
         Ok(())
     }
 
     /// Consumes the padding of the last record, and returns all damage.
     pub(super) fn finish(mut self) -> Vec<ArchiveDamage> {
-        let padding =
-            self.tar_bytes_consumed.next_multiple_of(TAPE_RECORD_SIZE).saturating_sub(self.tar_bytes_consumed);
+        let padding = self
+            .tar_bytes_consumed
+            .next_multiple_of(TAPE_RECORD_SIZE)
+            .saturating_sub(self.tar_bytes_consumed);
         if let Err(error) = self.stream.finish(padding) {
             self.report_damage(error.to_string());
         }
@@ -377,8 +410,8 @@ impl<S: TarInput> TarReader<S> {
         self.damages
     }
 
-    /// Feeds the current member's content to `consume` until it returns false, skipping sparse holes. Returns a
-    /// description of any damage.
+    /// Feeds the current member's content to `consume` until it returns false, skipping sparse
+    /// holes. Returns a description of any damage.
     pub(super) fn read_and_describe_damage(
         &mut self,
         entry: &TarEntry,
@@ -395,7 +428,11 @@ impl<S: TarInput> TarReader<S> {
                 let (read, error) = fill_until_error(self, region);
                 let bytes = region.get(..read).unwrap_or_default();
                 if read > 0
-                    && !consume(Chunk { bytes, member_position: position, archive_position: self.archive_position() })
+                    && !consume(Chunk {
+                        bytes,
+                        member_position: position,
+                        archive_position: self.archive_position(),
+                    })
                 {
                     return None;
                 }
@@ -410,7 +447,11 @@ impl<S: TarInput> TarReader<S> {
             }
         }
         // It may end with a hole.
-        consume(Chunk { bytes: &[], member_position: entry.size, archive_position: self.archive_position() });
+        consume(Chunk {
+            bytes: &[],
+            member_position: entry.size,
+            archive_position: self.archive_position(),
+        });
         None
     }
 }
@@ -428,7 +469,12 @@ impl<S: TarInput> Read for TarReader<S> {
 }
 
 /// Accepts a sparse map if its regions are ascending, in bounds, and add up to the stored size.
-fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64, u64)>, stored_bytes: u64) {
+fn set_sparse_regions(
+    entry: &mut TarEntry,
+    size: Option<u64>,
+    regions: Vec<(u64, u64)>,
+    stored_bytes: u64,
+) {
     let mut end = Some(0u64);
     let mut sum = 0u64;
     for &(offset, length) in &regions {
@@ -447,7 +493,8 @@ fn set_sparse_regions(entry: &mut TarEntry, size: Option<u64>, regions: Vec<(u64
     }
 }
 
-/// A reader that counts its bytes: its limit starts at `u64::MAX`, and falls by each byte that is read.
+/// A reader that counts its bytes: its limit starts at `u64::MAX`, and falls by each byte that is
+/// read.
 pub(super) type CountingReader<R> = io::Take<R>;
 
 pub(super) fn count_bytes<R: Read>(input: R) -> CountingReader<R> {

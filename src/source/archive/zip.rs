@@ -26,10 +26,15 @@ pub(super) struct DataLocation {
 }
 
 /// Calls `consume` for every member until it returns false. Fails at damage to the directory.
-pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> bool) -> Result<(), ArchiveDamage> {
+pub(super) fn for_each_entry(
+    bytes: &[u8],
+    consume: &mut dyn FnMut(ZipEntry) -> bool,
+) -> Result<(), ArchiveDamage> {
     let zip = ZipArchive::from_slice(bytes).map_err(|error| {
         let message = match error.kind() {
-            ErrorKind::MissingEndOfCentralDirectory => "it is truncated: its central directory is missing".to_owned(),
+            ErrorKind::MissingEndOfCentralDirectory => {
+                "it is truncated: its central directory is missing".to_owned()
+            }
             _ => format!("its directory cannot be parsed ({error})"),
         };
         ArchiveDamage { position: error.eocd_offset().unwrap_or(bytes.len() as u64), message }
@@ -49,13 +54,19 @@ pub(super) fn for_each_entry(bytes: &[u8], consume: &mut dyn FnMut(ZipEntry) -> 
         } else if method != CompressionMethod::STORE && method != CompressionMethod::DEFLATE {
             let name = method.name().unwrap_or("unknown");
             let number = method.as_u16();
-            Err(format!("it is compressed by method {number} ({name}); stored and deflated members are read"))
+            Err(format!(
+                "it is compressed by method {number} ({name}); stored and deflated members are read"
+            ))
         } else {
             match zip.get_entry(header.wayfinder()) {
                 Ok(entry) => {
                     let (start, end) = entry.compressed_data_range();
                     let is_deflated = method == CompressionMethod::DEFLATE;
-                    Ok(DataLocation { range: start as usize..end as usize, is_deflated, expected_crc: header.crc32() })
+                    Ok(DataLocation {
+                        range: start as usize..end as usize,
+                        is_deflated,
+                        expected_crc: header.crc32(),
+                    })
                 }
                 Err(error) => Err(format!("its local header cannot be parsed ({error})")),
             }
@@ -90,12 +101,18 @@ impl DataLocation {
     }
 
     /// Decompresses at most `limit` bytes, and describes any damage.
-    pub(super) fn decompress(&self, bytes: &[u8], declared_size: u64, limit: u64) -> (Vec<u8>, Option<String>) {
+    pub(super) fn decompress(
+        &self,
+        bytes: &[u8],
+        declared_size: u64,
+        limit: u64,
+    ) -> (Vec<u8>, Option<String>) {
         let mut out = Vec::new();
         let stored = bytes.get(self.range.clone()).unwrap_or_default();
         let max_size = declared_size.min(limit);
         let reserve = usize::try_from(max_size).unwrap_or(usize::MAX);
-        // Deflate expands at most about a thousandfold, so do not preallocate for a larger declared size.
+        // Deflate expands at most about a thousandfold, so do not preallocate for a larger declared
+        // size.
         if reserve <= stored.len().saturating_mul(1100) && out.try_reserve_exact(reserve).is_err() {
             return (out, Some("it does not fit into memory".to_owned()));
         }
@@ -122,12 +139,13 @@ impl DataLocation {
         let mut crc = Crc::new();
         crc.update(bytes);
         let (stored, computed) = (self.expected_crc, crc.sum());
-        (computed != stored).then(|| format!("its CRC in the zip is {stored}, but the computed CRC is {computed}"))
+        (computed != stored)
+            .then(|| format!("its CRC in the zip is {stored}, but the computed CRC is {computed}"))
     }
 }
 
-/// Decodes a member name. Old programs use various code pages, so invalid UTF-8 is replaced. Some Windows programs use
-/// backslashes as separators.
+/// Decodes a member name. Old programs use various code pages, so invalid UTF-8 is replaced. Some
+/// Windows programs use backslashes as separators.
 fn decode_name(bytes: &[u8]) -> String {
     let name = String::from_utf8_lossy(bytes).into_owned();
     if name.contains('/') { name } else { name.replace('\\', "/") }

@@ -1,4 +1,5 @@
-//! One state being browsed: the screens that were opened on it, the details of the selection, and the focus.
+//! One state being browsed: the screens that were opened on it, the details of the selection, and
+//! the focus.
 
 use super::Focus;
 use crate::base::ids::Offset;
@@ -16,7 +17,9 @@ use crate::tui::frame::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
-use crate::tui::views::{Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview};
+use crate::tui::views::{
+    Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview,
+};
 use crate::tui::widgets::page_view::wrap_line;
 use crate::tui::widgets::text_filter::Syntax;
 use ratatui::layout::Rect;
@@ -31,7 +34,8 @@ const MIN_DETAIL_LINES: usize = 4;
 pub(crate) struct Screen {
     pub(crate) panels: Vec<Box<dyn View>>,
     pub(crate) active_panel: usize,
-    /// The most lines that details have had here. It never shrinks, so that the layout does not jump with each row.
+    /// The most lines that details have had here. It never shrinks, so that the layout does not
+    /// jump with each row.
     peak_detail_lines: usize,
 }
 
@@ -61,7 +65,8 @@ pub(crate) struct Browser {
     history_task: Option<Task<EventHistory>>,
     /// Whether the log has grown since its history was read.
     history_is_stale: bool,
-    /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take most of the time.
+    /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take
+    /// most of the time.
     pub(crate) reuses_stale_diagnosis: bool,
     /// The stacks that were visited, the current one last. Never empty.
     visited_stacks: Vec<ScreenStack>,
@@ -106,8 +111,11 @@ impl Browser {
 
     /// Diagnoses the state, unless that is done.
     fn start_diagnosis(&mut self) {
-        self.diagnosis_task =
-            if self.ctx.diagnosis.is_none() { self.ctx.spawn(DiagnosisSummary::diagnose) } else { None };
+        self.diagnosis_task = if self.ctx.diagnosis.is_none() {
+            self.ctx.spawn(DiagnosisSummary::diagnose)
+        } else {
+            None
+        };
     }
 
     pub(crate) fn is_diagnosing(&self) -> bool {
@@ -120,7 +128,11 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.screen().panels.iter().chain(self.filler_panels()).any(|view| view.progress_percent().is_some())
+        self.screen()
+            .panels
+            .iter()
+            .chain(self.filler_panels())
+            .any(|view| view.progress_percent().is_some())
             || self.time_travel.travel_percent().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
@@ -130,14 +142,18 @@ impl Browser {
     /// Switches to another state, keeping the position in each view.
     pub(crate) fn set_context(&mut self, mut ctx: Context) {
         if self.ctx.log_position.is_end {
-            self.end_of_log_diagnosis =
-                self.ctx.diagnosis.clone().map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
+            self.end_of_log_diagnosis = self
+                .ctx
+                .diagnosis
+                .clone()
+                .map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
         }
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
             (self.history_task, self.end_of_log_diagnosis) = (None, None);
         }
-        let is_current =
-            |(offset, _): &(Offset, _)| *offset == ctx.log_position.offset && self.time_travel.following.is_none();
+        let is_current = |(offset, _): &(Offset, _)| {
+            *offset == ctx.log_position.offset && self.time_travel.following.is_none()
+        };
         let cached = self.end_of_log_diagnosis.clone().filter(is_current);
         let reused = self.ctx.diagnosis.clone().filter(|_| self.reuses_stale_diagnosis);
         ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis)).or(reused);
@@ -151,7 +167,9 @@ impl Browser {
     fn reload_views(&mut self) {
         for stack in self.visited_stacks.iter_mut().chain(&mut self.closed_stacks) {
             let panels = stack.screens.iter_mut().flat_map(|screen| &mut screen.panels);
-            panels.chain(&mut stack.filler_panels).for_each(|view| view.on_state_changed(&self.ctx));
+            panels
+                .chain(&mut stack.filler_panels)
+                .for_each(|view| view.on_state_changed(&self.ctx));
         }
     }
 
@@ -163,7 +181,8 @@ impl Browser {
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
         match self.time_travel.take_update(&self.ctx.executor)? {
             StateUpdate::NoOpsOnly(state, _) => {
-                (self.ctx.state, self.ctx.log_position) = (state, self.time_travel.log_position.clone());
+                (self.ctx.state, self.ctx.log_position) =
+                    (state, self.time_travel.log_position.clone());
                 None
             }
             StateUpdate::Changed { loaded, .. } => {
@@ -174,7 +193,9 @@ impl Browser {
                 }
                 message.map(str::to_owned)
             }
-            StateUpdate::ReadabilityChanged { message, .. } | StateUpdate::Failed(message) => Some(message),
+            StateUpdate::ReadabilityChanged { message, .. } | StateUpdate::Failed(message) => {
+                Some(message)
+            }
         }
     }
 
@@ -182,10 +203,19 @@ impl Browser {
     pub(crate) fn toggle_mark(&mut self) -> &'static str {
         let log_position = self.time_travel.log_position.clone();
         self.time_travel.shows_time_bar = true;
-        let was_marked = self.ctx.mark.take().is_some_and(|mark| mark.log_position.offset == log_position.offset);
-        self.ctx.mark = (!was_marked).then(|| MarkedState { state: self.ctx.state.clone(), log_position });
+        let was_marked = self
+            .ctx
+            .mark
+            .take()
+            .is_some_and(|mark| mark.log_position.offset == log_position.offset);
+        self.ctx.mark =
+            (!was_marked).then(|| MarkedState { state: self.ctx.state.clone(), log_position });
         self.reload_views();
-        if was_marked { "mark removed" } else { "marked: go to another time and press D to compare" }
+        if was_marked {
+            "mark removed"
+        } else {
+            "marked: go to another time and press D to compare"
+        }
     }
 
     fn stack(&self) -> &ScreenStack {
@@ -234,8 +264,12 @@ impl Browser {
 
     /// The titles of the views that led to the active one, and its own.
     pub(crate) fn breadcrumbs(&self) -> String {
-        let mut titles: Vec<_> =
-            self.stack().screens.iter().map(|screen| screen.panels[screen.active_panel].title()).collect();
+        let mut titles: Vec<_> = self
+            .stack()
+            .screens
+            .iter()
+            .map(|screen| screen.panels[screen.active_panel].title())
+            .collect();
         if self.main_screen_id() == ScreenId::Overview {
             "Overview".clone_into(&mut titles[0]);
         }
@@ -250,8 +284,9 @@ impl Browser {
     /// Switches to a main screen.
     pub(crate) fn show_main_screen(&mut self, id: ScreenId) {
         self.close_details();
-        let take =
-            |stacks: &mut Vec<ScreenStack>| stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i));
+        let take = |stacks: &mut Vec<ScreenStack>| {
+            stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i))
+        };
         let existing = take(&mut self.visited_stacks).or_else(|| take(&mut self.closed_stacks));
         let mut stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.ctx));
         stack.screens.truncate(1);
@@ -271,8 +306,8 @@ impl Browser {
         let skips_empty = self.shows_main_screen(ScreenId::Overview);
         let (screen, _) = self.screen_mut();
         let count = screen.panels.len();
-        let mut others =
-            (1..count).map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
+        let mut others = (1..count)
+            .map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
         screen.active_panel = others
             .find(|index| !skips_empty || screen.panels[*index].unfiltered_height() > 0)
             .unwrap_or(screen.active_panel);
@@ -281,7 +316,8 @@ impl Browser {
     /// Moves the focus through the panels and then, except on the overview, to the details.
     pub(crate) fn cycle_focus(&mut self, forward: bool) {
         let is_last = self.screen().active_panel + 1 == self.screen().panels.len();
-        let stops_at_details = is_last && self.detail.is_some() && !self.shows_main_screen(ScreenId::Overview);
+        let stops_at_details =
+            is_last && self.detail.is_some() && !self.shows_main_screen(ScreenId::Overview);
         match (self.focus, forward) {
             (Focus::Detail, false) => {}
             (Focus::View, true) if stops_at_details => return self.focus = Focus::Detail,
@@ -293,7 +329,11 @@ impl Browser {
     /// Opens a view on top of the current screen.
     pub(crate) fn push_view(&mut self, view: Box<dyn View>) {
         self.close_details();
-        self.stack_mut().0.screens.push(Screen { panels: vec![view], active_panel: 0, peak_detail_lines: 0 });
+        self.stack_mut().0.screens.push(Screen {
+            panels: vec![view],
+            active_panel: 0,
+            peak_detail_lines: 0,
+        });
     }
 
     /// Does what a view asked for. Returns a status message.
@@ -316,9 +356,12 @@ impl Browser {
                 Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
                 None => return Some("it does not exist at this point in time".to_owned()),
             },
-            Target::Table { kind, title, condition } => self.push_view(TableView::open_where(kind, &title, condition)),
+            Target::Table { kind, title, condition } => {
+                self.push_view(TableView::open_where(kind, &title, condition))
+            }
             Target::Record(_) => self.show_and_select(ScreenId::Records, &target),
-            Target::RecordAtOffset(offset) => match record_at(self.ctx.state.image().log(), offset) {
+            Target::RecordAtOffset(offset) => match record_at(self.ctx.state.image().log(), offset)
+            {
                 Some(record) => return self.go(Target::Record(record)),
                 // It is in a segment that only an earlier state is built from.
                 None => {
@@ -330,7 +373,9 @@ impl Browser {
                 self.travel(moment);
                 self.show_main_screen(ScreenId::Overview);
             }
-            Target::DiffBetween(from, to) => self.push_view(diff::open(diff::DiffSource::Offsets(from, to))),
+            Target::DiffBetween(from, to) => {
+                self.push_view(diff::open(diff::DiffSource::Offsets(from, to)))
+            }
             Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
             Target::LogCopy(path) => self.requested_log_copy = Some(path),
         }
@@ -346,7 +391,9 @@ impl Browser {
             Node::Topic(_, id) => return self.push_view(TableView::open_topic(*id, &self.ctx)),
             Node::Partition(_, id, _) => TableView::open_topic(*id, &self.ctx),
             Node::Object(Id::Controller(_) | Id::Voter(_)) => controllers::open(false),
-            Node::Object(id) if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) => {
+            Node::Object(id)
+                if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) =>
+            {
                 TableView::open(id.kind())
             }
             _ => return self.show_and_select(ScreenId::Tree, &Target::Node(node)),
@@ -375,11 +422,14 @@ impl Browser {
 
     /// Whether `q` would close something instead of quitting.
     pub(crate) fn can_close_topmost(&self) -> bool {
-        self.focus == Focus::Detail || !self.main_screen_id().has_tab() || self.stack().screens.len() > 1
+        self.focus == Focus::Detail
+            || !self.main_screen_id().has_tab()
+            || self.stack().screens.len() > 1
     }
 
     pub(crate) fn close_details(&mut self) {
-        (self.focus, self.are_details_expanded, self.detail_section) = (Focus::View, false, Section::Summary);
+        (self.focus, self.are_details_expanded, self.detail_section) =
+            (Focus::View, false, Section::Summary);
     }
 
     /// The node that the selection is or describes.
@@ -404,17 +454,23 @@ impl Browser {
     pub(crate) fn handle_object_command(&mut self, command: Command) -> Option<String> {
         let section = match command {
             Command::ShowInTree => {
-                return self.go(self.selected_node().map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
+                return self.go(self
+                    .selected_node()
+                    .map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
             }
             Command::ShowConfigs => {
-                let Some(view) = self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx)) else {
+                let Some(view) =
+                    self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx))
+                else {
                     return Some("select a broker or a topic first".to_owned());
                 };
                 self.push_view(view);
                 return None;
             }
             // A row without details of its own leads to where they are.
-            Command::Details if self.detail.is_none() && self.active_view().list_cursor().len() > 0 => {
+            Command::Details
+                if self.detail.is_none() && self.active_view().list_cursor().len() > 0 =>
+            {
                 let (view, ctx) = self.active_view_mut();
                 let response = view.handle(Command::Open, ctx, 1);
                 return self.apply_response(response);
@@ -436,7 +492,10 @@ impl Browser {
         match (self.detail_section == section && self.are_details_expanded, section) {
             (true, Section::Summary) => self.close_details(),
             (true, _) => self.detail_section = Section::Summary,
-            (false, _) => (self.detail_section, self.are_details_expanded, self.focus) = (section, true, Focus::Detail),
+            (false, _) => {
+                (self.detail_section, self.are_details_expanded, self.focus) =
+                    (section, true, Focus::Detail)
+            }
         }
         None
     }
@@ -451,31 +510,45 @@ impl Browser {
             commands.extend(is_object.then_some(Command::ToggleShowAll));
             commands.push(Command::CopyValue);
         } else {
-            commands.extend((screen.panels.len() > 1).then_some(Command::CycleFocus { forward: true }));
+            commands
+                .extend((screen.panels.len() > 1).then_some(Command::CycleFocus { forward: true }));
             commands.extend(view.filter().map(|_| Command::Filter));
             commands.extend(view.own_commands());
         }
         commands.extend((!self.time_travel.log_position.is_end).then_some(Command::EndOfLog));
         if self.shows_main_screen(ScreenId::Overview) {
-            commands.extend((self.ctx.input.copies_if_several.len() > 1).then_some(Command::NextLogCopy));
+            commands.extend(
+                (self.ctx.input.copies_if_several.len() > 1).then_some(Command::NextLogCopy),
+            );
             commands.extend(self.ctx.has_log_history().then_some(Command::LastHealthy));
         }
         if self.time_travel.shows_time_bar {
             commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
             commands.extend([Command::Diff, Command::ToggleMark]);
         }
-        commands.extend((self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details));
-        commands.extend([Command::History, Command::GoToRecord, Command::Bytes].into_iter().filter(|_| is_object));
+        commands.extend(
+            (self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details),
+        );
+        commands.extend(
+            [Command::History, Command::GoToRecord, Command::Bytes]
+                .into_iter()
+                .filter(|_| is_object),
+        );
         commands
     }
 
-    /// The base for relative paths: the selected directory in the tree, otherwise that of the last `cd`.
+    /// The base for relative paths: the selected directory in the tree, otherwise that of the last
+    /// `cd`.
     pub(crate) fn working_directory(&self) -> Node {
         let tree = self.ctx.tree();
         match self.selected_node().filter(|_| self.shows_main_screen(ScreenId::Tree)) {
             Some(node) if node.is_directory() => node,
             Some(node) => tree.parent(&node),
-            None => self.cd_path.as_ref().and_then(|path| tree.find(path).into_iter().next()).unwrap_or(Node::Root),
+            None => self
+                .cd_path
+                .as_ref()
+                .and_then(|path| tree.find(path).into_iter().next())
+                .unwrap_or(Node::Root),
         }
     }
 
@@ -483,7 +556,11 @@ impl Browser {
         let screen = self.screen();
         let mut request = LayoutRequest {
             panel_lines: screen.panels.iter().map(|view| view.unfiltered_height()).collect(),
-            filler_lines: self.filler_panels().iter().map(|view| view.unfiltered_height()).collect(),
+            filler_lines: self
+                .filler_panels()
+                .iter()
+                .map(|view| view.unfiltered_height())
+                .collect(),
             detail_lines: screen.peak_detail_lines,
             active_panel: screen.active_panel,
             is_overview: self.shows_main_screen(ScreenId::Overview),
@@ -495,7 +572,11 @@ impl Browser {
         let layout = Layout::new(size, &request)?;
         // The focus is never on a hidden pane.
         request.are_details_expanded = true;
-        if self.focus == Focus::Detail && layout.detail.is_empty() { Layout::new(size, &request) } else { Some(layout) }
+        if self.focus == Focus::Detail && layout.detail.is_empty() {
+            Layout::new(size, &request)
+        } else {
+            Some(layout)
+        }
     }
 
     /// The command line that prints what is shown, quoted for a shell and safe for a terminal.
@@ -509,52 +590,77 @@ impl Browser {
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
-        let reads_all = matches!(&*command, "info" | "audit" | "compare") || ctx.input.copies_if_several.is_empty();
+        let reads_all = matches!(&*command, "info" | "audit" | "compare")
+            || ctx.input.copies_if_several.is_empty();
         let open_copy = [ctx.state.image().log().path().to_owned()];
-        let paths = if reads_all && !ctx.input.paths.is_empty() { ctx.input.paths.as_slice() } else { &open_copy };
+        let paths = if reads_all && !ctx.input.paths.is_empty() {
+            ctx.input.paths.as_slice()
+        } else {
+            &open_copy
+        };
         // The kind of a list, and the old side of a diff, come before PATH.
-        let has_operand = matches!(&*command, "list" | "diff") && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
+        let has_operand = matches!(&*command, "list" | "diff")
+            && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());
-        arguments.splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
-        if !ctx.log_position.is_end && !matches!(&*command, "diff" | "records" | "history" | "compare") {
+        arguments
+            .splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
+        if !ctx.log_position.is_end
+            && !matches!(&*command, "diff" | "records" | "history" | "compare")
+        {
             arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
         }
-        for file in
-            ctx.input.options.server_properties.iter().filter(|_| matches!(&*command, "info" | "audit" | "list"))
+        for file in ctx
+            .input
+            .options
+            .server_properties
+            .iter()
+            .filter(|_| matches!(&*command, "info" | "audit" | "list"))
         {
-            arguments.extend(["--server-properties".to_owned(), file.path.to_string_lossy().into_owned()]);
+            arguments.extend([
+                "--server-properties".to_owned(),
+                file.path.to_string_lossy().into_owned(),
+            ]);
         }
         arguments.extend_from_slice(cli_args);
         arguments.extend((ctx.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
-        let mut line = arguments.iter().fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg));
+        let mut line = arguments
+            .iter()
+            .fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg));
         // There is no option for a text filter.
-        let filter = self.active_view().filter().filter(|filter| !filter.is_empty() && command == "records");
+        let filter =
+            self.active_view().filter().filter(|filter| !filter.is_empty() && command == "records");
         if let Some(filter) = filter {
             let negation = if filter.negated { "v" } else { "" };
             let case = if filter.pattern().contains(char::is_uppercase) { "" } else { "i" };
             let syntax = if matches!(filter.syntax, Syntax::Literal(_)) { "F" } else { "E" };
-            line += &format!(" | grep -{negation}{case}{syntax} -e {}", shell_quote(filter.pattern()));
+            line +=
+                &format!(" | grep -{negation}{case}{syntax} -e {}", shell_quote(filter.pattern()));
         }
         line
     }
 
-    /// Collects background results, syncs the details with the selection, and fits the views to their panels.
+    /// Collects background results, syncs the details with the selection, and fits the views to
+    /// their panels.
     pub(crate) fn update(&mut self, size: (u16, u16)) {
         if let Some(diagnosis) = take_if_finished(&mut self.diagnosis_task) {
             self.ctx.diagnosis = Some(Arc::new(diagnosis));
             self.ctx.results_revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
-        let has_filler_panels =
-            self.layout(size).is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
+        let has_filler_panels = self
+            .layout(size)
+            .is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
         let shows_events = self.main_screen_id() == ScreenId::Timeline
-            || self.ctx.diagnosis.is_some() && (self.main_screen_id() == ScreenId::Overview || has_filler_panels);
+            || self.ctx.diagnosis.is_some()
+                && (self.main_screen_id() == ScreenId::Overview || has_filler_panels);
         if shows_events
             && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.event_history.is_none())
         {
             self.history_task = self.ctx.spawn(|ctx, progress| {
-                ctx.with_derived_state(progress, |_| EventHistory::load(&ctx.state, ctx.secrets, progress))?
+                ctx.with_derived_state(progress, |_| {
+                    EventHistory::load(&ctx.state, ctx.secrets, progress)
+                })?
             });
         }
         if let Some(events) = take_if_finished(&mut self.history_task) {
@@ -576,7 +682,11 @@ impl Browser {
 
     fn update_views(&mut self, layout: Option<&Layout>) {
         let (views, ctx) = self.views_mut();
-        let sizes = layout.into_iter().flat_map(Layout::panel_slots).map(content_size).chain(std::iter::repeat((0, 0)));
+        let sizes = layout
+            .into_iter()
+            .flat_map(Layout::panel_slots)
+            .map(content_size)
+            .chain(std::iter::repeat((0, 0)));
         views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
         let selected = self.active_view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.selection) {
@@ -589,7 +699,12 @@ impl Browser {
             return;
         };
         if let Some(layout) = layout.filter(|layout| !layout.detail.is_empty()) {
-            detail.update(self.detail_section, self.focus == Focus::Detail, &self.ctx, content_size(layout.detail));
+            detail.update(
+                self.detail_section,
+                self.focus == Focus::Detail,
+                &self.ctx,
+                content_size(layout.detail),
+            );
         }
         let lines = if self.are_details_expanded { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();

@@ -1,4 +1,5 @@
-//! The keymap: one table that leads from keys to commands, and makes the footer, the help and the guide.
+//! The keymap: one table that leads from keys to commands, and makes the footer, the help and the
+//! guide.
 
 use crate::base::text::named;
 use std::fmt;
@@ -165,34 +166,130 @@ pub(crate) const BINDINGS: &[Binding] = {
     use InputRequest as I;
     use Key as K;
     &[
-        bind(Go, &[K::Char(':')], C::OpenPrompt, "go to", "go to a topic, a view or a time; cd, ls, cat, find"),
-        bind(Go, &[K::Tab], C::CycleFocus { forward: true }, "next panel", "the next panel, or the details"),
-        bind(Go, &[K::BackTab], C::CycleFocus { forward: false }, "previous panel", "the previous panel"),
+        bind(
+            Go,
+            &[K::Char(':')],
+            C::OpenPrompt,
+            "go to",
+            "go to a topic, a view or a time; cd, ls, cat, find",
+        ),
+        bind(
+            Go,
+            &[K::Tab],
+            C::CycleFocus { forward: true },
+            "next panel",
+            "the next panel, or the details",
+        ),
+        bind(
+            Go,
+            &[K::BackTab],
+            C::CycleFocus { forward: false },
+            "previous panel",
+            "the previous panel",
+        ),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
         bind(Go, &[K::Char('q')], C::Close, "quit", "close what is on top; in a main view: quit"),
         bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
-        bind(Go, &[K::Char('C')], C::NextLogCopy, "next copy", "switch to the next node's copy of the metadata"),
+        bind(
+            Go,
+            &[K::Char('C')],
+            C::NextLogCopy,
+            "next copy",
+            "switch to the next node's copy of the metadata",
+        ),
         bind(Go, &[K::Char('R')], C::Reload, "reload", "reload the files"),
-        bind(Go, &[K::Char('$')], C::ShowCommandLine, "command line", "show the equivalent command line"),
-        bind(Go, &[K::Char('S')], C::ToggleSecrets, "secrets", "show or mask secrets, if started with --reveal"),
+        bind(
+            Go,
+            &[K::Char('$')],
+            C::ShowCommandLine,
+            "command line",
+            "show the equivalent command line",
+        ),
+        bind(
+            Go,
+            &[K::Char('S')],
+            C::ToggleSecrets,
+            "secrets",
+            "show or mask secrets, if started with --reveal",
+        ),
         bind(Go, &[K::Ctrl('z')], C::Suspend, "suspend", "suspend to the shell (resume with fg)"),
         bind(Go, &[K::Ctrl('c')], C::Quit, "quit", "quit"),
         bind(Selection, &[K::Enter], C::Open, "open", "open it; on an event: go to that moment"),
-        bind(Selection, &[K::Char('d')], C::Details, "details", "its details; lines with › can be opened"),
+        bind(
+            Selection,
+            &[K::Char('d')],
+            C::Details,
+            "details",
+            "its details; lines with › can be opened",
+        ),
         bind(Selection, &[K::Char('H')], C::History, "history", "its history, newest first"),
-        bind(Selection, &[K::Char('r')], C::GoToRecord, "record", "go to the record that last changed it"),
-        bind(Selection, &[K::Char('b')], C::Bytes, "bytes", "the bytes of that record, field by field"),
-        bind(Selection, &[K::Char('c')], C::ShowConfigs, "configs", "the configs in force, and where they are set"),
-        bind(Selection, &[K::Char('t')], C::ShowInTree, "tree", "show it in the tree of kafka-metadata-shell"),
+        bind(
+            Selection,
+            &[K::Char('r')],
+            C::GoToRecord,
+            "record",
+            "go to the record that last changed it",
+        ),
+        bind(
+            Selection,
+            &[K::Char('b')],
+            C::Bytes,
+            "bytes",
+            "the bytes of that record, field by field",
+        ),
+        bind(
+            Selection,
+            &[K::Char('c')],
+            C::ShowConfigs,
+            "configs",
+            "the configs in force, and where they are set",
+        ),
+        bind(
+            Selection,
+            &[K::Char('t')],
+            C::ShowInTree,
+            "tree",
+            "show it in the tree of kafka-metadata-shell",
+        ),
         bind(Selection, &[K::Char('y')], C::CopyPath, "copy path", "copy its path"),
-        bind(Selection, &[K::Char('Y')], C::CopyValue, "copy", "copy its details; inside them: the selected value"),
-        bind(List, &[K::Char('/')], C::Filter, "filter", "filter: text, !text, a|b, or a condition: leader = 3"),
+        bind(
+            Selection,
+            &[K::Char('Y')],
+            C::CopyValue,
+            "copy",
+            "copy its details; inside them: the selected value",
+        ),
+        bind(
+            List,
+            &[K::Char('/')],
+            C::Filter,
+            "filter",
+            "filter: text, !text, a|b, or a condition: leader = 3",
+        ),
         bind(List, &[K::Char('n')], C::NextMatch, "next", "next match"),
         bind(List, &[K::Char('N')], C::PreviousMatch, "previous", "previous match"),
         bind(List, &[K::Char('s')], C::Sort, "sort", "sort by a column; again: reverse"),
-        bind(List, &[K::Char('a')], C::ToggleShowAll, "all", "show or hide the remaining rows, columns or fields"),
-        bind(List, &[K::Char(' ')], C::ToggleFold, "unfold", "unfold or fold an event or a directory"),
-        bind(Time, &[K::Char('D')], C::Diff, "what changed", "changes since the mark, or those of this event"),
+        bind(
+            List,
+            &[K::Char('a')],
+            C::ToggleShowAll,
+            "all",
+            "show or hide the remaining rows, columns or fields",
+        ),
+        bind(
+            List,
+            &[K::Char(' ')],
+            C::ToggleFold,
+            "unfold",
+            "unfold or fold an event or a directory",
+        ),
+        bind(
+            Time,
+            &[K::Char('D')],
+            C::Diff,
+            "what changed",
+            "changes since the mark, or those of this event",
+        ),
         bind(Time, &[K::Char('m')], C::ToggleMark, "mark", "mark this moment, to compare with D"),
         bind(
             Time,
@@ -212,7 +309,13 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(Time, &[K::Char('E')], C::EndOfLog, "end of log", "back to the end of the log"),
         bind(Time, &[K::Char('+'), K::Char('=')], C::ZoomIn, "zoom in", "zoom into the timeline"),
         bind(Time, &[K::Char('-')], C::ZoomOut, "out", "zoom out of the timeline"),
-        bind(Time, &[K::Char('F')], C::ToggleFollow, "follow", "follow a running node's log; again: stop"),
+        bind(
+            Time,
+            &[K::Char('F')],
+            C::ToggleFollow,
+            "follow",
+            "follow a running node's log; again: stop",
+        ),
         bind(Move, &[K::Down, K::Char('j')], C::Down, "down", "one line down"),
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),
         bind(Move, &[K::PageDown, K::Ctrl('f')], C::PageDown, "page down", "a page down"),
@@ -221,17 +324,47 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(Move, &[K::Ctrl('u')], C::HalfPageUp, "half up", "half a page up"),
         bind(Move, &[K::Home, K::Char('g')], C::First, "first", "to the first line"),
         bind(Move, &[K::End, K::Char('G')], C::Last, "last", "to the last line"),
-        bind(Move, &[K::Right, K::Char('l')], C::Right, "right", "scroll right; timeline: later; tree: expand"),
-        bind(Move, &[K::Left, K::Char('h')], C::Left, "left", "scroll left; timeline: earlier; tree: collapse"),
+        bind(
+            Move,
+            &[K::Right, K::Char('l')],
+            C::Right,
+            "right",
+            "scroll right; timeline: later; tree: expand",
+        ),
+        bind(
+            Move,
+            &[K::Left, K::Char('h')],
+            C::Left,
+            "left",
+            "scroll left; timeline: earlier; tree: collapse",
+        ),
         bind(Typing, &[K::Enter], C::Accept, "go", "apply the filter, or go there"),
         bind(Typing, &[K::Esc, K::Ctrl('c')], C::Cancel, "cancel", "cancel"),
         bind(Typing, &[K::Up], C::PreviousMatch, "up", "previous match, or previous input"),
         bind(Typing, &[K::Down], C::NextMatch, "down", "next match, or next input"),
         bind(Typing, &[K::Tab], C::Complete, "complete", "complete a command or a path"),
-        bind(Typing, &[K::Backspace, K::Ctrl('h')], C::Edit(I::DeletePrevChar), "", "delete; on an empty line: cancel"),
-        bind(Typing, &[K::Delete], C::Edit(I::DeleteNextChar), "", "delete the character under the cursor"),
+        bind(
+            Typing,
+            &[K::Backspace, K::Ctrl('h')],
+            C::Edit(I::DeletePrevChar),
+            "",
+            "delete; on an empty line: cancel",
+        ),
+        bind(
+            Typing,
+            &[K::Delete],
+            C::Edit(I::DeleteNextChar),
+            "",
+            "delete the character under the cursor",
+        ),
         bind(Typing, &[K::Ctrl('w')], C::Edit(I::DeletePrevWord), "", "delete the last word"),
-        bind(Typing, &[K::Ctrl('u')], C::Edit(I::DeleteFromStart), "", "delete to the start of the line"),
+        bind(
+            Typing,
+            &[K::Ctrl('u')],
+            C::Edit(I::DeleteFromStart),
+            "",
+            "delete to the start of the line",
+        ),
         bind(Typing, &[K::Left], C::Edit(I::GoToPrevChar), "", "cursor left"),
         bind(Typing, &[K::Right], C::Edit(I::GoToNextChar), "", "cursor right"),
         bind(Typing, &[K::Home, K::Ctrl('a')], C::Edit(I::GoToStart), "", "to the start"),
@@ -241,7 +374,9 @@ pub(crate) const BINDINGS: &[Binding] = {
 
 /// The command for a key, depending on whether a prompt is open.
 pub(crate) fn command_for_key(is_typing: bool, key: Key) -> Option<Command> {
-    let applies = |binding: &&Binding| (binding.group == HelpGroup::Typing) == is_typing && binding.keys.contains(&key);
+    let applies = |binding: &&Binding| {
+        (binding.group == HelpGroup::Typing) == is_typing && binding.keys.contains(&key)
+    };
     if let Some(binding) = BINDINGS.iter().find(applies) {
         return Some(binding.command);
     }

@@ -151,13 +151,16 @@ impl Model {
     /// Handles a key, or queues it until the data is loaded.
     pub(super) fn handle_key(&mut self, key: Key) -> Option<Effect> {
         let command = self.command_for_key(key);
-        let selects = matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch));
+        let selects =
+            matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch));
         let must_wait = match &self.mode {
             Mode::Help { .. } | Mode::SortMenu { .. } => false,
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
-                let needs_moment =
-                    matches!(command, Some(Command::ToggleMark | Command::Diff | Command::ShowCommandLine));
+                let needs_moment = matches!(
+                    command,
+                    Some(Command::ToggleMark | Command::Diff | Command::ShowCommandLine)
+                );
                 self.browser.is_none()
                     || !self.has_loaded_rows() && command.is_some_and(needs_rows)
                     || self.is_traveling() && needs_moment
@@ -204,7 +207,8 @@ impl Model {
         self.browser.as_ref().is_none_or(Browser::is_busy) || self.prompt_search.is_busy()
     }
 
-    /// Does an action, and then the keys that were typed ahead, up to the first effect. The next call goes on from there.
+    /// Does an action, and then the keys that were typed ahead, up to the first effect. The next
+    /// call goes on from there.
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
         let effect = match action {
             Action::Command(command) => {
@@ -231,7 +235,11 @@ impl Model {
         };
         let effect = effect.or_else(|| self.load_requested_log_copy());
         self.refresh();
-        if effect.is_some() || !self.has_loaded_rows() || self.is_traveling() || self.prompt_search.is_busy() {
+        if effect.is_some()
+            || !self.has_loaded_rows()
+            || self.is_traveling()
+            || self.prompt_search.is_busy()
+        {
             return effect;
         }
         let mut keys = std::mem::take(&mut self.type_ahead).into_iter();
@@ -248,7 +256,8 @@ impl Model {
     fn has_loaded_rows(&self) -> bool {
         self.browser.as_ref().is_some_and(|browser| {
             let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
-            detail.is_none_or(|detail| !detail.is_loading_page()) && browser.active_view().is_loaded()
+            detail.is_none_or(|detail| !detail.is_loading_page())
+                && browser.active_view().is_loaded()
         })
     }
 
@@ -267,15 +276,22 @@ impl Model {
         let last = help::max_scroll_top(self);
         match &mut self.mode {
             Mode::Help { top, .. } => *top = (*top).min(last),
-            Mode::SortMenu { columns, list } => list.resize(columns.len(), usize::from(self.size.1) / 2),
+            Mode::SortMenu { columns, list } => {
+                list.resize(columns.len(), usize::from(self.size.1) / 2)
+            }
             Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } => {}
         }
     }
 
     /// Asks for files to be read, unless some are being read already.
-    pub(super) fn request_load(&mut self, paths: Vec<PathBuf>, copy: Option<PathBuf>) -> Option<Effect> {
+    pub(super) fn request_load(
+        &mut self,
+        paths: Vec<PathBuf>,
+        copy: Option<PathBuf>,
+    ) -> Option<Effect> {
         self.status_message = Some("reading …".to_owned());
-        (!std::mem::replace(&mut self.is_loading_in_background, true)).then_some(Effect::Load { paths, copy })
+        (!std::mem::replace(&mut self.is_loading_in_background, true))
+            .then_some(Effect::Load { paths, copy })
     }
 
     fn load_requested_log_copy(&mut self) -> Option<Effect> {
@@ -299,7 +315,8 @@ impl Model {
         ctx.mark = browser.ctx.mark.take().filter(|_| ctx.input.paths == browser.ctx.input.paths);
         browser.time_travel = time;
         browser.time_travel.shows_time_bar |= ctx.mark.is_some();
-        self.status_message = Some(format!("read {}", escape(&ctx.state.image().log().path().to_string_lossy())));
+        self.status_message =
+            Some(format!("read {}", escape(&ctx.state.image().log().path().to_string_lossy())));
         browser.set_context(ctx);
         // The rows have changed, so the old selection is gone.
         if let Mode::Filter { .. } = self.mode {
@@ -311,11 +328,15 @@ impl Model {
         match (&mut self.mode, &mut self.browser, command) {
             (.., Command::Quit) => return Some(Effect::Quit),
             (.., Command::Suspend) => return Some(Effect::Suspend),
-            (Mode::Help { top, shows_all_keys }, ..) => match line_delta(command, help::page_height(self.size)) {
-                Some(by) => *top = top.saturating_add_signed(by),
-                None if command == Command::Help && !*shows_all_keys => (*top, *shows_all_keys) = (0, true),
-                None => self.mode = Mode::Panes,
-            },
+            (Mode::Help { top, shows_all_keys }, ..) => {
+                match line_delta(command, help::page_height(self.size)) {
+                    Some(by) => *top = top.saturating_add_signed(by),
+                    None if command == Command::Help && !*shows_all_keys => {
+                        (*top, *shows_all_keys) = (0, true)
+                    }
+                    None => self.mode = Mode::Panes,
+                }
+            }
             (Mode::SortMenu { list, .. }, Some(browser), _) => {
                 if command == Command::Open {
                     browser.active_view_mut().0.sort(list.cursor());
@@ -345,12 +366,18 @@ impl Model {
                 let (view, _) = browser.active_view_mut();
                 view.begin_filter();
                 match view.filter() {
-                    Some(filter) => self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) },
-                    None => *message = Some("nothing to filter here; : finds any object".to_owned()),
+                    Some(filter) => {
+                        self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) }
+                    }
+                    None => {
+                        *message = Some("nothing to filter here; : finds any object".to_owned())
+                    }
                 }
             }
             Command::Sort => match browser.active_view().sort_columns_and_current() {
-                (columns, _) if columns.is_empty() => *message = Some("nothing to sort here".to_owned()),
+                (columns, _) if columns.is_empty() => {
+                    *message = Some("nothing to sort here".to_owned())
+                }
                 (columns, current) => {
                     let mut list = ListCursor::default();
                     list.resize(columns.len(), 0);
@@ -374,7 +401,12 @@ impl Model {
             Command::Back | Command::Close if in_details => browser.close_details(),
             Command::Close if browser.can_close_topmost() && browser.try_go_back() => {}
             Command::Close => return Some(Effect::Quit),
-            Command::Back if browser.active_view().filter().is_some_and(|filter| !filter.text().is_empty()) => {
+            Command::Back
+                if browser
+                    .active_view()
+                    .filter()
+                    .is_some_and(|filter| !filter.text().is_empty()) =>
+            {
                 // The selected row stays selected.
                 let (view, _) = browser.active_view_mut();
                 view.begin_filter();
@@ -383,14 +415,21 @@ impl Model {
             Command::Back => _ = browser.try_go_back(),
             Command::Reload | Command::NextLogCopy => {
                 let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextLogCopy);
-                let index = browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
-                let copy = index.and_then(|index| input.copies_if_several.iter().cycle().nth(index));
+                let index =
+                    browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
+                let copy =
+                    index.and_then(|index| input.copies_if_several.iter().cycle().nth(index));
                 if copy.is_some() || !is_next {
-                    return self.request_load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
+                    return self
+                        .request_load(input.paths.clone(), copy.map(|copy| copy.path.clone()));
                 }
-                *message = Some("there is one copy here; open a directory that has several nodes".to_owned());
+                *message = Some(
+                    "there is one copy here; open a directory that has several nodes".to_owned(),
+                );
             }
-            Command::ShowCommandLine => *message = Some(browser.command_line(&self.settings.read_option_args)),
+            Command::ShowCommandLine => {
+                *message = Some(browser.command_line(&self.settings.read_option_args))
+            }
             Command::CopyPath | Command::CopyValue => return self.copy_selection(command),
             Command::ToggleSecrets if !self.settings.may_reveal_secrets => {
                 *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
@@ -399,9 +438,13 @@ impl Model {
                 let reveal = self.settings.secrets == Secrets::Masked;
                 self.settings.secrets = if reveal { Secrets::Revealed } else { Secrets::Masked };
                 browser.set_context(browser.ctx.with_secrets(self.settings.secrets));
-                *message = Some(if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned());
+                *message = Some(
+                    if reveal { "secrets are shown" } else { "secrets are masked" }.to_owned(),
+                );
             }
-            Command::ToggleShowAll if in_details => *message = browser.handle_object_command(command),
+            Command::ToggleShowAll if in_details => {
+                *message = browser.handle_object_command(command)
+            }
             Command::Details
             | Command::Bytes
             | Command::History
@@ -419,7 +462,9 @@ impl Model {
                 }
             }
             _ => {
-                let height = layout.map_or(1, |layout| content_size(layout.panels[browser.screen().active_panel]).1);
+                let height = layout.map_or(1, |layout| {
+                    content_size(layout.panels[browser.screen().active_panel]).1
+                });
                 let (view, ctx) = browser.active_view_mut();
                 let response = view.handle(command, ctx, height.max(1));
                 *message = browser.apply_response(response);
@@ -456,21 +501,31 @@ impl Model {
         let browser = self.browser.as_mut()?;
         let relative = |area: Rect| {
             let area = content_area(area);
-            area.contains(click).then(|| (usize::from(click.x - area.x), usize::from(click.y - area.y)))
+            area.contains(click)
+                .then(|| (usize::from(click.x - area.x), usize::from(click.y - area.y)))
         };
         if layout.footer.contains(click) {
             let command = footer::command_at(browser, layout.footer.width, click.x)?;
             return self.handle_command(command);
         } else if layout.tabs.contains(click) {
-            browser.show_main_screen(header::tab_at(browser.main_screen_id(), layout.tabs.width, click.x)?);
+            browser.show_main_screen(header::tab_at(
+                browser.main_screen_id(),
+                layout.tabs.width,
+                click.x,
+            )?);
         } else if layout.time_bar.contains(click) {
-            browser.travel(Destination::Offset(time_bar::offset_at(browser, layout.time_bar, click)?));
+            browser.travel(Destination::Offset(time_bar::offset_at(
+                browser,
+                layout.time_bar,
+                click,
+            )?));
         } else if let Some(position) = relative(layout.detail) {
             let response = browser.detail.as_mut()?.click(position, double);
             browser.focus = Focus::Detail;
             self.status_message = browser.apply_response(response?);
         } else {
-            let (index, area) = layout.panel_slots().enumerate().find(|(_, area)| area.contains(click))?;
+            let (index, area) =
+                layout.panel_slots().enumerate().find(|(_, area)| area.contains(click))?;
             // A filler cannot have the focus, so one click opens what it shows.
             let is_filler = index >= layout.panels.len();
             if !is_filler {
@@ -492,7 +547,8 @@ impl Model {
             browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
         } else {
             let (views, _) = browser.views_mut();
-            let (view, area) = views.zip(layout.panel_slots()).find(|(_, area)| area.contains(position))?;
+            let (view, area) =
+                views.zip(layout.panel_slots()).find(|(_, area)| area.contains(position))?;
             view.list_cursor_mut().scroll(by, content_size(area).1);
         }
         Some(())
@@ -503,7 +559,19 @@ impl Model {
 fn needs_rows(command: Command) -> bool {
     use Command as C;
     line_delta(command, 1).is_some()
-        || matches!(command, C::Left | C::Right | C::NextMatch | C::PreviousMatch | C::ToggleFold | C::Open | C::Diff)
-        || matches!(command, C::Details | C::History | C::GoToRecord | C::Bytes | C::ShowConfigs | C::ShowInTree)
+        || matches!(
+            command,
+            C::Left
+                | C::Right
+                | C::NextMatch
+                | C::PreviousMatch
+                | C::ToggleFold
+                | C::Open
+                | C::Diff
+        )
+        || matches!(
+            command,
+            C::Details | C::History | C::GoToRecord | C::Bytes | C::ShowConfigs | C::ShowInTree
+        )
         || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine)
 }

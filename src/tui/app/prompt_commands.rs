@@ -1,4 +1,5 @@
-//! Runs a line typed at `:`: a time, a view, a node, another path, or a command of kafka-metadata-shell.
+//! Runs a line typed at `:`: a time, a view, a node, another path, or a command of
+//! kafka-metadata-shell.
 
 use super::browser::Browser;
 use super::tree_paths::{self, Completion};
@@ -12,7 +13,8 @@ use crate::tui::views::{ScreenId, Target, View, diff, find_results};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
-pub(crate) const COMMANDS_WITH_ARGUMENT: [&str; 8] = ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
+pub(crate) const COMMANDS_WITH_ARGUMENT: [&str; 8] =
+    ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
 
 /// Where a line led.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +30,8 @@ pub(crate) enum PromptOutcome {
 impl Browser {
     pub(crate) fn execute_prompt_line(&mut self, line: &str) -> PromptOutcome {
         let line = line.trim();
-        let (name, argument) = line.split_once(' ').map_or((line, ""), |(name, rest)| (name, unquote(rest.trim())));
+        let (name, argument) =
+            line.split_once(' ').map_or((line, ""), |(name, rest)| (name, unquote(rest.trim())));
         let base = self.working_directory();
         let tree = self.ctx.tree();
         let message = match (name, argument) {
@@ -36,14 +39,18 @@ impl Browser {
             _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
             ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
             ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
-            ("open", "") => return PromptOutcome::Failed("open needs a directory, file or archive".to_owned()),
+            ("open", "") => {
+                return PromptOutcome::Failed("open needs a directory, file or archive".to_owned());
+            }
             ("open", path) => return PromptOutcome::LoadPath(path.into()),
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
             ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
             ("compare", "") => self.go(Target::Screen(ScreenId::Copies)),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
             ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
-            ("diff", path) => return self.open_view(diff::open(diff::DiffSource::OtherPath(path.into()))),
+            ("diff", path) => {
+                return self.open_view(diff::open(diff::DiffSource::OtherPath(path.into())));
+            }
             ("history", text) => {
                 self.show_main_screen(ScreenId::Timeline);
                 self.active_view_mut().0.set_filter(text);
@@ -52,13 +59,18 @@ impl Browser {
             ("list", kind) => match Kind::from_name(kind) {
                 Some(kind) => return self.open_view(TableView::open(kind)),
                 None => {
-                    return PromptOutcome::Failed("list needs a kind and no options; / filters the table".to_owned());
+                    return PromptOutcome::Failed(
+                        "list needs a kind and no options; / filters the table".to_owned(),
+                    );
                 }
             },
             _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
             _ => {
-                match (ScreenId::from_unique_prefix(line), Kind::from_name(line), tree_paths::find(&tree, &base, line))
-                {
+                match (
+                    ScreenId::from_unique_prefix(line),
+                    Kind::from_name(line),
+                    tree_paths::find(&tree, &base, line),
+                ) {
                     (Some(id), ..) => self.go(Target::Screen(id)),
                     (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                     (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
@@ -68,7 +80,8 @@ impl Browser {
                     _ if is_moment_or_range(line) => return self.travel_to(line),
                     (.., Err(reason)) => {
                         return PromptOutcome::Failed(
-                            escape(&reason).into_owned() + "; if it was deleted, `history NAME` shows when",
+                            escape(&reason).into_owned()
+                                + "; if it was deleted, `history NAME` shows when",
                         );
                     }
                 }
@@ -98,7 +111,8 @@ impl Browser {
             _ => path,
         };
         let base = self.working_directory();
-        // A pattern can match millions of nodes, which takes long, and which the tree cannot show at once.
+        // A pattern can match millions of nodes, which takes long, and which the tree cannot show
+        // at once.
         if command == "find" || tree_paths::has_pattern(path) {
             let (title, path) = (format!("{command} {path}"), path.to_owned());
             let hint = |reason| reason + "; to search by name, type only the name after `:`";
@@ -125,7 +139,11 @@ impl Browser {
 
     fn travel_to(&mut self, moment: &str) -> PromptOutcome {
         let is_healthy = moment == "last-healthy";
-        self.travel(if is_healthy { Destination::LastHealthy } else { Destination::MomentText(moment.to_owned()) });
+        self.travel(if is_healthy {
+            Destination::LastHealthy
+        } else {
+            Destination::MomentText(moment.to_owned())
+        });
         PromptOutcome::Done(None)
     }
 
@@ -141,11 +159,14 @@ impl Browser {
             }
             Some(("list", start)) => {
                 let kinds = Kind::ALL.iter().map(|kind| kind.plural());
-                complete_keyword(kinds, start)
-                    .map(|completion| Completion { text: format!("list {}", completion.text), ..completion })
+                complete_keyword(kinds, start).map(|completion| Completion {
+                    text: format!("list {}", completion.text),
+                    ..completion
+                })
             }
             _ => {
-                let view = ScreenId::from_unique_prefix(line).map(|id| exact(id.entry().name.to_lowercase()));
+                let view = ScreenId::from_unique_prefix(line)
+                    .map(|id| exact(id.entry().name.to_lowercase()));
                 view.or_else(|| tree_paths::complete(&tree, &base, line))
                     .or_else(|| complete_keyword(COMMANDS_WITH_ARGUMENT.into_iter(), line))
             }
@@ -153,15 +174,21 @@ impl Browser {
     }
 }
 
-fn complete_keyword<'a>(keywords: impl Iterator<Item = &'a str>, start: &str) -> Option<Completion> {
+fn complete_keyword<'a>(
+    keywords: impl Iterator<Item = &'a str>,
+    start: &str,
+) -> Option<Completion> {
     match keywords.filter(|keyword| keyword.starts_with(start)).collect::<Vec<_>>().as_slice() {
         [] => None,
         [keyword] => Some(Completion { text: format!("{keyword} "), candidates_hint: None }),
-        several => Some(Completion { text: start.to_owned(), candidates_hint: Some(several.join("  ")) }),
+        several => {
+            Some(Completion { text: start.to_owned(), candidates_hint: Some(several.join("  ")) })
+        }
     }
 }
 
-/// Removes single quotes, which a shell would need around a pattern. Double quotes belong to tree paths.
+/// Removes single quotes, which a shell would need around a pattern. Double quotes belong to tree
+/// paths.
 fn unquote(text: &str) -> &str {
     text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or(text)
 }

@@ -1,7 +1,8 @@
 //! Search as you type at `:`: views by prefix, and objects by fuzzy match on name or id.
 //!
-//! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is matched
-//! by its path, which says what it is. `offset 163`, or the number alone, leads to that record of the log.
+//! Topics are matched by name, and a number after one leads to a partition: `ord 3`. All else is
+//! matched by its path, which says what it is. `offset 163`, or the number alone, leads to that
+//! record of the log.
 
 use super::prompt_commands::COMMANDS_WITH_ARGUMENT;
 use crate::base::ids::{Offset, Uuid};
@@ -43,7 +44,8 @@ impl PromptSearch {
     pub(crate) fn start(&mut self, text: &str, ctx: &Context) {
         let text = text.trim();
         *self = Self { text: text.to_owned(), ..Self::default() };
-        self.results = ScreenId::entries_with_prefix(text).map(|entry| Target::Screen(entry.id)).collect();
+        self.results =
+            ScreenId::entries_with_prefix(text).map(|entry| Target::Screen(entry.id)).collect();
         let command = text.split(' ').next().unwrap_or_default();
         if text.is_empty()
             || text.starts_with(['/', '@'])
@@ -75,7 +77,8 @@ impl PromptSearch {
         true
     }
 
-    /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the best match.
+    /// Collects the results. A record offset comes first if `offset` was typed, otherwise after the
+    /// best match.
     pub(crate) fn update(&mut self, ctx: &Context) {
         if let Some(found) = take_if_finished(&mut self.task) {
             let views = self.results.len();
@@ -86,7 +89,8 @@ impl PromptSearch {
             if let Ok(offset) = offset_text.unwrap_or(&self.text).parse()
                 && let Some(record) = record_at_or_after(log, Offset(offset))
             {
-                let index = if offset_text.is_some() { views } else { self.results.len().min(views + 1) };
+                let index =
+                    if offset_text.is_some() { views } else { self.results.len().min(views + 1) };
                 self.results.insert(index, Target::Record(record));
             }
         }
@@ -106,8 +110,18 @@ impl PromptSearch {
             Target::Record(record) => describe_record(*record, ctx),
             _ => Default::default(),
         };
-        let lines = self.results.iter().skip(self.result_cursor.top()).take(MAX_VISIBLE_RESULTS).map(line).collect();
-        (lines, self.has_user_selection.then(|| self.result_cursor.cursor().saturating_sub(self.result_cursor.top())))
+        let lines = self
+            .results
+            .iter()
+            .skip(self.result_cursor.top())
+            .take(MAX_VISIBLE_RESULTS)
+            .map(line)
+            .collect();
+        (
+            lines,
+            self.has_user_selection
+                .then(|| self.result_cursor.cursor().saturating_sub(self.result_cursor.top())),
+        )
     }
 }
 
@@ -135,7 +149,9 @@ fn find_best_matches(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Op
     let numbered = text
         .rsplit_once(|c: char| !c.is_ascii_digit())
         .filter(|(topic, _)| !topic.trim().is_empty())
-        .and_then(|(topic, number)| Some((parse_pattern(topic.trim()), number.parse::<i32>().ok()?)));
+        .and_then(|(topic, number)| {
+            Some((parse_pattern(topic.trim()), number.parse::<i32>().ok()?))
+        });
     let found: Option<Vec<Vec<(Rank, Node)>>> = topics
         .par_chunks(TOPICS_PER_CHUNK)
         .map(|chunk| {
@@ -173,7 +189,10 @@ fn find_best_matches(tree: &Tree<'_>, text: &str, progress: &TaskProgress) -> Op
         let is_excluded = [Node::Image, Node::Topics, Node::Local].contains(node);
         !is_excluded && !matches!(node, Node::Objects(Kind::Problem | Kind::Transaction))
     };
-    let parts = [Node::Root, Node::Image].iter().flat_map(|node| tree.children(node)).map(|child| child.node);
+    let parts = [Node::Root, Node::Image]
+        .iter()
+        .flat_map(|node| tree.children(node))
+        .map(|child| child.node);
     for part in parts.filter(is_walked) {
         collect_matches(tree, part, &pattern, &mut matcher, progress, &mut matches)?;
     }

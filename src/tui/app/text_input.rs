@@ -10,18 +10,24 @@ const PROMPT_EXAMPLES: &str =
 
 /// Whether a command closes the prompt without a result.
 fn cancels_input(command: Command, line: &Input) -> bool {
-    command == Command::Cancel || command == Command::Edit(InputRequest::DeletePrevChar) && line.value().is_empty()
+    command == Command::Cancel
+        || command == Command::Edit(InputRequest::DeletePrevChar) && line.value().is_empty()
 }
 
 impl Model {
     pub(crate) fn open_prompt(&mut self) {
         self.prompt_search = Default::default();
-        self.mode =
-            Mode::Prompt { line: Input::default(), hint: Some(PROMPT_EXAMPLES.to_owned()), history_steps_back: 0 };
+        self.mode = Mode::Prompt {
+            line: Input::default(),
+            hint: Some(PROMPT_EXAMPLES.to_owned()),
+            history_steps_back: 0,
+        };
     }
 
     pub(crate) fn handle_in_filter(&mut self, command: Command) {
-        let (Mode::Filter { line }, Some(browser)) = (&mut self.mode, &mut self.browser) else { return };
+        let (Mode::Filter { line }, Some(browser)) = (&mut self.mode, &mut self.browser) else {
+            return;
+        };
         let (view, ctx) = browser.active_view_mut();
         match command {
             _ if command == Command::Accept || cancels_input(command, line) => {
@@ -37,7 +43,8 @@ impl Model {
     }
 
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
-        let (Mode::Prompt { line, hint, history_steps_back }, Some(browser)) = (&mut self.mode, &mut self.browser)
+        let (Mode::Prompt { line, hint, history_steps_back }, Some(browser)) =
+            (&mut self.mode, &mut self.browser)
         else {
             return None;
         };
@@ -57,7 +64,9 @@ impl Model {
                 };
                 match (outcome, found) {
                     (PromptOutcome::Done(message), _) => self.status_message = message,
-                    (PromptOutcome::Failed(_), Some(target)) => self.status_message = browser.go(target),
+                    (PromptOutcome::Failed(_), Some(target)) => {
+                        self.status_message = browser.go(target)
+                    }
                     (PromptOutcome::Failed(reason), None) => {
                         *hint = Some(reason);
                         return None;
@@ -90,7 +99,8 @@ impl Model {
                 } else {
                     history_steps_back.saturating_sub(1)
                 };
-                let earlier = self.prompt_history.get(self.prompt_history.len() - *history_steps_back);
+                let earlier =
+                    self.prompt_history.get(self.prompt_history.len() - *history_steps_back);
                 (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
             }
             Command::Edit(request) => {

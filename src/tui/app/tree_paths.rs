@@ -9,13 +9,15 @@ const MAX_LISTED_COMPLETIONS: usize = 20;
 /// The most names among which a misspelled one is looked for.
 const MAX_SPELLING_CANDIDATES: usize = 1000;
 
-/// The nodes that a path or pattern leads to, at least one. A relative path is tried from `from`, then from the root.
+/// The nodes that a path or pattern leads to, at least one. A relative path is tried from `from`,
+/// then from the root.
 ///
 /// # Errors
 /// Says what is missing, and the nearest name. Not escaped.
 pub(crate) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Vec<Node>, String> {
     let absolute = make_absolute(tree, from, path);
-    let found = [&absolute, path].into_iter().map(|path| tree.find(path)).find(|nodes| !nodes.is_empty());
+    let found =
+        [&absolute, path].into_iter().map(|path| tree.find(path)).find(|nodes| !nodes.is_empty());
     found.ok_or_else(|| describe_missing(tree, &absolute))
 }
 
@@ -28,7 +30,8 @@ fn make_absolute(tree: &Tree<'_>, from: &Node, path: &str) -> String {
 }
 
 fn describe_missing(tree: &Tree<'_>, path: &str) -> String {
-    let Some((parent, component)) = tree.first_missing_component(path).filter(|(_, component)| !is_pattern(component))
+    let Some((parent, component)) =
+        tree.first_missing_component(path).filter(|(_, component)| !is_pattern(component))
     else {
         return format!("nothing matches {}", truncate_end(path, 60));
     };
@@ -67,7 +70,8 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
         // An open quote would have to be closed at once, so the common prefix stays without one.
         _ => text.push_str(&found.common_prefix),
     }
-    let mut names: Vec<String> = found.first_matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
+    let mut names: Vec<String> =
+        found.first_matches.iter().map(|(name, _)| escape(name).into_owned()).collect();
     if found.total > names.len() {
         names.push(format!("… {} in all", Thousands(found.total as u64)));
     }

@@ -51,14 +51,23 @@ impl LoadedState {
         progress: &TaskProgress,
     ) -> Result<Self, Error> {
         let (input, point) = Inputs::open(paths, copy, options, progress)?;
-        Ok(Self { input: Some(Arc::new(input)), step_changes: Arc::default(), ..Self::from_point(point) })
+        Ok(Self {
+            input: Some(Arc::new(input)),
+            step_changes: Arc::default(),
+            ..Self::from_point(point)
+        })
     }
 
     /// The state at another moment.
     pub(crate) fn from_point(point: TimelinePoint) -> Self {
         let changes = &point.last_step_changes.first_changes;
-        let step_changes = Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes_and_ancestors(changes));
-        Self { log_position: LogPosition::from_point(&point), step_changes, ..Self::new(Arc::new(point.state)) }
+        let step_changes =
+            Arc::new(Tree::new(&point.state, Secrets::Masked).changed_nodes_and_ancestors(changes));
+        Self {
+            log_position: LogPosition::from_point(&point),
+            step_changes,
+            ..Self::new(Arc::new(point.state))
+        }
     }
 }
 
@@ -75,8 +84,8 @@ pub(crate) struct Settings {
     pub(crate) now: Option<Timestamp>,
 }
 
-/// The state on the screen. Views are given it with each call and keep nothing that borrows from it. It is cheap to
-/// clone for a background task.
+/// The state on the screen. Views are given it with each call and keep nothing that borrows from
+/// it. It is cheap to clone for a background task.
 #[derive(Clone)]
 pub(crate) struct Context {
     pub(crate) state: Arc<State>,
@@ -104,7 +113,16 @@ pub(crate) struct Context {
 
 impl Context {
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
-        let LoadedState { state, log_position, step_changes, mark, diagnosis, input, event_history, .. } = loaded;
+        let LoadedState {
+            state,
+            log_position,
+            step_changes,
+            mark,
+            diagnosis,
+            input,
+            event_history,
+            ..
+        } = loaded;
         let input = input.unwrap_or_default();
         Self {
             derived: DerivedCache::build(&state, &input),
@@ -126,15 +144,26 @@ impl Context {
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
         let LoadedState { state, log_position, step_changes, mark, diagnosis, .. } = loaded;
-        let (mark, derived) = (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
-        Self { state, log_position, step_changes, mark, diagnosis, tables: Arc::default(), derived, ..self.clone() }
+        let (mark, derived) =
+            (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
+        Self {
+            state,
+            log_position,
+            step_changes,
+            mark,
+            diagnosis,
+            tables: Arc::default(),
+            derived,
+            ..self.clone()
+        }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
         Self { secrets, event_history: None, tables: Arc::default(), ..self.clone() }
     }
 
-    /// Starts a task that works on a copy of the context. It is an `Option`, as `take_if_finished` takes it.
+    /// Starts a task that works on a copy of the context. It is an `Option`, as `take_if_finished`
+    /// takes it.
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Self, &TaskProgress) -> Option<T> + Send + 'static,
@@ -143,7 +172,8 @@ impl Context {
         Some(self.executor.spawn(move |progress| work(&ctx, progress)))
     }
 
-    /// Whether the cluster was shut down, so that fenced brokers and offline partitions are expected.
+    /// Whether the cluster was shut down, so that fenced brokers and offline partitions are
+    /// expected.
     pub(crate) fn is_cluster_stopped(&self) -> bool {
         self.diagnosis.as_ref().is_some_and(|diagnosis| diagnosis.is_cluster_stopped)
     }
@@ -152,12 +182,16 @@ impl Context {
     pub(crate) fn has_log_history(&self) -> bool {
         let log = self.state.image().log();
         let may_have_events = || !log.segments().is_empty() || log.may_have_unread_history();
-        self.event_history.as_ref().map_or_else(may_have_events, |events| events.log_range.is_some())
+        self.event_history
+            .as_ref()
+            .map_or_else(may_have_events, |events| events.log_range.is_some())
     }
 
     /// The state of a node, given its annotation.
     pub(crate) fn annotation_status(&self, annotation: &Annotation) -> Status {
-        let mark = annotation.status.filter(|mark| !self.is_cluster_stopped() || *mark == StatusMark::Decommissioned);
+        let mark = annotation
+            .status
+            .filter(|mark| !self.is_cluster_stopped() || *mark == StatusMark::Decommissioned);
         mark.map_or(Status::Plain, Status::from)
     }
 
@@ -175,22 +209,26 @@ impl Context {
     pub(crate) fn prefer_by_name_node(&self, node: Node) -> Node {
         match node {
             Node::Topic(_, id) => self.tree().node_for_object(Id::Topic(id)),
-            Node::Partition(_, id, number) => self.tree().node_for_object(Id::Partition(id, number)),
+            Node::Partition(_, id, number) => {
+                self.tree().node_for_object(Id::Partition(id, number))
+            }
             node => node,
         }
     }
 
-    /// Reads values that may need a replay of the log, which then happens once per state. Slow, so call it from a
-    /// task. None if canceled.
+    /// Reads values that may need a replay of the log, which then happens once per state. Slow, so
+    /// call it from a task. None if canceled.
     pub(crate) fn with_derived_state<'w, T>(
         &'w self,
         progress: &TaskProgress,
         read: impl for<'a> FnOnce(&'w DerivedState<'a>) -> T,
     ) -> Option<T> {
-        // A replay cannot be interrupted, so those of moments that were left meanwhile must not even start. One at a
-        // time also bounds the memory.
+        // A replay cannot be interrupted, so those of moments that were left meanwhile must not
+        // even start. One at a time also bounds the memory.
         let _guard = self.replay_lock.lock();
-        progress.continue_unless_canceled().map(|()| self.derived.with_dependent(|_, derived| read(derived)))
+        progress
+            .continue_unless_canceled()
+            .map(|()| self.derived.with_dependent(|_, derived| read(derived)))
     }
 
     /// The past of the nodes; see [`Context::with_derived_state`].

@@ -1,4 +1,5 @@
-//! What the browser needs from the diagnosis, as plain data. No other file of the browser uses the diagnosis.
+//! What the browser needs from the diagnosis, as plain data. No other file of the browser uses the
+//! diagnosis.
 
 use super::context::Context;
 use crate::base::problem::Severity;
@@ -8,7 +9,8 @@ use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::plan::{Assessment, assess};
 use crate::render::{
-    Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows, partition_filter_for, step_rows,
+    Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows,
+    partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 
@@ -40,9 +42,15 @@ impl DiagnosisSummary {
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         let mut options = DiagnoseOptions::default();
         options.audit_options.overrides.is_past_state = !ctx.log_position.is_end;
-        let assessment = assess(ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end), &options, progress)?;
-        let incomplete = IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
-        let is_cluster_stopped = matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
+        let assessment = assess(
+            ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end),
+            &options,
+            progress,
+        )?;
+        let incomplete =
+            IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
+        let is_cluster_stopped =
+            matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
         let not_seen = evidence_gaps_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
         let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
@@ -52,7 +60,9 @@ impl DiagnosisSummary {
         Some(Self {
             lacks_newer_kafka_records: incomplete.is_some(),
             verdict: incomplete.unwrap_or_else(|| assessment.headline()),
-            next_step: assessment.next_step().unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
+            next_step: assessment
+                .next_step()
+                .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             is_cluster_stopped,
         })
@@ -68,11 +78,16 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     let Assessment { cluster, plan, .. } = assessment;
     let (problem, title) = (&cause.problem, cause.title(cluster));
     let mut details = Page::default();
-    details.line(to_sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
+    details
+        .line(to_sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
     details.blank_line();
     let mut rows = evidence_rows(cause);
     let condition = partition_filter_for(problem.code);
-    rows.extend(condition.map(|condition| Row::new("all of them", "as a table").with_link(format!("?{condition}"))));
+    rows.extend(
+        condition.map(|condition| {
+            Row::new("all of them", "as a table").with_link(format!("?{condition}"))
+        }),
+    );
     rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     if plan.has_only_advice_steps() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));
@@ -82,11 +97,18 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     }
     rows.extend(find_rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
     let objects = problem.affected.iter().flat_map(|evidence| &evidence.first_objects);
-    let others = objects.filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));
-    let others =
-        others.map(|object| Row::new(&object.name, &object.description).with_link(&object.tree_path)).collect();
+    let others = objects
+        .filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));
+    let others = others
+        .map(|object| Row::new(&object.name, &object.description).with_link(&object.tree_path))
+        .collect();
     details.rows(rows);
     details.blank_line();
     details.rows(others);
-    ProblemSummary { severity: problem.severity, code: problem.code.as_str(), message: capitalize(&title), details }
+    ProblemSummary {
+        severity: problem.severity,
+        code: problem.code.as_str(),
+        message: capitalize(&title),
+        details,
+    }
 }

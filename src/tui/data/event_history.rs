@@ -1,7 +1,8 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
+    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind,
+    PointInTime,
 };
 use crate::image::State;
 use crate::log::BaseSnapshot;
@@ -55,9 +56,13 @@ impl EventHistory {
         // If the files are gone, the history begins where the state does.
         let longest = own.reopen(None, BaseSnapshot::EarliestWithDeleted);
         let log = Arc::new(longest.unwrap_or_else(|_| own.with_cutoff(None)));
-        let options = HistoryOptions { reveals_secrets: secrets == Secrets::Revealed, ..HistoryOptions::default() };
+        let options = HistoryOptions {
+            reveals_secrets: secrets == Secrets::Revealed,
+            ..HistoryOptions::default()
+        };
         let history = ClusterHistory::replay(&log, &options, progress)?;
-        let mut event_times_ms: Vec<i64> = history.expanded_events().iter().map(|event| event.start.time.0).collect();
+        let mut event_times_ms: Vec<i64> =
+            history.expanded_events().iter().map(|event| event.start.time.0).collect();
         event_times_ms.sort_unstable();
         let mut rows = Vec::new();
         history.events.iter().for_each(|event| append_event_rows(event, 0, &mut rows));
@@ -82,7 +87,8 @@ impl EventHistory {
 }
 
 fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
-    let (index, start, end, object_kind) = (rows.len(), event.start, event.end, subject_kind(event));
+    let (index, start, end, object_kind) =
+        (rows.len(), event.start, event.end, subject_kind(event));
     let status = event.severity().map_or(Status::Plain, Status::from);
     let plain_row = |depth, subtree_end, folded_text| EventRow {
         depth,
@@ -96,9 +102,16 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         object_kind,
     };
     let (event_title, object_selector) = (Some(event.title()), event.selector_text());
-    rows.push(EventRow { status, event_title, object_selector, ..plain_row(depth, 0, event.summary()) });
+    rows.push(EventRow {
+        status,
+        event_title,
+        object_selector,
+        ..plain_row(depth, 0, event.summary())
+    });
     // The details of a topic's event repeat its children.
-    for detail in event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty()) {
+    for detail in
+        event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty())
+    {
         rows.push(plain_row(depth + 1, rows.len() + 1, detail));
     }
     event.children.iter().for_each(|child| append_event_rows(child, depth + 1, rows));

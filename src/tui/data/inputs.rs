@@ -69,43 +69,78 @@ impl Inputs {
         }
         let mut copies = Vec::new();
         for cluster in &evidence.clusters {
-            let nodes = cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty());
-            let nodes = sorted_by_key(nodes, |(i, node)| Reverse((*i == cluster.best_node_index, node.log_end())));
+            let nodes =
+                cluster.nodes.iter().enumerate().filter(|(_, node)| !node.log.files().is_empty());
+            let nodes = sorted_by_key(nodes, |(i, node)| {
+                Reverse((*i == cluster.best_node_index, node.log_end()))
+            });
             copies.extend(nodes.into_iter().map(|(_, node)| LogCopy::new(node)));
         }
         copies.extend(evidence.read_errors.iter().filter_map(|error| {
             let path = error.location().file.as_deref()?.to_owned();
-            Some(LogCopy { path, node_id: None, cluster_id: None, last_record: Err(error.to_string()) })
+            Some(LogCopy {
+                path,
+                node_id: None,
+                cluster_id: None,
+                last_record: Err(error.to_string()),
+            })
         }));
-        let newest = copies.first().map(|copy| &copy.path).or(paths.first()).map_or(Path::new(""), PathBuf::as_path);
-        let (timeline, point) = Timeline::open(copy.unwrap_or(newest), options.log.clone(), progress)?;
+        let newest = copies
+            .first()
+            .map(|copy| &copy.path)
+            .or(paths.first())
+            .map_or(Path::new(""), PathBuf::as_path);
+        let (timeline, point) =
+            Timeline::open(copy.unwrap_or(newest), options.log.clone(), progress)?;
         if copies.len() == 1 {
             copies.clear();
         }
         let cluster = find_cluster(evidence, &point.state);
         // A given file also counts if its broker's directories are not here.
         let mut server_properties = options.server_properties.clone();
-        let found = cluster.iter().flat_map(|cluster| &cluster.nodes).filter_map(|node| node.config.clone());
-        server_properties
-            .extend(found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)));
-        let (timeline, preloaded_cluster) = (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
+        let found = cluster
+            .iter()
+            .flat_map(|cluster| &cluster.nodes)
+            .filter_map(|node| node.config.clone());
+        server_properties.extend(
+            found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)),
+        );
+        let (timeline, preloaded_cluster) =
+            (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
         let (paths, options) = (paths.to_vec(), options.clone());
-        Ok((Self { paths, copies_if_several: copies, server_properties, options, timeline, preloaded_cluster }, point))
+        Ok((
+            Self {
+                paths,
+                copies_if_several: copies,
+                server_properties,
+                options,
+                timeline,
+                preloaded_cluster,
+            },
+            point,
+        ))
     }
 
-    /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only the log knows.
+    /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only
+    /// the log knows.
     pub(super) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {
         let opened = self.preloaded_cluster.lock().ok().and_then(|mut cluster| cluster.take());
-        let current =
-            is_end.then(|| opened.or_else(|| find_cluster(self.options.collect_evidence(&self.paths), state)));
-        current.flatten().unwrap_or_else(|| Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))]))
+        let current = is_end.then(|| {
+            opened.or_else(|| find_cluster(self.options.collect_evidence(&self.paths), state))
+        });
+        current.flatten().unwrap_or_else(|| {
+            Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))])
+        })
     }
 }
 
 /// The cluster of the node that a state was read from.
 fn find_cluster(evidence: Evidence, state: &State) -> Option<Cluster> {
     let path = state.image().log().path();
-    evidence.clusters.into_iter().find(|cluster| cluster.nodes.iter().any(|node| node.log.path() == path))
+    evidence
+        .clusters
+        .into_iter()
+        .find(|cluster| cluster.nodes.iter().any(|node| node.log.path() == path))
 }
 
 impl LogCopy {

@@ -61,7 +61,12 @@ impl LogPosition {
     /// The end of a state by itself.
     pub(crate) fn end_of(state: &State) -> Self {
         let provenance = state.image().provenance();
-        Self { offset: provenance.offset, is_end: true, time: Some(provenance.time), ..Self::default() }
+        Self {
+            offset: provenance.offset,
+            is_end: true,
+            time: Some(provenance.time),
+            ..Self::default()
+        }
     }
 
     /// `2026-01-01 14:00:03 (offset 1,234)`
@@ -101,14 +106,19 @@ fn first_difference(point: &TimelinePoint) -> Option<Difference> {
 
 /// The object with the sign of its action, and the fields that matter; escaped.
 pub(crate) fn describe_object_and_change(difference: &Difference, secrets: Secrets) -> [String; 2] {
-    let all = || difference.fields.iter().filter(|field| !field.has_no_values() && field.name != "name");
+    let all =
+        || difference.fields.iter().filter(|field| !field.has_no_values() && field.name != "name");
     let has_stable = all().any(|field| !field.is_volatile);
     // An ACL's id does not say what was removed.
-    let is_removed = difference.action == Action::Removed && difference.kind() != crate::model::Kind::Acl;
-    let fields: Vec<&FieldChange> = all().filter(|field| !is_removed && field.is_volatile != has_stable).collect();
+    let is_removed =
+        difference.action == Action::Removed && difference.kind() != crate::model::Kind::Acl;
+    let fields: Vec<&FieldChange> =
+        all().filter(|field| !is_removed && field.is_volatile != has_stable).collect();
     let rows = field_rows(Some(&difference.id), fields, secrets == Secrets::Revealed);
-    let fields: Vec<String> = rows.iter().map(|row| format!("{} {}", row.label, row.text)).collect();
-    let message = if fields.is_empty() { difference.action.label().to_owned() } else { fields.join(", ") };
+    let fields: Vec<String> =
+        rows.iter().map(|row| format!("{} {}", row.label, row.text)).collect();
+    let message =
+        if fields.is_empty() { difference.action.label().to_owned() } else { fields.join(", ") };
     [format!("{} {}", action_mark(difference.action).0, difference.object_description()), message]
         .map(|text| escape(&text).into_owned())
 }

@@ -19,7 +19,8 @@ pub(crate) enum Destination {
     Step {
         forward: bool,
     },
-    /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes to B.
+    /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes
+    /// to B.
     MomentText(String),
     Offset(Offset),
     /// To the last one without a problem.
@@ -32,7 +33,8 @@ pub(crate) enum StateUpdate {
     Changed { loaded: Box<LoadedState>, range_after_log_replaced: Option<(Offset, Offset)> },
     /// Only NoOp records were added.
     NoOpsOnly(Arc<State>, LogPosition),
-    /// The followed log cannot be read, perhaps because it is being replaced, or it can be read again.
+    /// The followed log cannot be read, perhaps because it is being replaced, or it can be read
+    /// again.
     ReadabilityChanged { is_readable: bool, message: String },
     /// The move or the following has failed.
     Failed(String),
@@ -70,7 +72,8 @@ pub(crate) struct TimeTravel {
 impl TimeTravel {
     /// At the moment that was read first.
     pub(crate) fn new(timeline: Option<SharedTimeline>, log_position: LogPosition) -> Self {
-        let offset_range = timeline.as_ref().and_then(|timeline| offset_range(&*timeline.lock().ok()?));
+        let offset_range =
+            timeline.as_ref().and_then(|timeline| offset_range(&*timeline.lock().ok()?));
         Self {
             timeline,
             shows_time_bar: !log_position.is_end,
@@ -114,8 +117,9 @@ impl TimeTravel {
 
     /// Takes the result of a move, or newly written records.
     pub(crate) fn take_update(&mut self, executor: &Executor) -> Option<StateUpdate> {
-        let update =
-            take_if_finished(self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task))?;
+        let update = take_if_finished(
+            self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task),
+        )?;
         self.pending_moves.clear();
         match &update {
             StateUpdate::Changed { loaded, range_after_log_replaced } => {
@@ -124,20 +128,24 @@ impl TimeTravel {
             }
             // What changed last stays on the bar.
             StateUpdate::NoOpsOnly(_, log_position) => {
-                (self.log_position.offset, self.log_position.time) = (log_position.offset, log_position.time)
+                (self.log_position.offset, self.log_position.time) =
+                    (log_position.offset, log_position.time)
             }
             StateUpdate::ReadabilityChanged { .. } => {}
             StateUpdate::Failed(_) => self.following = None,
         }
         if let Some(following) = &mut self.following {
-            following.was_readable = !matches!(update, StateUpdate::ReadabilityChanged { is_readable: false, .. });
+            following.was_readable =
+                !matches!(update, StateUpdate::ReadabilityChanged { is_readable: false, .. });
             match update {
                 // Offsets of the old log no longer apply.
                 StateUpdate::Changed { range_after_log_replaced: Some(_), .. } => {
                     (following.start_offset, following.change_count) = (self.log_position.offset, 0)
                 }
                 // Records that existed before following began are not new.
-                StateUpdate::Changed { .. } if self.log_position.offset > following.start_offset => {
+                StateUpdate::Changed { .. }
+                    if self.log_position.offset > following.start_offset =>
+                {
                     following.change_count += self.log_position.last_step_change_count
                 }
                 _ => {}
@@ -181,15 +189,22 @@ impl TimeTravel {
                 let is_readable = update.is_ok();
                 let message = match update {
                     Ok(Some(update)) => return Some(update),
-                    Err(error) if !follows => return Some(StateUpdate::Failed(describe_error(&error))),
+                    Err(error) if !follows => {
+                        return Some(StateUpdate::Failed(describe_error(&error)));
+                    }
                     Ok(None) => "the log is back; following again".to_owned(),
-                    Err(error) => format!("waiting for the log to come back: {}", describe_error(&error)),
+                    Err(error) => {
+                        format!("waiting for the log to come back: {}", describe_error(&error))
+                    }
                 };
                 if is_readable != was_readable {
                     return Some(StateUpdate::ReadabilityChanged { is_readable, message });
                 }
                 let is_canceled = || !progress.advance(0);
-                if is_canceled() || !sleeper.sleep_if_background(LiveState::POLL_INTERVAL) || is_canceled() {
+                if is_canceled()
+                    || !sleeper.sleep_if_background(LiveState::POLL_INTERVAL)
+                    || is_canceled()
+                {
                     return None;
                 }
             }
@@ -198,7 +213,11 @@ impl TimeTravel {
 }
 
 /// Checks once for new records.
-fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> Result<Option<StateUpdate>, Error> {
+fn poll_log(
+    timeline: &mut Timeline,
+    at_end: bool,
+    progress: &TaskProgress,
+) -> Result<Option<StateUpdate>, Error> {
     let changed = |point| StateUpdate::changed(LoadedState::from_point(point));
     if !timeline.is_following() {
         return Ok(Some(changed(timeline.reopen_following()?)));
@@ -212,7 +231,10 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
                 "the log begins with a snapshot that the node fetched"
             });
             let loaded = LoadedState { message, ..LoadedState::from_point(point) };
-            Some(StateUpdate::Changed { loaded: Box::new(loaded), range_after_log_replaced: Some(offset_range) })
+            Some(StateUpdate::Changed {
+                loaded: Box::new(loaded),
+                range_after_log_replaced: Some(offset_range),
+            })
         }
         (Some((point, None)), _) if at_end && point.last_step_changes.total == 0 => {
             let log_position = LogPosition::from_point(&point);
@@ -220,7 +242,9 @@ fn poll_log(timeline: &mut Timeline, at_end: bool, progress: &TaskProgress) -> R
         }
         (Some((point, None)), _) => Some(changed(point)),
         // From another moment it goes to the end first.
-        (None, Some(end)) if !at_end => timeline.state_at(end, StepSize::Record, progress)?.map(changed),
+        (None, Some(end)) if !at_end => {
+            timeline.state_at(end, StepSize::Record, progress)?.map(changed)
+        }
         (None, _) => None,
     })
 }
@@ -285,9 +309,13 @@ fn apply_moves(
                 message = message.or(notice);
                 // For a time, go to the last real change rather than the last record.
                 let is_time = end.parse::<TimeSpec>().is_ok();
-                if is_time && let Some(listed) = timeline.step(target.plus(1), StepSize::Record, false, progress) {
+                if is_time
+                    && let Some(listed) =
+                        timeline.step(target.plus(1), StepSize::Record, false, progress)
+                {
                     target = listed;
-                    message = message.or(Some("the last change before that time; J moves to the next"));
+                    message =
+                        message.or(Some("the last change before that time; J moves to the next"));
                 }
             }
         }
@@ -295,13 +323,23 @@ fn apply_moves(
     if let Some(blocked) = blocked.filter(|_| target == from.offset) {
         return Err(blocked.to_owned());
     }
-    let mut load = |offset, stride| timeline.state_at(offset, stride, progress).map_err(|error| describe_error(&error));
-    let mark = marked.map(|offset| load(offset, StepSize::Record)).transpose()?.flatten().map(MarkedState::from_point);
-    Ok(load(target, last)?.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
+    let mut load = |offset, stride| {
+        timeline.state_at(offset, stride, progress).map_err(|error| describe_error(&error))
+    };
+    let mark = marked
+        .map(|offset| load(offset, StepSize::Record))
+        .transpose()?
+        .flatten()
+        .map(MarkedState::from_point);
+    Ok(load(target, last)?.map(|point| LoadedState {
+        mark,
+        message,
+        ..LoadedState::from_point(point)
+    }))
 }
 
-/// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are clamped to the start
-/// on request, or if they are relative.
+/// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are
+/// clamped to the start on request, or if they are relative.
 fn resolve_moment(
     timeline: &Timeline,
     from: &LogPosition,
@@ -324,7 +362,8 @@ fn resolve_moment(
                 let spec = text.parse::<TimeSpec>().map_err(|error| error.to_string())?;
                 let time = spec.resolve(from.time.unwrap_or(end), end);
                 // Times are shown to the second, so the time of an event must include that event.
-                let is_exact_second = time.0 % 1000 == 0 && text.matches(':').count() == 2 && !clamps_to_start;
+                let is_exact_second =
+                    time.0 % 1000 == 0 && text.matches(':').count() == 2 && !clamps_to_start;
                 let last = Timestamp(time.0.saturating_add(999)).min(end.max(time));
                 Moment::Time(if is_exact_second { last } else { time })
             }

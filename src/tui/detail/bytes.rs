@@ -76,12 +76,14 @@ impl HexView {
         }
         let parts = record_fields(&batch, &found, secrets == Secrets::Revealed);
         let record_position = record_ref.position().0;
-        let mut masked_bytes: Vec<Option<u8>> = batch.record_bytes(&found).iter().copied().map(Some).collect();
+        let mut masked_bytes: Vec<Option<u8>> =
+            batch.record_bytes(&found).iter().copied().map(Some).collect();
         // Start at the payload, not the frame.
         let first = parts.iter().position(|part| part.field_path.starts_with("data.")).unwrap_or(0);
         let mut fields = Vec::with_capacity(parts.len());
         for part in parts {
-            let from = usize::try_from(part.position.saturating_sub(record_position)).unwrap_or(usize::MAX);
+            let from = usize::try_from(part.position.saturating_sub(record_position))
+                .unwrap_or(usize::MAX);
             let span = from..from.saturating_add(part.length);
             let is_secret = part.unredacted_bytes.is_none();
             if is_secret && let Some(bytes) = masked_bytes.get_mut(span.clone()) {
@@ -89,7 +91,8 @@ impl HexView {
             }
 
             fields.push(DecodedField {
-                name: escape(part.field_path.strip_prefix("data.").unwrap_or(&part.field_path)).into_owned(),
+                name: escape(part.field_path.strip_prefix("data.").unwrap_or(&part.field_path))
+                    .into_owned(),
                 value: if is_secret { REDACTED.to_owned() } else { part.value_text },
                 span,
                 has_children: part.has_children,
@@ -97,10 +100,13 @@ impl HexView {
         }
         let length = counted(masked_bytes.len() as u64, "byte", "bytes");
         let file = escape(&file_name(&batch.file.path)).into_owned();
-        let inside =
-            batch.is_decompressed().then(|| format!(" of the decompressed batch at byte {}", batch.position()));
-        let location_text = format!("{length} at byte {record_position}{} of {file}", inside.unwrap_or_default());
-        let mut view = Self { location_text, record_position, masked_bytes, fields, ..Self::default() };
+        let inside = batch
+            .is_decompressed()
+            .then(|| format!(" of the decompressed batch at byte {}", batch.position()));
+        let location_text =
+            format!("{length} at byte {record_position}{} of {file}", inside.unwrap_or_default());
+        let mut view =
+            Self { location_text, record_position, masked_bytes, fields, ..Self::default() };
         view.field_cursor.resize(view.fields.len(), 0);
         view.field_cursor.select_at_top(first);
         view.select_field(first);
@@ -116,7 +122,8 @@ impl HexView {
     /// Goes to a byte, and with it to the field that it belongs to.
     fn select_byte(&mut self, byte: usize) {
         self.selected_byte = byte.min(self.masked_bytes.len().saturating_sub(1));
-        let inside = |field: &DecodedField| !field.has_children && field.span.contains(&self.selected_byte);
+        let inside =
+            |field: &DecodedField| !field.has_children && field.span.contains(&self.selected_byte);
         if let Some(field) = self.fields.iter().position(inside) {
             self.field_cursor.select(field);
         }
@@ -164,7 +171,8 @@ impl HexView {
         let room = height.saturating_sub(2);
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
-        (self.bytes_per_line, self.byte_lines, self.field_lines) = (bytes_per_line, rows, room.saturating_sub(rows));
+        (self.bytes_per_line, self.byte_lines, self.field_lines) =
+            (bytes_per_line, rows, room.saturating_sub(rows));
         self.field_cursor.resize(self.fields.len(), self.field_lines);
         let row = self.selected_byte / bytes_per_line;
         let lowest = row.saturating_sub(rows - 1);
@@ -175,28 +183,43 @@ impl HexView {
         let Self { bytes_per_line, byte_lines: rows, field_lines, .. } = *self;
         canvas.line_writer(0).write(&self.location_text, theme::DIM);
         self.draw_fields(canvas);
-        let span = self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
-        let (length, from) =
-            (counted(span.len() as u64, "byte", "bytes"), self.record_position.saturating_add(span.start as u64));
+        let span =
+            self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
+        let (length, from) = (
+            counted(span.len() as u64, "byte", "bytes"),
+            self.record_position.saturating_add(span.start as u64),
+        );
         let mut writer = canvas.line_writer(field_lines + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
         writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);
         let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
-        for (row, bytes) in self.masked_bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows) {
+        for (row, bytes) in
+            self.masked_bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows)
+        {
             let indexes = row * bytes_per_line..row * bytes_per_line + bytes.len();
             let mut writer = canvas.line_writer(field_lines + 2 + row - self.top_byte_line);
             writer.write(
-                &format!("{:>1$}  ", self.record_position + indexes.start as u64, self.position_digits()),
+                &format!(
+                    "{:>1$}  ",
+                    self.record_position + indexes.start as u64,
+                    self.position_digits()
+                ),
                 theme::DIM,
             );
             for (index, byte) in indexes.clone().zip(bytes) {
-                let cursor =
-                    if index == self.selected_byte { Modifier::BOLD | Modifier::UNDERLINED } else { Modifier::empty() };
+                let cursor = if index == self.selected_byte {
+                    Modifier::BOLD | Modifier::UNDERLINED
+                } else {
+                    Modifier::empty()
+                };
                 let hex = byte.map_or("**".to_owned(), |byte| format!("{byte:02x}"));
                 writer.write(&hex, style(span.contains(&index)).add_modifier(cursor));
                 // The gap belongs to the field when the next byte does.
-                writer.write(" ", style(span.contains(&index) && index + 1 < span.end.min(indexes.end)));
+                writer.write(
+                    " ",
+                    style(span.contains(&index) && index + 1 < span.end.min(indexes.end)),
+                );
             }
             writer.skip((bytes_per_line - bytes.len()) * 3 + 1);
             let letter = |byte: &Option<u8>| match byte {
@@ -211,7 +234,8 @@ impl HexView {
     }
 
     fn draw_fields(&self, canvas: &mut Canvas<'_>) {
-        let shown = self.fields.iter().enumerate().skip(self.field_cursor.top()).take(self.field_lines);
+        let shown =
+            self.fields.iter().enumerate().skip(self.field_cursor.top()).take(self.field_lines);
         let widest = shown.clone().map(|(_, field)| display_width(&field.name)).max();
         let width = widest.unwrap_or(0).min(usize::from(canvas.area.width) / 2);
         for (line, (index, field)) in (1..).zip(shown) {
@@ -227,15 +251,21 @@ impl HexView {
 }
 
 /// The fields of a record, without its frame.
-pub(super) fn decode_fields(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Fields> {
+pub(super) fn decode_fields(
+    state: &State,
+    record_ref: RecordRef,
+    secrets: Secrets,
+) -> Option<Fields> {
     let log = state.image().log();
     let record = log.record(record_ref)?;
     if record.length > MAX_DECODED_RECORD_SIZE {
         return Some(Fields::new().with("bytes", Value::Size(record.length.into())));
     }
-    let parts = record_fields(&log.batch_of_record(record_ref)?, &record, secrets == Secrets::Revealed);
+    let parts =
+        record_fields(&log.batch_of_record(record_ref)?, &record, secrets == Secrets::Revealed);
     let mut facts = Fields::new();
-    let is_leaf = |part: &ByteField<'_>| !part.has_children && !part.field_path.ends_with("(count)");
+    let is_leaf =
+        |part: &ByteField<'_>| !part.has_children && !part.field_path.ends_with("(count)");
     for part in parts.into_iter().filter(is_leaf) {
         let Some(name) = part.field_path.strip_prefix("data.") else {
             continue;

@@ -21,22 +21,29 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
     let longest = own_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
     let log = Arc::new(longest.unwrap_or_else(|_| own_log.with_cutoff(None)));
     let (mut events, mut omitted) = (VecDeque::new(), 0);
-    let history = ObjectHistory::new(&log, query, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
-        if event.kind == ObjectEventKind::SnapshotTaken {
-            return;
-        }
-        if events.len() >= MAX_LISTED_EVENTS {
-            events.pop_front();
-            omitted += 1;
-        }
-        let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
-        let time = event.time.filter(|_| is_in_log).map(|time| short_time(time, ctx.log_position.time));
-        let row = Row::new(time.unwrap_or_default(), event_summary(event, ctx.secrets == Secrets::Revealed));
-        events.push_back(Row {
-            link: is_in_log.then(|| format!("@{}", event.offset)),
-            ..row.with_tone(event_tone(event))
+    let history =
+        ObjectHistory::new(&log, query, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
+            if event.kind == ObjectEventKind::SnapshotTaken {
+                return;
+            }
+            if events.len() >= MAX_LISTED_EVENTS {
+                events.pop_front();
+                omitted += 1;
+            }
+            let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
+            let time = event
+                .time
+                .filter(|_| is_in_log)
+                .map(|time| short_time(time, ctx.log_position.time));
+            let row = Row::new(
+                time.unwrap_or_default(),
+                event_summary(event, ctx.secrets == Secrets::Revealed),
+            );
+            events.push_back(Row {
+                link: is_in_log.then(|| format!("@{}", event.offset)),
+                ..row.with_tone(event_tone(event))
+            });
         });
-    });
     drop(history.skip_unselected_partitions().read(&log, progress)?);
     let mut page = Page::default();
     if events.is_empty() {
@@ -44,7 +51,10 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
     }
     page.rows(events.into_iter().rev().collect());
     if omitted > 0 {
-        page.line(format!("`kraftlens history` lists {} earlier changes too.", Thousands(omitted)), Tone::Dim);
+        page.line(
+            format!("`kraftlens history` lists {} earlier changes too.", Thousands(omitted)),
+            Tone::Dim,
+        );
     }
     Some(page)
 }

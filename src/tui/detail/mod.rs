@@ -55,8 +55,13 @@ impl DetailPane {
             Selection::Node(node) => (ctx.tree().path(node), ctx.tree().origin_record(node)),
             Selection::Custom(details) => (details.path_or_selector.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
-                Some(origin) if !origin.in_snapshot => (format!("offset {}", origin.offset), Some(*record_ref)),
-                _ => (format!("a record of a snapshot, at byte {}", record_ref.position()), Some(*record_ref)),
+                Some(origin) if !origin.in_snapshot => {
+                    (format!("offset {}", origin.offset), Some(*record_ref))
+                }
+                _ => (
+                    format!("a record of a snapshot, at byte {}", record_ref.position()),
+                    Some(*record_ref),
+                ),
             },
         };
         let path = escape(&path).into_owned();
@@ -74,13 +79,17 @@ impl DetailPane {
         }
     }
 
-    /// The escaped text for the clipboard: the selected value while the pane has the focus, else the summary.
+    /// The escaped text for the clipboard: the selected value while the pane has the focus, else
+    /// the summary.
     pub(super) fn clipboard_text(&self, focused: bool, ctx: &Context) -> String {
         let node_value = match &self.selection {
-            Selection::Node(node @ Node::Object(_)) => ctx.tree().object(node).and_then(|object| object.get("value")),
+            Selection::Node(node @ Node::Object(_)) => {
+                ctx.tree().object(node).and_then(|object| object.get("value"))
+            }
             _ => None,
         };
-        let revealed = node_value.map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
+        let revealed = node_value
+            .map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
         let selected = self.page_view.selected_value().filter(|_| focused);
         selected
             .or_else(|| revealed.map(|value| escape(&value.to_line()).into_owned()))
@@ -93,11 +102,19 @@ impl DetailPane {
             (Section::History, _) => vec!["history".to_owned(), self.history_selector(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
-                let origin =
-                    ctx.state.image().log().origin(self.origin_record?).filter(|origin| !origin.in_snapshot)?;
+                let origin = ctx
+                    .state
+                    .image()
+                    .log()
+                    .origin(self.origin_record?)
+                    .filter(|origin| !origin.in_snapshot)?;
                 let offset = origin.offset.to_string();
                 let raw = (self.current_section == Some(Section::Bytes)).then_some("--raw");
-                ["records", "--from", &offset, "--to", &offset].into_iter().chain(raw).map(str::to_owned).collect()
+                ["records", "--from", &offset, "--to", &offset]
+                    .into_iter()
+                    .chain(raw)
+                    .map(str::to_owned)
+                    .collect()
             }
             (_, Selection::Node(node)) => vec!["cat".to_owned(), ctx.tree().path(node)],
             (_, Selection::Custom(_)) => return None,
@@ -107,7 +124,9 @@ impl DetailPane {
 
     pub(super) fn title(&self) -> String {
         let name = match (self.current_section.unwrap_or_default(), &self.selection) {
-            (Section::Summary | Section::AllFields, Selection::Custom(details)) => &escape(&details.title),
+            (Section::Summary | Section::AllFields, Selection::Custom(details)) => {
+                &escape(&details.title)
+            }
             (Section::Summary, _) => "Details",
             (Section::AllFields, _) => "All fields",
             (Section::History, _) => "History",
@@ -134,7 +153,13 @@ impl DetailPane {
     }
 
     /// Loads a section in the background if it is not the current one, and fits it to the pane.
-    pub(super) fn update(&mut self, section: Section, focused: bool, ctx: &Context, size: (usize, usize)) {
+    pub(super) fn update(
+        &mut self,
+        section: Section,
+        focused: bool,
+        ctx: &Context,
+        size: (usize, usize),
+    ) {
         if self.current_section.replace(section) != Some(section) {
             (self.page_view, self.hex_view, self.page_task, self.is_cursor_initialized) =
                 (PageView::default(), None, None, false);
@@ -143,12 +168,14 @@ impl DetailPane {
         }
         if let Some(page) = take_if_finished(&mut self.page_task) {
             self.page_view = PageView::new(page);
-            if let (Selection::Node(node), Section::Summary | Section::AllFields) = (&self.selection, section)
+            if let (Selection::Node(node), Section::Summary | Section::AllFields) =
+                (&self.selection, section)
                 && ctx.state.image().log().may_have_unread_history()
             {
                 let (node, all) = (node.clone(), section == Section::AllFields);
-                self.pre_snapshot_lookup_task =
-                    ctx.spawn(move |ctx, progress| summary::describe_with_exact_times(&node, all, ctx, progress));
+                self.pre_snapshot_lookup_task = ctx.spawn(move |ctx, progress| {
+                    summary::describe_with_exact_times(&node, all, ctx, progress)
+                });
             }
         }
         if let Some((page, set_at)) = take_if_finished(&mut self.pre_snapshot_lookup_task) {
@@ -157,7 +184,10 @@ impl DetailPane {
             self.page_view.list = list;
         }
         self.page_view.resize(size);
-        if self.page_task.is_none() && focused && !std::mem::replace(&mut self.is_cursor_initialized, true) {
+        if self.page_task.is_none()
+            && focused
+            && !std::mem::replace(&mut self.is_cursor_initialized, true)
+        {
             self.page_view.select_first_link(size.1);
         }
         if let Some(bytes) = &mut self.hex_view {
@@ -169,12 +199,18 @@ impl DetailPane {
         let missing = match (section, self.origin_record) {
             (Section::Summary | Section::AllFields, _) => {
                 let (selection, all) = (self.selection.clone(), section == Section::AllFields);
-                return self.page_task = ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
+                return self.page_task =
+                    ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
             }
-            (Section::History, _) => match self.history_selector(ctx).and_then(|subject| subject.parse().ok()) {
-                Some(query) => return self.page_task = ctx.spawn(|ctx, progress| history::load(query, ctx, progress)),
-                None => "It has no history: select a single object.",
-            },
+            (Section::History, _) => {
+                match self.history_selector(ctx).and_then(|subject| subject.parse().ok()) {
+                    Some(query) => {
+                        return self.page_task =
+                            ctx.spawn(|ctx, progress| history::load(query, ctx, progress));
+                    }
+                    None => "It has no history: select a single object.",
+                }
+            }
             (Section::Bytes, Some(record_ref)) => {
                 self.hex_view = HexView::load(&ctx.state, record_ref, ctx.secrets);
                 "Too large to show here: see `kraftlens records --raw`."
@@ -193,9 +229,11 @@ impl DetailPane {
             Selection::Custom(details) => details.path_or_selector.clone(),
             Selection::Record(record_ref) => {
                 let names = TopicNames::from_image(ctx.state.image());
-                with_record(ctx.state.image().log(), *record_ref, &names, |record| match &record.subject().id {
-                    Some(id) => id.path(record.subject().topic.map(Text::to_str).as_deref()),
-                    None => record.subject().selector_text(),
+                with_record(ctx.state.image().log(), *record_ref, &names, |record| {
+                    match &record.subject().id {
+                        Some(id) => id.path(record.subject().topic.map(Text::to_str).as_deref()),
+                        None => record.subject().selector_text(),
+                    }
                 })?
             }
         };
@@ -205,12 +243,18 @@ impl DetailPane {
     /// Handles a command; None if it does not apply.
     pub(super) fn handle(&mut self, command: Command, height: usize) -> Option<Response> {
         match &mut self.hex_view {
-            Some(_) if command == Command::Open => Some(Response::Go(Target::Record(self.origin_record?))),
-            Some(bytes) => bytes.try_handle(command, height).then_some(Response::Handled),
-            None if matches!(command, Command::Open | Command::Right) => {
-                Some(Response::Go(Target::from_link(self.page_view.link(self.page_view.list.cursor())?)))
+            Some(_) if command == Command::Open => {
+                Some(Response::Go(Target::Record(self.origin_record?)))
             }
-            None => self.page_view.list.try_handle_movement(command, height).then_some(Response::Handled),
+            Some(bytes) => bytes.try_handle(command, height).then_some(Response::Handled),
+            None if matches!(command, Command::Open | Command::Right) => Some(Response::Go(
+                Target::from_link(self.page_view.link(self.page_view.list.cursor())?),
+            )),
+            None => self
+                .page_view
+                .list
+                .try_handle_movement(command, height)
+                .then_some(Response::Handled),
         }
     }
 
@@ -221,12 +265,15 @@ impl DetailPane {
             bytes.click(position);
             return None;
         }
-        (self.page_view.list.try_select_screen_line(position.1) && double).then(|| self.handle(Command::Open, 1))?
+        (self.page_view.list.try_select_screen_line(position.1) && double)
+            .then(|| self.handle(Command::Open, 1))?
     }
 
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
         match &mut self.hex_view {
-            Some(bytes) => drop(bytes.try_handle(if by < 0 { Command::Up } else { Command::Down }, height)),
+            Some(bytes) => {
+                drop(bytes.try_handle(if by < 0 { Command::Up } else { Command::Down }, height))
+            }
             None => self.page_view.list.scroll(by, height),
         }
     }
@@ -234,7 +281,9 @@ impl DetailPane {
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
         match &self.hex_view {
             Some(bytes) => bytes.draw(canvas),
-            None if self.page_task.is_some() => canvas.line_writer(0).write(" reading …", theme::DIM),
+            None if self.page_task.is_some() => {
+                canvas.line_writer(0).write(" reading …", theme::DIM)
+            }
             None => self.page_view.draw(canvas),
         }
     }

@@ -1,4 +1,5 @@
-//! The footer: the prompt or the available keys, and above them a message, which grows upwards instead of being cut.
+//! The footer: the prompt or the available keys, and above them a message, which grows upwards
+//! instead of being cut.
 
 use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
@@ -16,16 +17,27 @@ use ratatui::widgets::{Clear, Paragraph, Widget as _};
 const MAX_MESSAGE_LINES: usize = 6;
 
 /// Returns the column of the cursor when something is typed.
-pub(super) fn draw(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<u16> {
+pub(super) fn draw(
+    model: &Model,
+    browser: &Browser,
+    layout: &Layout,
+    buffer: &mut Buffer,
+) -> Option<u16> {
     let (prompt, message) = match &model.mode {
         Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
-        Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } => (None, model.status_message.clone()),
+        Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } => {
+            (None, model.status_message.clone())
+        }
     };
     if let Some(message) = message.filter(|message| !message.is_empty()) {
         let lines = textwrap::wrap(&message, usize::from(layout.footer.width) - 1);
         let height = lines.len().min(MAX_MESSAGE_LINES) as u16;
-        let bottom = if layout.time_bar.is_empty() || prompt.is_some() { layout.footer.y } else { layout.time_bar.y };
+        let bottom = if layout.time_bar.is_empty() || prompt.is_some() {
+            layout.footer.y
+        } else {
+            layout.time_bar.y
+        };
         let area = Rect { y: bottom.saturating_sub(height), height, ..layout.footer };
         Clear.render(area, buffer);
         Paragraph::new(Text::from_iter(lines.iter().map(|line| format!(" {line}"))))
@@ -62,7 +74,9 @@ fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
         let binding = non_typing_binding(command)?;
         let label = match command {
             Command::Close if browser.can_close_topmost() => "close",
-            Command::Open if browser.focus == Focus::View => browser.active_view().enter_key_label(),
+            Command::Open if browser.focus == Focus::View => {
+                browser.active_view().enter_key_label()
+            }
             _ => binding.footer_label,
         };
         Some((command, binding.keys.first()?.to_string(), label))

@@ -20,7 +20,12 @@ use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Tabs, Widget as _};
 
-pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, buffer: &mut Buffer) {
+pub(super) fn draw(
+    browser: &Browser,
+    now: Option<Timestamp>,
+    layout: &Layout,
+    buffer: &mut Buffer,
+) {
     let mut writer = LineWriter::new(buffer, layout.header);
     for (text, style) in status_badges(browser).iter().rev() {
         writer.write_right(&format!(" {text} "), *style);
@@ -37,9 +42,12 @@ pub(super) fn draw(browser: &Browser, now: Option<Timestamp>, layout: &Layout, b
         writer.write(part, *style);
     }
     let current = browser.main_screen_id().has_tab().then_some(browser.main_screen_id() as usize);
-    let tabs =
-        Tabs::new(tab_titles(browser.main_screen_id(), layout.tabs.width)).select(current).padding("", "").divider("");
-    tabs.highlight_style(theme::selection_style(Status::Plain, theme::PaneFocus::Focused)).render(layout.tabs, buffer);
+    let tabs = Tabs::new(tab_titles(browser.main_screen_id(), layout.tabs.width))
+        .select(current)
+        .padding("", "")
+        .divider("");
+    tabs.highlight_style(theme::selection_style(Status::Plain, theme::PaneFocus::Focused))
+        .render(layout.tabs, buffer);
 }
 
 /// The counts of problems, or why there are none.
@@ -47,13 +55,19 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
     if let Some(diagnosis) = &browser.ctx.diagnosis {
         parts.extend(
-            diagnosis.lacks_newer_kafka_records.then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())),
+            diagnosis
+                .lacks_newer_kafka_records
+                .then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())),
         );
-        for (severity, one, many) in [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
+        for (severity, one, many) in
+            [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
             let (count, status) = (diagnosis.count(severity), Status::from(severity));
             if count > 0 {
-                parts.push((format!("{} {}", status.symbol(), counted(count, one, many)), status.symbol_style()));
+                parts.push((
+                    format!("{} {}", status.symbol(), counted(count, one, many)),
+                    status.symbol_style(),
+                ));
             }
         }
     }
@@ -79,7 +93,10 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
     let path = ctx.input.paths.first().map_or(log.path(), |path| path.as_path());
-    parts.push((path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned(), theme::TITLE));
+    parts.push((
+        path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned(),
+        theme::TITLE,
+    ));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         parts.push((
             format!("{} UTC", UtcNoSuffix(time)),
@@ -89,30 +106,49 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     let node = meta.and_then(|meta| meta.node_id).map(|id| format!("node {id}"));
     let copies = ctx.input.copies_if_several.len();
     parts.extend(match ctx.current_copy_index() {
-        Some(0) => Some((format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")), theme::TEXT)),
-        Some(index) => {
-            Some((format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1), theme::ACCENT))
-        }
+        Some(0) => Some((
+            format!("{}, newest of {copies}", node.as_deref().unwrap_or("copy")),
+            theme::TEXT,
+        )),
+        Some(index) => Some((
+            format!("{}, copy {} of {copies}", node.as_deref().unwrap_or("older"), index + 1),
+            theme::ACCENT,
+        )),
         None => node.map(|node| (node, theme::TEXT)),
     });
-    let age =
-        now.zip(ctx.log_position.time).filter(|(_, time)| time.0 > 0).map(|(now, time)| now.0.saturating_sub(time.0));
-    parts.extend(age.filter(|age| *age >= 1000).map(|age| (format!("{} ago", round_duration(age)), theme::DIM)));
+    let age = now
+        .zip(ctx.log_position.time)
+        .filter(|(_, time)| time.0 > 0)
+        .map(|(now, time)| now.0.saturating_sub(time.0));
+    parts.extend(
+        age.filter(|age| *age >= 1000)
+            .map(|age| (format!("{} ago", round_duration(age)), theme::DIM)),
+    );
     parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }
 
-/// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a name.
+/// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a
+/// name.
 fn tab_titles(current: ScreenId, width: u16) -> Vec<Line<'static>> {
     let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
         let tabs = SCREENS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
-            let name =
-                if all_named || entry.id == current { format!("{between}{}", entry.name) } else { String::new() };
-            Line::from_iter([Span::styled(format!("{before}{number}"), theme::ACCENT), Span::raw(name + after)])
+            let name = if all_named || entry.id == current {
+                format!("{between}{}", entry.name)
+            } else {
+                String::new()
+            };
+            Line::from_iter([
+                Span::styled(format!("{before}{number}"), theme::ACCENT),
+                Span::raw(name + after),
+            ])
         });
         tabs.collect()
     };
-    let mut styles = [[" ", " ", " "], [" ", " ", ""], [" ", "", ""]].into_iter().map(|padding| with(padding, true));
-    let fitting = styles.find(|titles| titles.iter().map(Line::width).sum::<usize>() <= width.into());
+    let mut styles = [[" ", " ", " "], [" ", " ", ""], [" ", "", ""]]
+        .into_iter()
+        .map(|padding| with(padding, true));
+    let fitting =
+        styles.find(|titles| titles.iter().map(Line::width).sum::<usize>() <= width.into());
     fitting.unwrap_or_else(|| with([" ", " ", " "], false))
 }
 
@@ -131,11 +167,15 @@ mod tests {
     use super::*;
     use crate::tui::frame::layout::MIN_WIDTH;
 
-    /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their names.
+    /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their
+    /// names.
     #[test]
     fn every_tab_fits_at_every_width() {
         let at_80 = tab_titles(ScreenId::Overview, 80);
-        assert!(at_80.iter().zip(SCREENS).all(|(title, entry)| title.to_string().contains(entry.name)), "{at_80:?}");
+        assert!(
+            at_80.iter().zip(SCREENS).all(|(title, entry)| title.to_string().contains(entry.name)),
+            "{at_80:?}"
+        );
         for width in MIN_WIDTH..200 {
             for entry in SCREENS.iter().take(TAB_COUNT) {
                 let mut column = 0;

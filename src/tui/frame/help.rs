@@ -36,8 +36,10 @@ const GLOBAL_COMMANDS: [Command; 7] = [
 
 /// The keys of a group, each with its help. The tabs come first.
 pub(crate) fn group_help(group: HelpGroup) -> Vec<(Vec<Key>, &'static str)> {
-    let tabs =
-        ('1'..='9').zip(SCREENS).filter(|_| group == HelpGroup::Go).map(|(key, tab)| (vec![Key::Char(key)], tab.about));
+    let tabs = ('1'..='9')
+        .zip(SCREENS)
+        .filter(|_| group == HelpGroup::Go)
+        .map(|(key, tab)| (vec![Key::Char(key)], tab.about));
     let bindings = BINDINGS.iter().filter(|binding| binding.group == group);
     tabs.chain(bindings.map(|binding| (binding.keys.to_vec(), binding.help))).collect()
 }
@@ -55,16 +57,21 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     if let Mode::Help { shows_all_keys: true, .. } = model.mode {
         for group in HelpGroup::ALL {
             add(group.name(), "", theme::TITLE);
-            group_help(group).iter().for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
+            group_help(group)
+                .iter()
+                .for_each(|(keys, help)| add(&format!(" {}", names(keys)), help, theme::ACCENT));
         }
         add("Mouse", "", theme::TITLE);
         add(" click", "a row, a tab, a key below, a moment; a heading sorts", theme::ACCENT);
         add(" double click", "as Enter", theme::ACCENT);
         add("Symbols", "", theme::TITLE);
-        LEGEND.iter().for_each(|(status, text)| add(&format!(" {}", status.symbol()), text, status.symbol_style()));
+        LEGEND.iter().for_each(|(status, text)| {
+            add(&format!(" {}", status.symbol()), text, status.symbol_style())
+        });
         return lines;
     }
-    let mut commands = model.browser.as_ref().map(|browser| browser.available_commands()).unwrap_or_default();
+    let mut commands =
+        model.browser.as_ref().map(|browser| browser.available_commands()).unwrap_or_default();
     commands.extend(GLOBAL_COMMANDS);
     add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
@@ -96,6 +103,7 @@ pub(super) fn draw(model: &Model, top: usize, screen: Rect, buffer: &mut Buffer)
     let lines = lines(model);
     let area = screen.centered(Constraint::Max(MAX_WIDTH), Constraint::Max(lines.len() as u16 + 2));
     Clear.render(area, buffer);
-    let block = super::border_block(true).title(title).title_bottom(Line::raw(more).right_aligned());
+    let block =
+        super::border_block(true).title(title).title_bottom(Line::raw(more).right_aligned());
     Paragraph::new(lines).block(block).scroll((top as u16, 0)).render(area, buffer);
 }

@@ -25,7 +25,8 @@ const MAX_HEIGHT_GRANTED_FIRST: u16 = 14;
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DetailPlacement {
-    /// Beside the view from this width on, taking this percentage. On a narrower screen below, if there is room.
+    /// Beside the view from this width on, taking this percentage. On a narrower screen below, if
+    /// there is room.
     Beside { min_width: u16, width_percent: u16 },
     /// Always below: the rows are wide, and the details explain them.
     Below,
@@ -51,7 +52,8 @@ pub(crate) struct LayoutRequest {
     pub(crate) has_time_bar: bool,
 }
 
-/// The areas, borders included. A panel of one line shows only its title, and an empty one is hidden.
+/// The areas, borders included. A panel of one line shows only its title, and an empty one is
+/// hidden.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Layout {
     pub(crate) header: Rect,
@@ -83,8 +85,11 @@ impl Layout {
         }
         let tabs = u16::from(height >= MIN_HEIGHT_FOR_TABS);
         let time_bar = if request.has_time_bar { 1 + tabs } else { 0 };
-        let banner =
-            if request.are_details_expanded { 0 } else { request.banner_lines.min(usize::from(height / 5)) as u16 };
+        let banner = if request.are_details_expanded {
+            0
+        } else {
+            request.banner_lines.min(usize::from(height / 5)) as u16
+        };
         let body = height - 2 - tabs - time_bar - banner;
         let [header, tabs, banner, body, time_bar, footer] =
             [1, tabs, banner, body, time_bar, 1].map(take_rows(Rect::new(0, 0, width, height)));
@@ -94,8 +99,10 @@ impl Layout {
             _ => bordered_height(*lines),
         });
         let wanted: Vec<u16> = wanted.collect();
-        let filler_heights: Vec<u16> = request.filler_lines.iter().copied().map(bordered_height).collect();
-        let (area, detail, spare) = split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
+        let filler_heights: Vec<u16> =
+            request.filler_lines.iter().copied().map(bordered_height).collect();
+        let (area, detail, spare) =
+            split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
         let panels = if request.is_overview {
             layout_overview(area, &wanted, request.active_panel)
         } else {
@@ -103,7 +110,13 @@ impl Layout {
         };
         let filler_panels = split_rows(
             spare,
-            allocate_heights(&filler_heights, 0, (0..filler_heights.len()).collect(), 0, spare.height),
+            allocate_heights(
+                &filler_heights,
+                0,
+                (0..filler_heights.len()).collect(),
+                0,
+                spare.height,
+            ),
             &filler_heights,
         );
         Some(Self { header, tabs, banner, body, panels, detail, filler_panels, time_bar, footer })
@@ -124,21 +137,34 @@ fn bordered_height(lines: usize) -> u16 {
     if lines == 0 { 0 } else { lines.min(1000) as u16 + 2 }
 }
 
-/// Divides the body into the areas of the panels, the details and the fillers, given the heights that they want.
-fn split_body(body: Rect, panels_height: u16, fillers_height: u16, request: &LayoutRequest) -> (Rect, Rect, Rect) {
+/// Divides the body into the areas of the panels, the details and the fillers, given the heights
+/// that they want.
+fn split_body(
+    body: Rect,
+    panels_height: u16,
+    fillers_height: u16,
+    request: &LayoutRequest,
+) -> (Rect, Rect, Rect) {
     let details = bordered_height(request.detail_lines);
-    let is_beside =
-        matches!(request.detail_placement, DetailPlacement::Beside { min_width, .. } if body.width >= min_width);
-    let spare =
-        body.height.saturating_sub(if is_beside { panels_height.max(details) } else { panels_height + details });
-    let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded { 0 } else { spare.min(fillers_height) };
+    let is_beside = matches!(request.detail_placement, DetailPlacement::Beside { min_width, .. } if body.width >= min_width);
+    let spare = body.height.saturating_sub(if is_beside {
+        panels_height.max(details)
+    } else {
+        panels_height + details
+    });
+    let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded {
+        0
+    } else {
+        spare.min(fillers_height)
+    };
     let height = body.height - spare;
     let [body, spare] = [height, spare].map(take_rows(body));
     let panels = match request.detail_placement {
         _ if request.is_overview => height * u16::from(!request.are_details_expanded),
         DetailPlacement::Beside { width_percent, .. } if is_beside => {
             let [panels, detail] =
-                Split::horizontal([Constraint::Fill(1), Constraint::Percentage(width_percent)]).areas(body);
+                Split::horizontal([Constraint::Fill(1), Constraint::Percentage(width_percent)])
+                    .areas(body);
             return (panels, detail, spare);
         }
         _ if request.are_details_expanded && height < 3 * MIN_PANEL_HEIGHT => 0,
@@ -146,7 +172,9 @@ fn split_body(body: Rect, panels_height: u16, fillers_height: u16, request: &Lay
         _ if details == 0 => height,
         _ if panels_height + details <= height => panels_height,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,
-        DetailPlacement::Below => panels_height.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT)),
+        DetailPlacement::Below => {
+            panels_height.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT))
+        }
         _ if height >= 5 * MIN_PANEL_HEIGHT => panels_height.min(height - details.min(height / 3)),
         _ if panels_height + MIN_PANEL_HEIGHT <= height => panels_height,
         _ => height,
@@ -158,52 +186,83 @@ fn split_body(body: Rect, panels_height: u16, fillers_height: u16, request: &Lay
 /// Splits an area by heights. Lines that are left go to the visible row that wants the most.
 fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
     let spare = area.height.saturating_sub(heights.iter().sum());
-    if let Some(row) = (0..wanted.len()).rev().filter(|row| heights[*row] > 0).max_by_key(|row| wanted[*row]) {
+    if let Some(row) =
+        (0..wanted.len()).rev().filter(|row| heights[*row] > 0).max_by_key(|row| wanted[*row])
+    {
         heights[row] += spare;
     }
     heights.into_iter().map(take_rows(area)).collect()
 }
 
-/// Panels one below the other. Where room is short the active one comes first, and others shrink to their title.
+/// Panels one below the other. Where room is short the active one comes first, and others shrink to
+/// their title.
 fn layout_stacked(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
-    let titles = u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
+    let titles =
+        u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
     let order = std::iter::once(active).chain(0..wanted.len());
     let others = wanted.iter().enumerate().filter(|(index, _)| *index != active);
-    let left_by_others = area.height.saturating_sub(others.map(|(_, lines)| *lines.min(&MIN_PANEL_HEIGHT)).sum());
-    let first = left_by_others.max(area.height / 3).max(MIN_PANEL_HEIGHT + 2).min(area.height * 2 / 3);
+    let left_by_others =
+        area.height.saturating_sub(others.map(|(_, lines)| *lines.min(&MIN_PANEL_HEIGHT)).sum());
+    let first =
+        left_by_others.max(area.height / 3).max(MIN_PANEL_HEIGHT + 2).min(area.height * 2 / 3);
     split_rows(area, allocate_heights(wanted, titles, order.collect(), first, area.height), wanted)
 }
 
-/// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and the strip of time.
+/// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and
+/// the strip of time.
 fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     /// A row has the index and the share of the width of each of its panels.
     type Row = &'static [(usize, u16)];
     // The rows from top to bottom, and the order in which they get room.
     let (rows, priority): (&[Row], &[usize]) = match area.width {
-        100.. => (&[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 3), (5, 2)], &[(6, 1)]], &[0, 1, 3, 2]),
-        76.. => (&[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]], &[0, 1, 4, 2, 3]),
-        _ => (&[&[(0, 1)], &[(1, 1)], &[(2, 1)], &[(3, 1)], &[(4, 1)], &[(5, 1)], &[(6, 1)]], &[2, 0, 1, 4, 6, 5, 3]),
+        100.. => {
+            (&[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 3), (5, 2)], &[(6, 1)]], &[0, 1, 3, 2])
+        }
+        76.. => (
+            &[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]],
+            &[0, 1, 4, 2, 3],
+        ),
+        _ => (
+            &[&[(0, 1)], &[(1, 1)], &[(2, 1)], &[(3, 1)], &[(4, 1)], &[(5, 1)], &[(6, 1)]],
+            &[2, 0, 1, 4, 6, 5, 3],
+        ),
     };
     let tallest = |row: &Row| row.iter().map(|(panel, _)| wanted[*panel]).max().unwrap_or(0);
-    let row_of = |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
+    let row_of =
+        |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
     let needs: Vec<u16> = rows.iter().map(tallest).collect();
-    let mut heights = allocate_heights(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT + 1, area.height);
+    let mut heights =
+        allocate_heights(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT + 1, area.height);
     if let Some(hidden) = row_of(active).filter(|row| heights[*row] == 0) {
-        heights = allocate_heights(&needs, 0, [&[hidden], priority].concat(), MIN_PANEL_HEIGHT - 1, area.height);
+        heights = allocate_heights(
+            &needs,
+            0,
+            [&[hidden], priority].concat(),
+            MIN_PANEL_HEIGHT - 1,
+            area.height,
+        );
     }
     let mut panels = vec![Rect::ZERO; wanted.len()];
     // The strip of time, which is last, has no use for more lines.
     for (row, area) in rows.iter().zip(split_rows(area, heights, &needs[..rows.len() - 1])) {
         let shown = row.iter().filter(|(panel, _)| wanted[*panel] > 0);
-        let areas = Split::horizontal(shown.clone().map(|(_, share)| Constraint::Fill(*share))).split(area);
+        let areas =
+            Split::horizontal(shown.clone().map(|(_, share)| Constraint::Fill(*share))).split(area);
         shown.zip(areas.iter()).for_each(|((panel, _), area)| panels[*panel] = *area);
     }
     panels
 }
 
-/// Shares lines among rows that start at `minimum` each. The first in `order` gets up to `top_max_height` lines, and
-/// the others a useful height if that fits. Then the short rows are completed, and the long ones grow in turn.
-fn allocate_heights(wanted: &[u16], minimum: u16, order: Vec<usize>, top_max_height: u16, available: u16) -> Vec<u16> {
+/// Shares lines among rows that start at `minimum` each. The first in `order` gets up to
+/// `top_max_height` lines, and the others a useful height if that fits. Then the short rows are
+/// completed, and the long ones grow in turn.
+fn allocate_heights(
+    wanted: &[u16],
+    minimum: u16,
+    order: Vec<usize>,
+    top_max_height: u16,
+    available: u16,
+) -> Vec<u16> {
     let mut heights = vec![minimum; wanted.len()];
     let grow = |heights: &mut [u16], row: usize, goal: u16| {
         let remaining = available.saturating_sub(heights.iter().sum());

@@ -1,4 +1,5 @@
-//! Draws the model: header, panels, details, footer and popups. Text arrives escaped, and is truncated here.
+//! Draws the model: header, panels, details, footer and popups. Text arrives escaped, and is
+//! truncated here.
 
 pub(super) mod footer;
 pub(super) mod header;
@@ -20,8 +21,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{
-    Block, BorderType, Borders, Clear, List, ListState, Paragraph, Scrollbar, ScrollbarOrientation, ScrollbarState,
-    StatefulWidget, Widget,
+    Block, BorderType, Borders, Clear, List, ListState, Paragraph, Scrollbar, ScrollbarOrientation,
+    ScrollbarState, StatefulWidget, Widget,
 };
 
 pub(super) fn draw(model: &Model, theme: Theme, frame: &mut Frame<'_>) {
@@ -44,7 +45,9 @@ pub(super) fn draw_to_buffer(model: &Model, buffer: &mut Buffer) -> Option<(u16,
             None
         }
         // The screen may have another size than the last action knew.
-        Some(browser) => draw_browser(model, browser, &browser.layout((area.width, area.height))?, buffer),
+        Some(browser) => {
+            draw_browser(model, browser, &browser.layout((area.width, area.height))?, buffer)
+        }
     };
     if let Mode::Help { top, .. } = model.mode {
         help::draw(model, top, area, buffer);
@@ -52,7 +55,12 @@ pub(super) fn draw_to_buffer(model: &Model, buffer: &mut Buffer) -> Option<(u16,
     cursor
 }
 
-fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut Buffer) -> Option<(u16, u16)> {
+fn draw_browser(
+    model: &Model,
+    browser: &Browser,
+    layout: &Layout,
+    buffer: &mut Buffer,
+) -> Option<(u16, u16)> {
     header::draw(browser, model.settings.now, layout, buffer);
     Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
     let screen = browser.screen();
@@ -66,8 +74,11 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         let is_alone = index == 0 && screen.panels.len() == 1;
         let title = if is_alone { browser.breadcrumbs() } else { view.title() };
         // The path of the selection is below its details, if those are shown.
-        let path =
-            browser.detail.as_ref().filter(|_| is_alone && layout.detail.is_empty()).map_or("", |detail| &detail.path);
+        let path = browser
+            .detail
+            .as_ref()
+            .filter(|_| is_alone && layout.detail.is_empty())
+            .map_or("", |detail| &detail.path);
         draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area, focus });
     }
     let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
@@ -86,7 +97,8 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
     }
     // A hint takes the line above the prompt.
     let has_hint = matches!(model.mode, Mode::Prompt { hint: Some(_), .. });
-    let above = Rect { height: layout.footer.y - layout.body.y - u16::from(has_hint), ..layout.body };
+    let above =
+        Rect { height: layout.footer.y - layout.body.y - u16::from(has_hint), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
             let (visible_results, selected) = model.prompt_search.visible_results(&browser.ctx);
@@ -95,7 +107,13 @@ fn draw_browser(model: &Model, browser: &Browser, layout: &Layout, buffer: &mut 
         Mode::SortMenu { columns, list } => {
             let lines = columns.iter().skip(list.top()).take(usize::from(model.size.1) / 2);
             let lines = lines.map(|name| (name.clone(), String::new())).collect();
-            draw_menu("Sort by", lines, Some(list.cursor() - list.top()), Rect { width: 32, ..above }, buffer);
+            draw_menu(
+                "Sort by",
+                lines,
+                Some(list.cursor() - list.top()),
+                Rect { width: 32, ..above },
+                buffer,
+            );
         }
         Mode::Panes | Mode::Filter { .. } | Mode::Help { .. } => {}
     }
@@ -115,7 +133,13 @@ fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canva
     let (content, list) = (content_area(area), view.list_cursor());
     if !content.is_empty() {
         view.draw(ctx, &mut Canvas { buffer, area: content, focus });
-        draw_scrollbar(list.top(), list.len(), list.page_height(content.height.into()), area, buffer);
+        draw_scrollbar(
+            list.top(),
+            list.len(),
+            list.page_height(content.height.into()),
+            area,
+            buffer,
+        );
     }
 }
 
@@ -128,14 +152,22 @@ pub(super) fn border_block(focused: bool) -> Block<'static> {
     }
 }
 
-fn draw_border((name, summary): (&str, &str), path: &str, focused: bool, area: Rect, buffer: &mut Buffer) {
+fn draw_border(
+    (name, summary): (&str, &str),
+    path: &str,
+    focused: bool,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     let room = usize::from(area.width).saturating_sub(4);
     // Long breadcrumbs give way to the summary, but keep their end.
     let name = truncate_start(name, room.saturating_sub(display_width(summary)).max(room / 2));
     let summary = truncate_end(summary, room - display_width(&name));
     let plain = |style: ratatui::style::Style| style.remove_modifier(ratatui::style::Modifier::DIM);
-    let title =
-        [Span::styled(format!(" {name}"), plain(theme::TITLE)), Span::styled(summary + " ", plain(theme::TEXT))];
+    let title = [
+        Span::styled(format!(" {name}"), plain(theme::TITLE)),
+        Span::styled(summary + " ", plain(theme::TEXT)),
+    ];
     let mut block = border_block(focused).title(Line::from_iter(title));
     if area.height == 1 {
         block = block.borders(Borders::TOP);
@@ -153,22 +185,31 @@ fn draw_scrollbar(top: usize, len: usize, page: usize, panel: Rect, buffer: &mut
             .end_symbol(None)
             .track_symbol(None)
             .thumb_symbol("▐");
-        let mut state = ScrollbarState::new(len - page + 1).position(top).viewport_content_length(page);
+        let mut state =
+            ScrollbarState::new(len - page + 1).position(top).viewport_content_length(page);
         bar.render(panel.inner(Margin::new(0, 1)), buffer, &mut state);
     }
 }
 
 /// Draws names, each with a description, over the lower end of an area.
-fn draw_menu(title: &str, lines: Vec<(String, String)>, selected: Option<usize>, area: Rect, buffer: &mut Buffer) {
+fn draw_menu(
+    title: &str,
+    lines: Vec<(String, String)>,
+    selected: Option<usize>,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     if lines.is_empty() {
         return;
     }
     let height = (lines.len() + 2).min(area.height.into()) as u16;
     let over = Rect { y: area.bottom() - height, height, ..area };
     Clear.render(over, buffer);
-    let lines =
-        lines.into_iter().map(|(name, about)| Span::raw(format!(" {name}  ")) + Span::styled(about, theme::DIM));
+    let lines = lines
+        .into_iter()
+        .map(|(name, about)| Span::raw(format!(" {name}  ")) + Span::styled(about, theme::DIM));
     let list = List::new(lines).block(border_block(true).title(format!(" {title} ")));
-    let list = list.highlight_style(theme::selection_style(theme::Status::Plain, PaneFocus::Focused));
+    let list =
+        list.highlight_style(theme::selection_style(theme::Status::Plain, PaneFocus::Focused));
     StatefulWidget::render(list, over, buffer, &mut ListState::default().with_selected(selected));
 }

@@ -16,7 +16,8 @@ use ratatui::layout::{Position, Rect};
 
 /// The area of the track: the right end of the first line, on a screen that has room for it.
 fn track_area(bar: Rect) -> Rect {
-    let width = if bar.height > 1 && bar.width >= 72 { (bar.width / 3).min(bar.width - 58) } else { 0 };
+    let width =
+        if bar.height > 1 && bar.width >= 72 { (bar.width / 3).min(bar.width - 58) } else { 0 };
     Rect { x: bar.right() - width, width, height: 1, ..bar }
 }
 
@@ -36,7 +37,12 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
         let mark = browser.ctx.mark.as_ref().map(|mark| mark.log_position.offset);
         if let width @ 1.. = track_area(area).width {
             writer.write_right(
-                &render_track(browser.time_travel.offset_range, log_position.offset, mark, width.into()),
+                &render_track(
+                    browser.time_travel.offset_range,
+                    log_position.offset,
+                    mark,
+                    width.into(),
+                ),
                 theme::ACCENT,
             );
         }
@@ -100,10 +106,16 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
 }
 
 /// `├────●──┼─┤`: a place between the first and the last offset, and a mark.
-fn render_track(span: (Offset, Offset), current: Offset, mark: Option<Offset>, width: usize) -> String {
+fn render_track(
+    span: (Offset, Offset),
+    current: Offset,
+    mark: Option<Offset>,
+    width: usize,
+) -> String {
     let inside = width.saturating_sub(3);
     let column_of = |offset: Offset| {
-        let (elapsed, length) = (offset.0.saturating_sub(span.0.0), span.1.0.saturating_sub(span.0.0).max(1));
+        let (elapsed, length) =
+            (offset.0.saturating_sub(span.0.0), span.1.0.saturating_sub(span.0.0).max(1));
         (i128::from(elapsed.clamp(0, length)) * inside as i128 / i128::from(length)) as usize
     };
     let (current, mark) = (column_of(current), mark.map(column_of));

@@ -1,5 +1,5 @@
-//! Copies to the clipboard through the terminal, which also works over ssh. Terminals do not confirm this, so the text
-//! is also printed on exit.
+//! Copies to the clipboard through the terminal, which also works over ssh. Terminals do not
+//! confirm this, so the text is also printed on exit.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -9,8 +9,8 @@ use super::app::Action;
 use super::task::spawn_thread;
 use crate::tui::app::keymap::Key;
 use crossterm::event::{
-    self, EnableBracketedPaste, EnableMouseCapture, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent,
-    MouseEventKind,
+    self, EnableBracketedPaste, EnableMouseCapture, KeyCode, KeyEvent, KeyModifiers, MouseButton,
+    MouseEvent, MouseEventKind,
 };
 use crossterm::terminal::{self, EnterAlternateScreen};
 use crossterm::{cursor, execute, style};
@@ -47,7 +47,11 @@ impl TerminalSession {
     /// Draws a frame, unless that was the last one.
     pub(super) fn draw(&mut self, view: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
         IS_DRAWING.store(true, Ordering::SeqCst);
-        let drawn = if IS_DRAWING_STOPPED.load(Ordering::SeqCst) { Ok(()) } else { self.0.draw(view).map(|_| ()) };
+        let drawn = if IS_DRAWING_STOPPED.load(Ordering::SeqCst) {
+            Ok(())
+        } else {
+            self.0.draw(view).map(|_| ())
+        };
         IS_DRAWING.store(false, Ordering::SeqCst);
         drawn
     }
@@ -60,7 +64,8 @@ impl TerminalSession {
         out.flush()
     }
 
-    /// Gives the shell its own screen until the process is continued, where the system has job control.
+    /// Gives the shell its own screen until the process is continued, where the system has job
+    /// control.
     pub(super) fn suspend(&mut self) -> io::Result<Action> {
         flush_and_restore();
         signals::suspend_process();
@@ -71,8 +76,8 @@ impl TerminalSession {
     pub(super) fn resume(&mut self) -> io::Result<Action> {
         // Else the terminal counts as raw already.
         let _ = terminal::disable_raw_mode();
-        // A new one draws all. `Terminal::clear` would ask for the cursor's position, and the thread that
-        // reads the keys would take the answer.
+        // A new one draws all. `Terminal::clear` would ask for the cursor's position, and the
+        // thread that reads the keys would take the answer.
         self.0 = enter_full_screen()?;
         self.size().map(|(columns, rows)| Action::Resize(columns, rows))
     }
@@ -81,8 +86,8 @@ impl TerminalSession {
 /// Panic messages of background threads.
 static BACKGROUND_PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Restores the terminal before this thread's panic message is printed. Other threads save theirs for [`background_panic_text`],
-/// because they cannot write to the screen.
+/// Restores the terminal before this thread's panic message is printed. Other threads save theirs
+/// for [`background_panic_text`], because they cannot write to the screen.
 pub(super) fn install_panic_hook() {
     let owner = std::thread::current().id();
     let default_hook = std::panic::take_hook();
@@ -113,8 +118,8 @@ static IS_DRAWING: AtomicBool = AtomicBool::new(false);
 /// Whether drawing has stopped permanently.
 static IS_DRAWING_STOPPED: AtomicBool = AtomicBool::new(false);
 
-/// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next message. Safe in a signal
-/// handler, even on the drawing thread.
+/// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next
+/// message. Safe in a signal handler, even on the drawing thread.
 pub(crate) fn stop_drawing() {
     IS_DRAWING_STOPPED.store(true, Ordering::SeqCst);
     for _ in 0..30 {
@@ -137,7 +142,9 @@ fn enter_full_screen() -> io::Result<Terminal<CrosstermBackend<Stdout>>> {
             cursor::Hide
         )
     });
-    entered.and_then(|()| Terminal::new(CrosstermBackend::new(io::stdout()))).inspect_err(|_| flush_and_restore())
+    entered
+        .and_then(|()| Terminal::new(CrosstermBackend::new(io::stdout())))
+        .inspect_err(|_| flush_and_restore())
 }
 
 /// Restores the terminal, ignoring errors.
@@ -146,11 +153,12 @@ fn flush_and_restore() {
     restore_terminal();
 }
 
-/// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only `tcsetattr` takes a
-/// lock, which is otherwise held just while the mode changes.
+/// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only
+/// `tcsetattr` takes a lock, which is otherwise held just while the mode changes.
 pub(crate) fn restore_terminal() -> bool {
     use std::os::fd::AsFd as _;
-    /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the cursor.
+    /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the
+    /// cursor.
     const RESET_SEQUENCES: &[u8] = b"\x1b\\\x1b[?2004l\
         \x1b[?1006l\x1b[?1015l\x1b[?1003l\x1b[?1002l\x1b[?1000l\
         \x1b[0m\x1b[?1049l\x1b[?25h";
@@ -173,8 +181,12 @@ pub(super) fn spawn_input_reader(events: Sender<Event>) {
                 event::Event::Key(key) if key.is_press() || key.is_repeat() => {
                     split_alt_into_escape(key).into_iter().flatten().map(Event::Key).collect()
                 }
-                event::Event::Mouse(mouse) => Vec::from_iter(convert_mouse(mouse, &mut last_click).map(Event::Action)),
-                event::Event::Resize(columns, rows) => vec![Event::Action(Action::Resize(columns, rows))],
+                event::Event::Mouse(mouse) => {
+                    Vec::from_iter(convert_mouse(mouse, &mut last_click).map(Event::Action))
+                }
+                event::Event::Resize(columns, rows) => {
+                    vec![Event::Action(Action::Resize(columns, rows))]
+                }
                 event::Event::Paste(text) => vec![Event::Paste(text)],
                 _ => Vec::new(),
             };
@@ -186,10 +198,11 @@ pub(super) fn spawn_input_reader(events: Sender<Event>) {
     });
 }
 
-/// Escape and the next key look like Alt and that key when they arrive together, as they do over a slow connection.
-/// No binding uses Alt, so they are taken as two keys.
+/// Escape and the next key look like Alt and that key when they arrive together, as they do over a
+/// slow connection. No binding uses Alt, so they are taken as two keys.
 fn split_alt_into_escape(mut key: KeyEvent) -> [Option<Key>; 2] {
-    let is_prefixed = matches!(key.code, KeyCode::Char(_) | KeyCode::Enter | KeyCode::Tab | KeyCode::Backspace);
+    let is_prefixed =
+        matches!(key.code, KeyCode::Char(_) | KeyCode::Enter | KeyCode::Tab | KeyCode::Backspace);
     let has_escape = is_prefixed && key.modifiers.contains(KeyModifiers::ALT);
     if has_escape {
         key.modifiers.remove(KeyModifiers::ALT);
@@ -227,12 +240,16 @@ fn convert_key(key: KeyEvent) -> Option<Key> {
 }
 
 /// Also detects double clicks, which terminals do not report.
-fn convert_mouse(mouse: MouseEvent, last_click: &mut Option<(Instant, u16, u16)>) -> Option<Action> {
+fn convert_mouse(
+    mouse: MouseEvent,
+    last_click: &mut Option<(Instant, u16, u16)>,
+) -> Option<Action> {
     let (column, row) = (mouse.column, mouse.row);
     match mouse.kind {
         MouseEventKind::Down(MouseButton::Left) => {
-            let double =
-                last_click.is_some_and(|(time, x, y)| (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK_TIME);
+            let double = last_click.is_some_and(|(time, x, y)| {
+                (x, y) == (column, row) && time.elapsed() < DOUBLE_CLICK_TIME
+            });
             // A third click is a first one again.
             *last_click = (!double).then(|| (Instant::now(), column, row));
             Some(Action::Click { column, row, double })

@@ -1,7 +1,7 @@
 //! Signals: terminate, suspend and resume.
 //!
-//! The UI thread handles them between frames. If it does not respond in time, the terminal is restored and the process
-//! exits anyway.
+//! The UI thread handles them between frames. If it does not respond in time, the terminal is
+//! restored and the process exits anyway.
 
 use crate::tui::{Event, terminal};
 use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
@@ -15,7 +15,8 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Sends an event for each signal, from now on.
 pub(crate) fn spawn_listener(events: Sender<Event>) -> io::Result<()> {
-    let mut signals = signal_hook::iterator::Signals::new([SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGCONT])?;
+    let mut signals =
+        signal_hook::iterator::Signals::new([SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGCONT])?;
     std::thread::spawn(move || {
         for signal in signals.forever() {
             let event = match signal {
@@ -37,11 +38,12 @@ pub(crate) fn spawn_listener(events: Sender<Event>) -> io::Result<()> {
     Ok(())
 }
 
-/// Suspends the process group, like Ctrl-Z, and returns when it is resumed. An orphaned group is not suspended.
+/// Suspends the process group, like Ctrl-Z, and returns when it is resumed. An orphaned group is
+/// not suspended.
 #[expect(unsafe_code, reason = "the default action of a signal cannot be had otherwise")]
 pub(crate) fn suspend_process() {
-    // SAFETY: all pointers are to locals of the type that is wanted, zeros are a valid `sigaction`, and
-    // no code of ours runs as a handler. What was there before is put back.
+    // SAFETY: all pointers are to locals of the type that is wanted, zeros are a valid `sigaction`,
+    // and no code of ours runs as a handler. What was there before is put back.
     unsafe {
         let mut action: libc::sigaction = std::mem::zeroed();
         let mut previous: libc::sigaction = std::mem::zeroed();

@@ -1,4 +1,5 @@
-//! Tests the browser without a terminal: the effects of actions, the screens, and that no keys crash it.
+//! Tests the browser without a terminal: the effects of actions, the screens, and that no keys
+//! crash it.
 
 mod command_line;
 mod hostile;
@@ -37,7 +38,11 @@ fn sample(path: &str) -> LoadedState {
 }
 
 fn settings(secrets: Secrets) -> Settings {
-    Settings { secrets, may_reveal_secrets: secrets == Secrets::Revealed, ..headless::settings(Executor::Inline) }
+    Settings {
+        secrets,
+        may_reveal_secrets: secrets == Secrets::Revealed,
+        ..headless::settings(Executor::Inline)
+    }
 }
 
 fn loading_model(size: (u16, u16)) -> Model {
@@ -103,15 +108,19 @@ fn screen(model: &Model) -> Terminal<TestBackend> {
 fn text(model: &Model) -> String {
     let terminal = screen(model);
     let rows = terminal.backend().buffer().content().chunks(model.size.0.into());
-    rows.map(|row| row.iter().map(Cell::symbol).collect::<String>().trim_end().to_owned() + "\n").collect()
+    rows.map(|row| row.iter().map(Cell::symbol).collect::<String>().trim_end().to_owned() + "\n")
+        .collect()
 }
 
 /// The first line of the screen that has all these texts.
 #[track_caller]
 fn line_with(model: &Model, texts: &[&str]) -> (u16, String) {
     let screen = text(model);
-    let found = (0..).zip(screen.lines()).find(|(_, line)| texts.iter().all(|text| line.contains(text)));
-    found.map(|(row, line)| (row, line.to_owned())).unwrap_or_else(|| panic!("no line has {texts:?}:\n{screen}"))
+    let found =
+        (0..).zip(screen.lines()).find(|(_, line)| texts.iter().all(|text| line.contains(text)));
+    found
+        .map(|(row, line)| (row, line.to_owned()))
+        .unwrap_or_else(|| panic!("no line has {texts:?}:\n{screen}"))
 }
 
 /// Clicks on the first place that shows a text.
@@ -124,7 +133,10 @@ fn click_on(model: &mut Model, text: &str, double: bool) -> Option<Effect> {
 #[test]
 fn keys_request_side_effects() {
     let mut model = open_tree(DYNAMIC, (80, 24));
-    assert_eq!(press(&mut model, Key::Char('R')), Some(Effect::Load { paths: vec![DYNAMIC.into()], copy: None }));
+    assert_eq!(
+        press(&mut model, Key::Char('R')),
+        Some(Effect::Load { paths: vec![DYNAMIC.into()], copy: None })
+    );
     // a second reload is ignored while the first is pending
     assert_eq!(press(&mut model, Key::Char('R')), None);
     assert_eq!(press(&mut model, Key::Ctrl('z')), Some(Effect::Suspend));
@@ -175,8 +187,11 @@ fn loading_shows_path_and_progress() {
     let progress = TaskProgress::default();
     progress.set_total(1000);
     progress.advance(450);
-    let model =
-        Model::new(LoadingState { paths: vec!["\x1b[2J.log".into()], progress }, settings(Secrets::Masked), (80, 24));
+    let model = Model::new(
+        LoadingState { paths: vec!["\x1b[2J.log".into()], progress },
+        settings(Secrets::Masked),
+        (80, 24),
+    );
     line_with(&model, &["45%"]);
     line_with(&model, &["\\x1b[2J.log"]);
 }
@@ -203,8 +218,12 @@ fn several_nodes_open_newest_copy_and_c_switches() {
         press(&mut model, Key::Char('C')),
         Some(Effect::Load { paths: vec![cluster.into()], copy: Some(copies[1].path.clone()) })
     );
-    let other =
-        LoadedState::open(&[cluster.into()], Some(&copies[3].path), &Default::default(), &TaskProgress::default());
+    let other = LoadedState::open(
+        &[cluster.into()],
+        Some(&copies[3].path),
+        &Default::default(),
+        &TaskProgress::default(),
+    );
     model.update(Action::Loaded(Box::new(Ok(other.unwrap()))));
     assert!(browser(&model).ctx.log_position.offset.0 < 235);
     line_with(&model, &["copy 4 of 4"]);
@@ -246,7 +265,12 @@ fn state_has_color_and_symbol() {
         let mut terminal = Terminal::new(TestBackend::new(120, 40)).unwrap();
         terminal.draw(|frame| frame::draw(&model, Theme::Monochrome, frame)).unwrap();
         assert!(
-            terminal.backend().buffer().content().iter().all(|cell| (cell.fg, cell.bg) == (Color::Reset, Color::Reset))
+            terminal
+                .backend()
+                .buffer()
+                .content()
+                .iter()
+                .all(|cell| (cell.fg, cell.bg) == (Color::Reset, Color::Reset))
         );
     }
 }
@@ -254,7 +278,9 @@ fn state_has_color_and_symbol() {
 /// Uses a deterministic generator (the multiplier of Knuth's MMIX).
 #[test]
 fn random_keys_do_not_panic() {
-    let runner = FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"]).unwrap();
+    let runner =
+        FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"])
+            .unwrap();
     for mut seed in 0..4u64 {
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(12345);
@@ -285,5 +311,9 @@ fn guide_lists_every_key() {
         std::fs::write(path, format!("{before}{heading}{}\n", table.trim_end())).unwrap();
         return;
     }
-    assert_eq!(keys.trim_end(), table.trim_end(), "stale: KRAFTLENS_REWRITE=1 cargo test --lib guide_ writes it");
+    assert_eq!(
+        keys.trim_end(),
+        table.trim_end(),
+        "stale: KRAFTLENS_REWRITE=1 cargo test --lib guide_ writes it"
+    );
 }

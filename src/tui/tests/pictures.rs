@@ -10,7 +10,8 @@ const CELL_WIDTH: usize = 8;
 const CELL_HEIGHT: usize = 16;
 /// The margin around the screen, in pixels.
 const MARGIN: usize = 12;
-/// GitHub's dark theme colors. The picture has its own background, so it is readable in light and dark themes.
+/// GitHub's dark theme colors. The picture has its own background, so it is readable in light and
+/// dark themes.
 const BACKGROUND: [u8; 3] = [0x0d, 0x11, 0x17];
 const FOREGROUND: [u8; 3] = [0xe6, 0xed, 0xf3];
 
@@ -35,7 +36,11 @@ fn colors(cell: &Cell) -> [String; 2] {
         Color::Cyan => [0x39, 0xc5, 0xcf],
         other => panic!("no theme uses {other:?}"),
     };
-    let text = if cell.modifier.contains(Modifier::DIM) { text.map(|part: u8| part / 5 * 3) } else { text };
+    let text = if cell.modifier.contains(Modifier::DIM) {
+        text.map(|part: u8| part / 5 * 3)
+    } else {
+        text
+    };
     let both = [text, BACKGROUND].map(hex);
     let [text, background] = both.clone();
     if cell.modifier.contains(Modifier::REVERSED) { [background, text] } else { both }
@@ -50,8 +55,8 @@ fn svg(buffer: &Buffer) -> String {
     let (width, height) = (columns * CELL_WIDTH + 2 * MARGIN, rows * CELL_HEIGHT + 2 * MARGIN);
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
-         font-family=\"ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace\" \
-         font-size=\"13\">\n\
+         font-family=\"ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', \
+         monospace\" font-size=\"13\">\n\
          <rect width=\"{width}\" height=\"{height}\" rx=\"8\" fill=\"{}\"/>\n",
         hex(BACKGROUND)
     );
@@ -74,7 +79,10 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     let [color, fill] = colors(style);
     if fill != hex(BACKGROUND) {
         let width = run.len() * CELL_WIDTH;
-        let _ = writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{CELL_HEIGHT}\" fill=\"{fill}\"/>");
+        let _ = writeln!(
+            out,
+            "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{CELL_HEIGHT}\" fill=\"{fill}\"/>"
+        );
     }
     let text: String = run.iter().map(Cell::symbol).collect();
     let shown = text.trim_end();
@@ -93,7 +101,8 @@ fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
     if style.modifier.contains(Modifier::CROSSED_OUT) && !more.contains("decoration") {
         more.push_str(" text-decoration=\"line-through\"");
     }
-    let escaped = shown.trim_start().replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let escaped =
+        shown.trim_start().replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     // Chromium collapses ordinary spaces, whatever xml:space says on the root.
     let escaped = escaped.replace(' ', "\u{a0}");
     let _ = writeln!(
@@ -116,10 +125,14 @@ fn guide_pictures_are_current() {
             std::fs::write(&file, &picture).unwrap();
         }
         let written = std::fs::read_to_string(&file).unwrap_or_default();
-        assert!(written == picture, "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib guide_ writes it");
+        assert!(
+            written == picture,
+            "{file} is stale: KRAFTLENS_REWRITE=1 cargo test --lib guide_ writes it"
+        );
         assert!(guide.contains(&format!("(pictures/{name}.svg)")), "{name}");
     }
     let files = std::fs::read_dir("docs/pictures").unwrap().map(|file| file.unwrap().path());
-    let files = files.filter(|file| file.extension().is_some_and(|extension| extension == "svg")).count();
+    let files =
+        files.filter(|file| file.extension().is_some_and(|extension| extension == "svg")).count();
     assert_eq!(files, PICTURES.len(), "no picture is left over");
 }

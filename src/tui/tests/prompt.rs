@@ -1,8 +1,8 @@
 //! Typed input: the `:` prompt, filters, and keys pressed while loading.
 
 use super::{
-    DYNAMIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press, sample, selection, settings,
-    summary,
+    DYNAMIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press, sample,
+    selection, settings, summary,
 };
 use crate::query::tree::Secrets;
 use crate::tui::app::keymap::Key;
@@ -76,7 +76,9 @@ fn partition_filter_accepts_names_brokers_and_conditions() {
 fn prompt_refuses_options() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("baseline");
-    for text in [":list configs --reveal".to_owned(), format!(":audit --write-baseline {}", file.display())] {
+    for text in
+        [":list configs --reveal".to_owned(), format!(":audit --write-baseline {}", file.display())]
+    {
         let mut model = open_tree(DYNAMIC, (200, 50));
         assert_eq!(submit(&mut model, &text), None);
         assert!(matches!(model.mode, Mode::Prompt { hint: Some(_), .. }), "{text}");
@@ -154,9 +156,11 @@ fn tab_key_returns_to_main_screen() {
 fn working_directory_survives_tab_switch() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     let orders = "/image/topics/byName/orders";
-    for (text, directory) in
-        [("1:cd /image/topics/byName/orders<Enter><Esc>", orders), ("4", orders), (":cd ~<Enter>1", "/")]
-    {
+    for (text, directory) in [
+        ("1:cd /image/topics/byName/orders<Enter><Esc>", orders),
+        ("4", orders),
+        (":cd ~<Enter>1", "/"),
+    ] {
         keys(&mut model, text);
         keys(&mut model, ":pwd<Enter>");
         assert_eq!(model.status_message.as_deref(), Some(directory), "after {text}");
@@ -169,7 +173,10 @@ fn empty_filter_result_shows_hint() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     for (text, hint) in [
         (":partitions<Enter>/leader = 99", "0 found"),
-        ("<Esc>/zzz", "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr"),
+        (
+            "<Esc>/zzz",
+            "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr",
+        ),
         ("<Esc>/leader = -1", "19 found"),
     ] {
         keys(&mut model, text);
@@ -204,7 +211,8 @@ fn enter_waits_for_background_search() {
         ("8kk", "records", "offset 231"),
     ] {
         let (events, answers) = channel();
-        let settings = Settings { executor: Executor::Background(events), ..settings(Secrets::Masked) };
+        let settings =
+            Settings { executor: Executor::Background(events), ..settings(Secrets::Masked) };
         let mut model = Model::new(LoadingState::default(), settings, (80, 24));
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
         for c in typed.chars() {
@@ -226,6 +234,9 @@ fn enter_waits_for_background_search() {
 fn every_key_typed_ahead_has_its_effect() {
     let mut model = loading_model((80, 24));
     "3yR".chars().for_each(|c| assert_eq!(model.handle_key(Key::Char(c)), None));
-    assert_eq!(model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC))))), Some(Effect::CopyToClipboard));
+    assert_eq!(
+        model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC))))),
+        Some(Effect::CopyToClipboard)
+    );
     assert!(matches!(model.update(Action::TaskDone), Some(Effect::Load { .. })));
 }

@@ -1,6 +1,8 @@
 //! The log as a table, the bytes of a record, and the history of an object.
 
-use super::{DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings};
+use super::{
+    DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings,
+};
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, Focus, LoadingState, Model};
 use ratatui::style::Modifier;
@@ -37,7 +39,9 @@ fn records_support_moving_filtering_and_jumping() {
         assert_eq!(selection(&model).0, selected, "after {text}");
     }
     // Setting a mark or toggling secrets keeps the selection; time travel moves it.
-    for (text, selected) in [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")] {
+    for (text, selected) in
+        [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")]
+    {
         keys(&mut model, text);
         assert_eq!(selection(&model).0, selected, "after {text}");
     }
@@ -95,7 +99,11 @@ fn bytes_and_history_open_record() {
         ("HHH", "tree › orders", orders),
     ] {
         keys(&mut model, text);
-        assert_eq!((breadcrumbs(&model).as_str(), selection(&model).0), (crumbs, selected), "after {text}");
+        assert_eq!(
+            (breadcrumbs(&model).as_str(), selection(&model).0),
+            (crumbs, selected),
+            "after {text}"
+        );
     }
     // Opens an earlier change than the last one.
     keys(&mut model, "<PgDn><Enter>");
@@ -134,7 +142,8 @@ fn empty_filter_result_keeps_selection() {
     assert_eq!(selection(&model).0, found);
 }
 
-/// `kraftlens records --object doomed` lists these offsets. The first topic of that name is deleted at 104.
+/// `kraftlens records --object doomed` lists these offsets. The first topic of that name is deleted
+/// at 104.
 #[test]
 fn deleted_topic_records_show_name_and_time() {
     let mut model = open_tree(DYNAMIC, (80, 40));

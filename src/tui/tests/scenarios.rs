@@ -1,4 +1,5 @@
-//! Typical questions, each answered within ten keys on a small terminal. The expected answers are in the demo's README.
+//! Typical questions, each answered within ten keys on a small terminal. The expected answers are
+//! in the demo's README.
 
 use super::{DEMO, breadcrumbs, browser, keys, line_with, open_overview, selection};
 use crate::tui::app::Model;
@@ -71,7 +72,8 @@ fn what_changed_since_the_morning() {
 
 #[test]
 fn event_opens_its_moment_and_changes() {
-    let has_invoices = |model: &Model| browser(model).ctx.state.image().topics().by_name("invoices").is_some();
+    let has_invoices =
+        |model: &Model| browser(model).ctx.state.image().topics().by_name("invoices").is_some();
     let mut model = demo_after_keys("2kD");
     line_with(&model, &["- topic invoices"]);
     assert!(browser(&model).ctx.log_position.is_end);

@@ -35,7 +35,10 @@ fn keys_travel_in_time() {
         assert_eq!(offset(&model), expected, "after {text}");
         let actual = model.status_message.as_deref();
         assert_eq!(actual.is_some(), message.is_some(), "after {text}: {actual:?}");
-        assert!(actual.unwrap_or_default().contains(message.unwrap_or_default()), "after {text}: {actual:?}");
+        assert!(
+            actual.unwrap_or_default().contains(message.unwrap_or_default()),
+            "after {text}: {actual:?}"
+        );
     }
     keys(&mut model, ":@noon<Enter>");
     let message = model.status_message.unwrap();
@@ -68,9 +71,11 @@ fn mark_is_compared_with_other_moments() {
     assert!(summary(&model).starts_with("0 "));
     keys(&mut model, ":end<Enter>");
     line_with(&model, &["3003"]);
-    for (typed, range) in
-        [("$", "186 --to 235"), (":100..186<Enter>$", "100 --to 186"), (":120..<Enter>$", "120 --to 235")]
-    {
+    for (typed, range) in [
+        ("$", "186 --to 235"),
+        (":100..186<Enter>$", "100 --to 186"),
+        (":120..<Enter>$", "120 --to 235"),
+    ] {
         keys(&mut model, typed);
         assert_eq!(model.status_message, Some(format!("kraftlens diff {DYNAMIC} --from {range}")));
     }
@@ -138,7 +143,10 @@ fn following_restarts_after_truncation() {
     truncate(&segment, 9000);
     keys(&mut model, "FF");
     let time = &browser(&model).time_travel;
-    assert_eq!((time.log_position.offset.0, time.offset_range.0.0, time.offset_range.1.0), (98, 0, 98));
+    assert_eq!(
+        (time.log_position.offset.0, time.offset_range.0.0, time.offset_range.1.0),
+        (98, 0, 98)
+    );
     let following = time.following.as_ref().unwrap();
     assert_eq!((following.start_offset.0, following.change_count), (98, 0));
     let message = model.status_message.unwrap();
@@ -159,7 +167,8 @@ fn travel_into_truncated_log_is_refused() {
     assert_eq!(offset(&model), 200);
 }
 
-/// A table's selection survives time travel, even through offsets at which the object does not exist.
+/// A table's selection survives time travel, even through offsets at which the object does not
+/// exist.
 #[test]
 fn selection_survives_travel() {
     for text in ["3jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "44j"] {
@@ -182,7 +191,10 @@ fn time_bar_names_record_of_shown_change() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "KKK");
     let here = &browser(&model).time_travel.log_position;
-    assert!(here.last_step_first_change.as_ref().unwrap().object_description().starts_with("broker "), "{here:?}");
+    assert!(
+        here.last_step_first_change.as_ref().unwrap().object_description().starts_with("broker "),
+        "{here:?}"
+    );
     assert_eq!(here.record_type_name, Some("BrokerRegistrationChangeRecord"));
 }
 

@@ -52,7 +52,11 @@ fn goes_to_paths() {
         (":/image/cluster/brokers/2<Enter>", "tree › brokers", "/image/cluster/brokers/2"),
     ] {
         keys(&mut model, text);
-        assert_eq!((breadcrumbs(&model).as_str(), selection(&model).0), (crumbs, path), "after {text}");
+        assert_eq!(
+            (breadcrumbs(&model).as_str(), selection(&model).0),
+            (crumbs, path),
+            "after {text}"
+        );
     }
 }
 
@@ -107,7 +111,11 @@ fn ls_cat_and_find_move_in_the_tree() {
         (":cd ../../topics/byName<Enter>", "tree", "/image/topics/byName"),
         (":find 'ord*'<Enter>j", "tree › find ord*", "/image/topics/byName/orders/0"),
         ("<Enter>", "tree", "/image/topics/byName/orders/0"),
-        (":cat /image/cluster/brokers/*<Enter>G", "tree › cat /image/cluster/brokers/*", "/image/cluster/brokers/3"),
+        (
+            ":cat /image/cluster/brokers/*<Enter>G",
+            "tree › cat /image/cluster/brokers/*",
+            "/image/cluster/brokers/3",
+        ),
     ] {
         keys(&mut model, text);
         assert_eq!((&*breadcrumbs(&model), selection(&model).0), (crumbs, path), "after {text}");

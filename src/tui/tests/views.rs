@@ -1,8 +1,8 @@
 //! The other views (tables, the overview, search results), and the masking of secrets in them.
 
 use super::{
-    DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample, screen, selection,
-    settings,
+    DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample,
+    screen, selection, settings,
 };
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, LoadingState, Model};
@@ -29,7 +29,12 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         ("s<Enter>", "/orders/5", 0, &sorted("-partition")),
         ("<Esc>", "/orders", 3, "topics"),
         ("t<Esc>", "/orders", 3, "topics"),
-        (":partitions<Enter>/partition = 3<Enter>", "/orders/3", 0, "partitions --where 'partition = 3'"),
+        (
+            ":partitions<Enter>/partition = 3<Enter>",
+            "/orders/3",
+            0,
+            "partitions --where 'partition = 3'",
+        ),
         ("<Esc>", "/orders/3", 7, "partitions"),
         // an incomplete condition hides no rows
         ("/leader =<Enter>", "/orders/3", 7, "partitions"),
@@ -69,7 +74,11 @@ fn tabs_keys_and_moments_can_be_clicked() {
     click_on(&mut model, "2 Timeline", false);
     // The first column in which the broker is down.
     let (row, lane) = line_with(&model, &["broker 2", "×"]);
-    model.update(Action::Click { column: lane.chars().position(|c| c == '×').unwrap() as u16, row, double: false });
+    model.update(Action::Click {
+        column: lane.chars().position(|c| c == '×').unwrap() as u16,
+        row,
+        double: false,
+    });
     assert_eq!(selection(&model).0, "broker:2");
     click_on(&mut model, "D what changed", false);
     assert_eq!(breadcrumbs(&model), "timeline › changes");
@@ -104,8 +113,10 @@ fn row_subject_is_never_truncated() {
 
 #[test]
 fn lone_snapshot_has_no_timeline() {
-    let mut model =
-        open_overview(&format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"), (80, 24));
+    let mut model = open_overview(
+        &format!("{DYNAMIC}/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint"),
+        (80, 24),
+    );
     assert_eq!(super::text(&model).matches("no timeline").count(), 1);
     keys(&mut model, "2+l<Enter>");
     line_with(&model, &["has no timeline"]);

@@ -1,4 +1,5 @@
-//! The configs of all brokers side by side, those that differ first. The details show where each value comes from.
+//! The configs of all brokers side by side, those that differ first. The details show where each
+//! value comes from.
 //!
 //! ```text
 //!    key                  most brokers  others  in force
@@ -43,29 +44,40 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
     let image = ctx.state.image();
     let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
     let keys = layer_renderer.configs.compare_all();
-    let differing = keys.iter().filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden).count();
+    let differing =
+        keys.iter().filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden).count();
     // With nothing that differs, there is room for the rest.
     let shows_all = shows_all || differing == 0;
     let mut rows = Vec::new();
     for key in keys.iter().take(if shows_all { keys.len() } else { differing }) {
         progress.continue_unless_canceled()?;
-        let status = if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
+        let status =
+            if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
         let groups: Vec<String> = key.displayed_groups().iter().map(ToString::to_string).collect();
         let (majority, others) = groups.split_at(groups.len().min(1));
-        let row = ListRow::new(status, [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()]);
+        let row = ListRow::new(
+            status,
+            [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()],
+        );
         rows.push(row.with_details(&*key.key, layer_renderer.comparison_page(key), None));
     }
     if !shows_all && keys.len() > differing {
         rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
     }
     let brokers = image.cluster().brokers();
-    let unknown: Vec<i32> =
-        brokers.keys().copied().filter(|id| !layer_renderer.configs.knows_static_configs(*id)).collect();
+    let unknown: Vec<i32> = brokers
+        .keys()
+        .copied()
+        .filter(|id| !layer_renderer.configs.knows_static_configs(*id))
+        .collect();
     let verb = if differing == 1 { "differs" } else { "differ" };
     let counts = format!("{differing} of {} {verb}", counted(keys.len(), "key", "keys"));
     let summary = match unknown.len() {
         _ if keys.is_empty() => "unknown".to_owned(),
-        0 if brokers.keys().any(|id| layer_renderer.configs.reported_static_configs(*id).is_none()) => {
+        0 if brokers
+            .keys()
+            .any(|id| layer_renderer.configs.reported_static_configs(*id).is_none()) =>
+        {
             format!("{counts}; from server.properties")
         }
         0 => counts,
@@ -73,7 +85,11 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
         _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
     };
     let empty = "No broker reported its static configs. Give their files with --server-properties.";
-    Some(Listing::new(rows, empty).with_summary(summary).with_command_line("list config-differences"))
+    Some(
+        Listing::new(rows, empty)
+            .with_summary(summary)
+            .with_command_line("list config-differences"),
+    )
 }
 
 /// Explains where the values of brokers come from.
@@ -94,7 +110,8 @@ impl<'w> ConfigLayerRenderer<'w> {
     fn comparison_page(&self, key: &KeyComparison) -> Page {
         let mut page = Page::default();
         let overriding = key.dynamic_overrides.get(&ConfigSource::Broker).into_iter().flatten();
-        let one_per_value = key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first());
+        let one_per_value =
+            key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first());
         for broker in overriding.chain(one_per_value).unique().take(MAX_BROKERS_IN_DETAILS) {
             page.blank_line();
             page.line(format!("On broker {broker}"), Tone::Heading);
@@ -105,7 +122,10 @@ impl<'w> ConfigLayerRenderer<'w> {
 
     /// The value as it may be shown.
     pub(super) fn display_value(&self, setting: &Setting) -> String {
-        let revealed = setting.value.clone().filter(|value| self.ctx.tree().reveals_secrets() && !value.is_empty());
+        let revealed = setting
+            .value
+            .clone()
+            .filter(|value| self.ctx.tree().reveals_secrets() && !value.is_empty());
         revealed.unwrap_or_else(|| self.configs.display_value(setting).to_string())
     }
 
@@ -115,13 +135,22 @@ impl<'w> ConfigLayerRenderer<'w> {
             let label = format!("{} {}", if link.is_effective { "▶" } else { " " }, link.label());
             let Some(setting) = &link.setting else {
                 let is_unknown = link.source == ConfigSource::BrokerStatic;
-                return render::Row::new(label, if is_unknown { "not reported" } else { "not set" })
-                    .with_tone(Tone::Dim);
+                return render::Row::new(
+                    label,
+                    if is_unknown { "not reported" } else { "not set" },
+                )
+                .with_tone(Tone::Dim);
             };
-            let origin = self.describe_origin(broker, setting).map(|origin| format!(", {origin}")).unwrap_or_default();
+            let origin = self
+                .describe_origin(broker, setting)
+                .map(|origin| format!(", {origin}"))
+                .unwrap_or_default();
             let row = render::Row::new(label, self.display_value(setting) + &origin)
                 .with_tone(link.is_effective.then_some(Tone::Heading));
-            render::Row { link: setting_node(setting, "", broker).map(|node| self.ctx.tree().path(&node)), ..row }
+            render::Row {
+                link: setting_node(setting, "", broker).map(|node| self.ctx.tree().path(&node)),
+                ..row
+            }
         };
         self.configs.layers(broker, key).map(row).into()
     }
@@ -130,13 +159,24 @@ impl<'w> ConfigLayerRenderer<'w> {
         let since = |since: EventTime| describe_event_time(since, self.ctx);
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.properties_path(broker)?.display()),
-            ConfigSource::BrokerStatic => match self.history.last_static_config_change(broker, &setting.key)? {
-                (when, Some(before)) => {
-                    format!("reported at its start, {}; it was {} before", since(when), self.display_value(&before))
+            ConfigSource::BrokerStatic => {
+                match self.history.last_static_config_change(broker, &setting.key)? {
+                    (when, Some(before)) => {
+                        format!(
+                            "reported at its start, {}; it was {} before",
+                            since(when),
+                            self.display_value(&before)
+                        )
+                    }
+                    (when, None) => {
+                        format!("reported since {}", since(EventTime { is_exact: true, ..when }))
+                    }
                 }
-                (when, None) => format!("reported since {}", since(EventTime { is_exact: true, ..when })),
-            },
-            _ => format!("since {}", since(EventTime::from(&self.ctx.state.image().log().origin(setting.record?)?))),
+            }
+            _ => format!(
+                "since {}",
+                since(EventTime::from(&self.ctx.state.image().log().origin(setting.record?)?))
+            ),
         })
     }
 }
@@ -144,8 +184,9 @@ impl<'w> ConfigLayerRenderer<'w> {
 /// The tree node of a setting of a topic or broker, if the log has one.
 pub(super) fn setting_node(setting: &Setting, topic: &str, broker: i32) -> Option<Node> {
     let key = || setting.key.as_str().into();
-    let dynamic =
-        |kind: ConfigResourceType, name: &str| Id::Config(ConfigResource { kind: kind.0, name: name.into() }, key());
+    let dynamic = |kind: ConfigResourceType, name: &str| {
+        Id::Config(ConfigResource { kind: kind.0, name: name.into() }, key())
+    };
     Some(Node::Object(match setting.source {
         ConfigSource::Topic => dynamic(ConfigResourceType::TOPIC, topic),
         ConfigSource::Broker => dynamic(ConfigResourceType::BROKER, &broker.to_string()),

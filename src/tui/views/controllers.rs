@@ -1,4 +1,5 @@
-//! Present and former controllers: their role, since when, and which upgrades their registration blocks.
+//! Present and former controllers: their role, since when, and which upgrades their registration
+//! blocks.
 
 use super::list_view::{ListRow, ListView, Listing};
 use super::timeline::short_time;
@@ -15,10 +16,13 @@ use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview: it has fewer columns, and Enter leads to the full one.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
-    let mut columns = vec![Column::untruncated("id"), Column::untruncated("state"), Column::text("since")];
+    let mut columns =
+        vec![Column::untruncated("id"), Column::untruncated("state"), Column::text("since")];
     let more: &[&str] = if is_overview_panel { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
-    ListView::open("Controllers", columns, &[], move |ctx, _, progress| load(is_overview_panel, ctx, progress))
+    ListView::open("Controllers", columns, &[], move |ctx, _, progress| {
+        load(is_overview_panel, ctx, progress)
+    })
 }
 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
@@ -30,7 +34,9 @@ fn describe_time_with_prefix(since: EventTime, inexact_prefix: &str, ctx: &Conte
     match (since.time.0 < 0, since.is_exact) {
         (true, _) => "unknown".to_owned(),
         (false, true) => short_time(since.time, ctx.log_position.time),
-        (false, false) => format!("{inexact_prefix} {}", short_time(since.time, ctx.log_position.time)),
+        (false, false) => {
+            format!("{inexact_prefix} {}", short_time(since.time, ctx.log_position.time))
+        }
     }
 }
 
@@ -50,7 +56,9 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
             ControllerState::Unregistered => Status::Inactive,
         };
         let before = if is_overview_panel { "<" } else { "before" };
-        let since = lifecycle.state_since.map_or("-".to_owned(), |since| describe_time_with_prefix(since, before, ctx));
+        let since = lifecycle
+            .state_since
+            .map_or("-".to_owned(), |since| describe_time_with_prefix(since, before, ctx));
         let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
         if is_overview_panel {
             cells.extend(describe_lag(lifecycle.id, ctx));
@@ -65,31 +73,40 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
         } else {
             Id::Voter(lifecycle.id)
         });
-        let (title, details) = (format!("Controller {}", lifecycle.id), lifecycle_page(lifecycle, &node, ctx));
+        let (title, details) =
+            (format!("Controller {}", lifecycle.id), lifecycle_page(lifecycle, &node, ctx));
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
         if is_overview_panel { row.with_target(Target::Node(node)) } else { row }
     });
-    Some(Listing::new(rows.collect(), "These files name no controller.").with_command_line("list controllers"))
+    Some(
+        Listing::new(rows.collect(), "These files name no controller.")
+            .with_command_line("list controllers"),
+    )
 }
 
 /// How far a controller's copy is behind the newest, if both were found.
 fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
     let copies = &ctx.input.copies_if_several;
     let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node_id == Some(id))?);
-    let records = newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
+    let records =
+        newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
     let is_behind = records > 0 && ctx.log_position.is_end && own.cluster_id == newest.cluster_id;
     is_behind.then(|| format!("{} behind", Thousands(records.unsigned_abs())))
 }
 
 fn lifecycle_page(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
     let mut page = Page::default();
-    let steps: Vec<String> =
-        lifecycle.events.iter().map(|(event, since)| format!("{event} {}", describe_event_time(*since, ctx))).collect();
+    let steps: Vec<String> = lifecycle
+        .events
+        .iter()
+        .map(|(event, since)| format!("{event} {}", describe_event_time(*since, ctx)))
+        .collect();
     if !steps.is_empty() {
         page.line(steps.join(" → "), Tone::Heading);
     }
     let object = ctx.tree().object(node);
-    let field = |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.to_line());
+    let field =
+        |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.to_line());
     let facts = [
         ("upgrades", lifecycle.describe_blocked_upgrades()),
         ("next", lifecycle.cleanup_advice().map(str::to_owned)),
@@ -97,11 +114,14 @@ fn lifecycle_page(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -
         ("release", lifecycle.inferred_release().map(|release| release.to_string())),
         ("endpoints", field("endpoints")),
     ];
-    let mut rows: Vec<render::Row> =
-        facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect();
+    let mut rows: Vec<render::Row> = facts
+        .into_iter()
+        .filter_map(|(label, text)| Some(render::Row::new(label, text?)))
+        .collect();
     let records = lifecycle.events.iter().filter(|(_, since)| since.is_exact);
     rows.extend(records.map(|(event, since)| {
-        render::Row::new(event.name(), format!("offset {}", since.offset)).with_link(format!("@{}", since.offset))
+        render::Row::new(event.name(), format!("offset {}", since.offset))
+            .with_link(format!("@{}", since.offset))
     }));
     page.rows(rows);
     page

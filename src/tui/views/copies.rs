@@ -11,25 +11,42 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 
 pub(super) fn open() -> Box<dyn View> {
-    let mut columns = vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
+    let mut columns =
+        vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
     columns.extend([Column::untruncated("lag"), Column::bar(), Column::text("last record")]);
-    ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| Some(load(ctx).with_command_line("compare")))
+    ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
+        Some(load(ctx).with_command_line("compare"))
+    })
 }
 
 fn load(ctx: &Context) -> Listing {
     let copies = &ctx.input.copies_if_several;
     // How many records and milliseconds a copy is behind the newest of its cluster.
     let lag = |copy: &LogCopy| {
-        let newest = copies.iter().find(|other| other.cluster_id == copy.cluster_id)?.last_record.as_ref().ok()?;
+        let newest = copies
+            .iter()
+            .find(|other| other.cluster_id == copy.cluster_id)?
+            .last_record
+            .as_ref()
+            .ok()?;
         let (offset, time) = copy.last_record.as_ref().ok()?;
         Some((newest.0.0.saturating_sub(offset.0), newest.1.0.saturating_sub(time.0)))
     };
-    let max_lag = copies.iter().filter_map(lag).map(|(records, _)| records.max(0) as usize).max().unwrap_or(0);
+    let max_lag = copies
+        .iter()
+        .filter_map(lag)
+        .map(|(records, _)| records.max(0) as usize)
+        .max()
+        .unwrap_or(0);
     let row = |(index, copy): (usize, &LogCopy)| {
         let relative = ctx.input.paths.iter().find_map(|path| copy.path.strip_prefix(path).ok());
-        let dir = relative.filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(&copy.path).to_string_lossy();
+        let dir = relative
+            .filter(|dir| !dir.as_os_str().is_empty())
+            .unwrap_or(&copy.path)
+            .to_string_lossy();
         let is_open = ctx.current_copy_index() == Some(index);
-        let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned() + if is_open { " (open)" } else { "" };
+        let name = dir.trim_end_matches("/__cluster_metadata-0").to_owned()
+            + if is_open { " (open)" } else { "" };
         let (records, millis) = lag(copy).unwrap_or_default();
         let count = counted(Thousands(records.unsigned_abs()), "record", "records");
         let (status, behind) = match &copy.last_record {
@@ -37,20 +54,33 @@ fn load(ctx: &Context) -> Listing {
             Ok(_) if copies.first().is_some_and(|newest| newest.cluster_id != copy.cluster_id) => {
                 (Status::Warning, "another cluster".to_owned())
             }
-            Ok(_) if records > 0 => (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0)))),
+            Ok(_) if records > 0 => {
+                (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0))))
+            }
             Ok(_) if records < 0 => (Status::Warning, format!("{count} more, of an older epoch")),
             Ok(_) => (Status::Good, "none".to_owned()),
         };
         let end = copy.last_record.as_ref().ok();
-        let (offset, time) =
-            end.map(|(offset, time)| (offset.to_string(), UtcNoSuffix(*time).to_string())).unwrap_or_default();
+        let (offset, time) = end
+            .map(|(offset, time)| (offset.to_string(), UtcNoSuffix(*time).to_string()))
+            .unwrap_or_default();
         let mut details = Page::default();
-        let last_record =
-            copy.last_record.clone().map_or_else(|reason| reason, |_| format!("{time} UTC (offset {offset})"));
+        let last_record = copy
+            .last_record
+            .clone()
+            .map_or_else(|reason| reason, |_| format!("{time} UTC (offset {offset})"));
         let path = copy.path.to_string_lossy().into_owned();
-        let facts =
-            [("directory", Some(path)), ("cluster", copy.cluster_id.clone()), ("last record", Some(last_record))];
-        details.rows(facts.into_iter().filter_map(|(label, text)| Some(render::Row::new(label, text?))).collect());
+        let facts = [
+            ("directory", Some(path)),
+            ("cluster", copy.cluster_id.clone()),
+            ("last record", Some(last_record)),
+        ];
+        details.rows(
+            facts
+                .into_iter()
+                .filter_map(|(label, text)| Some(render::Row::new(label, text?)))
+                .collect(),
+        );
         let node = copy.node_id.map_or("-".to_owned(), |id| id.to_string());
         let lag_bar = render_bar(records.max(0) as usize, max_lag, 8);
         let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
@@ -59,5 +89,9 @@ fn load(ctx: &Context) -> Listing {
             .with_target(Target::LogCopy(copy.path.clone()))
     };
     let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
-    if copies.is_empty() { listing.with_summary("only this one; open a directory with several nodes") } else { listing }
+    if copies.is_empty() {
+        listing.with_summary("only this one; open a directory with several nodes")
+    } else {
+        listing
+    }
 }

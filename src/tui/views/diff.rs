@@ -1,4 +1,5 @@
-//! What changed between two states, in the lines of `kraftlens diff`. The details have the fields and the risks.
+//! What changed between two states, in the lines of `kraftlens diff`. The details have the fields
+//! and the risks.
 
 use super::list_view::{ListRow, ListView, Listing};
 use super::timeline::short_time;
@@ -31,9 +32,17 @@ pub(crate) enum DiffSource {
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
     let columns = vec![Column::untruncated(""), Column::text("")];
-    ListView::open("Changes", columns, &[Command::ToggleShowAll], move |ctx, shows_all, progress| {
-        Some(Listing { command_line: source.command_line(ctx), ..source.load(ctx, shows_all, progress)? })
-    })
+    ListView::open(
+        "Changes",
+        columns,
+        &[Command::ToggleShowAll],
+        move |ctx, shows_all, progress| {
+            Some(Listing {
+                command_line: source.command_line(ctx),
+                ..source.load(ctx, shows_all, progress)?
+            })
+        },
+    )
 }
 
 /// The old and the new state, and a description of both.
@@ -41,10 +50,17 @@ type ComparedStates = (Arc<State>, Arc<State>, String);
 
 impl DiffSource {
     /// None if canceled.
-    fn read_states(&self, ctx: &Context, progress: &TaskProgress) -> Result<Option<ComparedStates>, String> {
-        let current = MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
+    fn read_states(
+        &self,
+        ctx: &Context,
+        progress: &TaskProgress,
+    ) -> Result<Option<ComparedStates>, String> {
+        let current =
+            MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
         let shared = ctx.input.timeline.as_ref();
-        let timeline = || shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in");
+        let timeline = || {
+            shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in")
+        };
         let visit = |offset: Offset| {
             let mut timeline = timeline()?;
             let first = timeline.available_ranges().first().map_or(offset, |range| range.first);
@@ -53,24 +69,32 @@ impl DiffSource {
         };
         let (old, new) = match (self, &ctx.mark) {
             (Self::OtherPath(path), _) => {
-                let (_, point) =
-                    Timeline::open(path, ctx.input.options.log.clone(), progress).map_err(|error| error.to_string())?;
-                let title = format!("from {} (old) to this one (new)", truncate_start(&path.to_string_lossy(), 36));
+                let (_, point) = Timeline::open(path, ctx.input.options.log.clone(), progress)
+                    .map_err(|error| error.to_string())?;
+                let title = format!(
+                    "from {} (old) to this one (new)",
+                    truncate_start(&path.to_string_lossy(), 36)
+                );
                 return Ok(Some((Arc::new(point.state), current.state, title)));
             }
             (Self::Offsets(from, to), _) => (visit(*from)?, visit(*to)?),
             // Whichever was marked, time runs forward.
-            (Self::MarkOrLastBatch, Some(mark)) if mark.log_position.offset > current.log_position.offset => {
+            (Self::MarkOrLastBatch, Some(mark))
+                if mark.log_position.offset > current.log_position.offset =>
+            {
                 (Some(current), Some(mark.clone()))
             }
             (Self::MarkOrLastBatch, Some(mark)) => (Some(mark.clone()), Some(current)),
             (Self::MarkOrLastBatch, None) => {
-                let before = timeline()?.step(current.log_position.offset, StepSize::Batch, false, progress);
+                let before =
+                    timeline()?.step(current.log_position.offset, StepSize::Batch, false, progress);
                 (visit(before.unwrap_or(current.log_position.offset))?, Some(current))
             }
         };
         let describe_position = |position: &LogPosition| {
-            position.time.map_or(format!("offset {}", position.offset), |time| short_time(time, ctx.log_position.time))
+            position.time.map_or(format!("offset {}", position.offset), |time| {
+                short_time(time, ctx.log_position.time)
+            })
         };
         let Some((old, new)) = old.zip(new) else { return Ok(None) };
         let [from, to] = [&old.log_position, &new.log_position].map(describe_position);
@@ -88,7 +112,9 @@ impl DiffSource {
         let (lines, totals) = if shows_all {
             let mut lines = Vec::new();
             let totals = comparison.run(&mut |change| {
-                lines.extend((lines.len() < MAX_LISTED_CHANGES).then(|| comparison.row(change, reveal)));
+                lines.extend(
+                    (lines.len() < MAX_LISTED_CHANGES).then(|| comparison.row(change, reveal)),
+                );
                 progress.advance(0).then_some(()).ok_or(())
             });
             (lines, totals.ok()?)
@@ -96,19 +122,30 @@ impl DiffSource {
             comparison.summary(reveal, &|| progress.advance(0))?
         };
         let is_damaged = damage_defects(&before).chain(damage_defects(&after)).next().is_some();
-        let notes =
-            [(lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"), (is_damaged, ", incomplete because of damage,")];
-        let notes: String = notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
+        let notes = [
+            (lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"),
+            (is_damaged, ", incomplete because of damage,"),
+        ];
+        let notes: String =
+            notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
         let rows = lines.iter().take(MAX_LISTED_CHANGES).map(|line| to_row(line, reveal)).collect();
-        let empty = if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
-        Some(Listing::new(rows, empty).with_summary(format!("{}{notes} {description}", Thousands(totals.changes))))
+        let empty =
+            if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
+        Some(
+            Listing::new(rows, empty)
+                .with_summary(format!("{}{notes} {description}", Thousands(totals.changes))),
+        )
     }
 
     fn command_line(&self, ctx: &Context) -> Vec<String> {
         let position = ctx.log_position.offset;
         let (from, to) = match (self, &ctx.mark) {
             (Self::OtherPath(path), _) => {
-                let to = if ctx.log_position.is_end { Vec::new() } else { split_args(&format!("--to {position}")) };
+                let to = if ctx.log_position.is_end {
+                    Vec::new()
+                } else {
+                    split_args(&format!("--to {position}"))
+                };
                 return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
             }
             (Self::Offsets(from, to), _) => (*from, *to),
@@ -133,21 +170,22 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
     for change in &line.sample_changes {
         let difference = &change.difference;
         let mut rows = vec![
-            render::Row::new(difference.action.name(), difference.object_description()).with_link(difference.path()),
+            render::Row::new(difference.action.name(), difference.object_description())
+                .with_link(difference.path()),
         ];
-        rows.extend(
-            change
-                .risks
-                .iter()
-                .map(|risk| render::Row::new(format!("{} risk", risk.code.level().name()), &risk.reason)),
-        );
+        rows.extend(change.risks.iter().map(|risk| {
+            render::Row::new(format!("{} risk", risk.code.level().name()), &risk.reason)
+        }));
         rows.extend(field_rows(Some(&difference.id), &difference.fields, reveal));
         details.blank_line();
         details.rows(rows);
     }
     if line.count > line.sample_changes.len() as u64 {
         details.line(
-            format!("Press a in the list for all {}.", counted(Thousands(line.count), "object", "objects")),
+            format!(
+                "Press a in the list for all {}.",
+                counted(Thousands(line.count), "object", "objects")
+            ),
             Tone::Dim,
         );
     }

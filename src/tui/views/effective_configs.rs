@@ -32,12 +32,18 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
     let columns = vec![Column::untruncated("name"), Column::text("value"), Column::text("source")];
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
-            ListView::open(&format!("Configs of broker {id}"), columns, &[], move |ctx, _, progress| {
-                let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
-                let keys = layer_renderer.configs.keys(id);
-                let rows = keys.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
-                Some(listing(rows, "effective-configs", &format!("broker = {id}")))
-            })
+            ListView::open(
+                &format!("Configs of broker {id}"),
+                columns,
+                &[],
+                move |ctx, _, progress| {
+                    let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
+                    let keys = layer_renderer.configs.keys(id);
+                    let rows =
+                        keys.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
+                    Some(listing(rows, "effective-configs", &format!("broker = {id}")))
+                },
+            )
         }
         Node::Topic(_, id) | Node::Partition(_, id, _) => {
             let topic = ctx.state.image().topics().by_id(id)?.name().clone();
@@ -52,8 +58,12 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
 
 fn listing(mut rows: Vec<ListRow>, kind: &str, condition: &str) -> Listing {
     sort_by_key(&mut rows, |row| row.grid_row.status == Status::Inactive);
-    let listing = Listing::new(rows, "The log sets none, and this broker did not report its static configs.");
-    Listing { command_line: ["list", kind, "--where", condition].map(str::to_owned).into(), ..listing }
+    let listing =
+        Listing::new(rows, "The log sets none, and this broker did not report its static configs.");
+    Listing {
+        command_line: ["list", kind, "--where", condition].map(str::to_owned).into(),
+        ..listing
+    }
 }
 
 /// A row for a setting. Brokers report their defaults too, which are dimmed like any default.
@@ -73,12 +83,22 @@ fn setting_row(key: &str, value: &str, setting: &Setting, kind: ConfigResourceTy
     ListRow::new(Status::Plain, [key, value, source])
 }
 
-fn broker_row(broker: i32, key: &str, layer_renderer: &ConfigLayerRenderer<'_>, ctx: &Context) -> ListRow {
+fn broker_row(
+    broker: i32,
+    key: &str,
+    layer_renderer: &ConfigLayerRenderer<'_>,
+    ctx: &Context,
+) -> ListRow {
     let mut details = Page::default();
     details.rows(layer_renderer.layer_rows(broker, key));
     let setting = layer_renderer.configs.effective_setting(broker, key);
     let row = match &setting {
-        Some(setting) => setting_row(key, &layer_renderer.display_value(setting), setting, ConfigResourceType::BROKER),
+        Some(setting) => setting_row(
+            key,
+            &layer_renderer.display_value(setting),
+            setting,
+            ConfigResourceType::BROKER,
+        ),
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));
@@ -88,16 +108,20 @@ fn broker_row(broker: i32, key: &str, layer_renderer: &ConfigLayerRenderer<'_>, 
 fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     let image = ctx.state.image();
     let show = |setting: &Setting| {
-        let is_secret =
-            setting.value.as_ref().is_some_and(|value| is_secret_config(ConfigResourceType::TOPIC, key, value));
-        let is_hidden = is_secret || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
+        let is_secret = setting
+            .value
+            .as_ref()
+            .is_some_and(|value| is_secret_config(ConfigResourceType::TOPIC, key, value));
+        let is_hidden = is_secret
+            || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
         if is_hidden && !ctx.tree().reveals_secrets() {
             REDACTED.to_owned()
         } else {
             setting.value.clone().unwrap_or("-".to_owned())
         }
     };
-    // The brokers by the value that they apply. Without a broker, only what the log sets for all of them counts.
+    // The brokers by the value that they apply. Without a broker, only what the log sets for all of
+    // them counts.
     let mut groups: BTreeMap<String, (Vec<i32>, Vec<Setting>)> = BTreeMap::new();
     let brokers = image.cluster().brokers();
     for broker in brokers.keys().copied().chain(brokers.is_empty().then_some(-1)) {
@@ -109,31 +133,42 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     let mut details = Page::default();
     for (brokers, chain) in groups.values() {
         if groups.len() > 1 {
-            details.line(format!("On {}", join_with_noun("broker", brokers)), render::Tone::Heading);
+            details
+                .line(format!("On {}", join_with_noun("broker", brokers)), render::Tone::Heading);
         }
         let row = |(index, setting): (usize, &Setting)| {
-            let label = format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.label());
-            let synonym = if setting.key == key { String::new() } else { format!(", as {}", setting.key) };
+            let label =
+                format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.label());
+            let synonym =
+                if setting.key == key { String::new() } else { format!(", as {}", setting.key) };
             render::Row::new(label, show(setting) + &synonym)
         };
         details.rows(chain.iter().enumerate().map(row).collect());
     }
     let only = groups.first_key_value().filter(|_| groups.len() == 1);
-    match only.and_then(|(value, (brokers, chain))| Some((value, *brokers.first()?, chain.first()?))) {
+    match only
+        .and_then(|(value, (brokers, chain))| Some((value, *brokers.first()?, chain.first()?)))
+    {
         Some((value, broker, setting)) => {
             let node = setting_node(setting, topic, broker);
             let row = setting_row(key, value, setting, ConfigResourceType::TOPIC);
             row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
         }
         None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),
-        None => ListRow::new(Status::Plain, [key, "-", "differs between brokers"]).with_details(key, details, None),
+        None => ListRow::new(Status::Plain, [key, "-", "differs between brokers"])
+            .with_details(key, details, None),
     }
 }
 
 fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     let own = ctx.state.image().configs().for_topic(topic);
-    let mut keys: BTreeSet<&str> = own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
-    let known = configs::all().iter().filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());
+    let mut keys: BTreeSet<&str> =
+        own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
+    let known = configs::all()
+        .iter()
+        .filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());
     keys.extend(known.map(|config| config.name));
-    keys.into_iter().map(|key| progress.continue_unless_canceled().map(|()| topic_row(topic, key, ctx))).collect()
+    keys.into_iter()
+        .map(|key| progress.continue_unless_canceled().map(|()| topic_row(topic, key, ctx)))
+        .collect()
 }

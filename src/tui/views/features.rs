@@ -1,12 +1,14 @@
-//! Finalized features, and for each later release whether the cluster can be upgraded to it. Enter on a release says
-//! who is in the way and what to do.
+//! Finalized features, and for each later release whether the cluster can be upgraded to it. Enter
+//! on a release says who is in the way and what to do.
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
 use crate::image::Progress as _;
 use crate::kafka::levels;
 use crate::plan::upgrade::{VariantVerdict, preflight};
-use crate::predict::upgrade::{self, BlockingNode, ClusterOverrides, KafkaVariant, Request, UpgradeType};
+use crate::predict::upgrade::{
+    self, BlockingNode, ClusterOverrides, KafkaVariant, Request, UpgradeType,
+};
 use crate::query::tree::{Node, metadata_version_name};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -32,20 +34,24 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     let Some((now, _)) = tree.state().image().features().metadata_version() else {
         return Some(rows);
     };
-    let later: Vec<_> = levels::latest_level_by_release().filter(|(_, level)| *level > now).collect();
+    let later: Vec<_> =
+        levels::latest_level_by_release().filter(|(_, level)| *level > now).collect();
     progress.set_total(later.len());
     for (release, level) in later {
         let Some(known) = levels::level(level) else {
             continue;
         };
         let request = Request::for_release(known, UpgradeType::Upgrade);
-        let (files, variants) = (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
-        let result = preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
+        let (files, variants) =
+            (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
+        let result =
+            preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
         let (status, verdict) = summarize_verdicts(&result.variant_verdicts);
         let details = render::preflight_page(&result, false);
         let title = format!("upgrade to {release}");
         rows.push(
-            ListRow::new(status, [&*title, &metadata_version_name(level), &verdict]).with_details(title, details, None),
+            ListRow::new(status, [&*title, &metadata_version_name(level), &verdict])
+                .with_details(title, details, None),
         );
         progress.advance(1).then_some(())?;
     }
@@ -59,11 +65,17 @@ fn summarize_verdicts(answers: &[VariantVerdict]) -> (Status, String) {
     };
     if stock.accepted {
         let is_conditional = stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty());
-        return (Status::Good, if is_conditional { "possible, on a condition" } else { "possible" }.to_owned());
+        return (
+            Status::Good,
+            if is_conditional { "possible, on a condition" } else { "possible" }.to_owned(),
+        );
     }
     let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();
-    let message =
-        if nodes.is_empty() { "refused".to_owned() } else { format!("blocked by {}", upgrade::format_nodes(nodes)) };
+    let message = if nodes.is_empty() {
+        "refused".to_owned()
+    } else {
+        format!("blocked by {}", upgrade::format_nodes(nodes))
+    };
     if others.iter().any(|other| other.accepted) {
         (Status::Warning, format!("{message}; possible with patched Kafka"))
     } else {

@@ -18,25 +18,36 @@ pub(crate) fn open(
     recursive: bool,
     find_roots: impl Fn(&Tree<'_>) -> Result<Vec<Node>, String> + Send + Sync + 'static,
 ) -> Box<dyn View> {
-    ListView::open(title, vec![Column::untruncated(""), Column::text("")], &[], move |ctx, _, progress| {
-        let tree = ctx.tree();
-        let roots = match find_roots(&tree) {
-            Ok(roots) => roots,
-            Err(reason) => return Some(Listing::new(Vec::new(), reason)),
-        };
-        let mut command_line = vec![if recursive { "find" } else { "cat" }.to_owned()];
-        command_line.extend(roots.iter().map(|node| tree.path(node)));
-        Some(Listing { command_line, ..load(roots, recursive, ctx, progress)? })
-    })
+    ListView::open(
+        title,
+        vec![Column::untruncated(""), Column::text("")],
+        &[],
+        move |ctx, _, progress| {
+            let tree = ctx.tree();
+            let roots = match find_roots(&tree) {
+                Ok(roots) => roots,
+                Err(reason) => return Some(Listing::new(Vec::new(), reason)),
+            };
+            let mut command_line = vec![if recursive { "find" } else { "cat" }.to_owned()];
+            command_line.extend(roots.iter().map(|node| tree.path(node)));
+            Some(Listing { command_line, ..load(roots, recursive, ctx, progress)? })
+        },
+    )
 }
 
-fn load(mut pending: Vec<Node>, recursive: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
+fn load(
+    mut pending: Vec<Node>,
+    recursive: bool,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Listing> {
     let tree = ctx.tree();
     let mut rows = Vec::new();
     pending.reverse();
     while let Some(node) = pending.pop() {
         if rows.len() == MAX_LISTED_NODES {
-            let summary = format!("the first {}; give a longer path", Thousands(MAX_LISTED_NODES as u64));
+            let summary =
+                format!("the first {}; give a longer path", Thousands(MAX_LISTED_NODES as u64));
             return Some(Listing::new(rows, "").with_summary(summary));
         }
         progress.continue_unless_canceled()?;
@@ -44,8 +55,8 @@ fn load(mut pending: Vec<Node>, recursive: bool, ctx: &Context, progress: &TaskP
             pending.extend(tree.children(&node).into_iter().rev().map(|child| child.node));
         }
         let note = tree.annotation(&node);
-        let row =
-            ListRow::new(ctx.annotation_status(&note), [tree.path(&node), note.text]).with_cell_style(1, theme::DIM);
+        let row = ListRow::new(ctx.annotation_status(&note), [tree.path(&node), note.text])
+            .with_cell_style(1, theme::DIM);
         rows.push(row.with_node_details(node.clone()).with_target(Target::NodeInTree(node)));
     }
     Some(Listing::new(rows, "none"))

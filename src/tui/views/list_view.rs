@@ -1,4 +1,5 @@
-//! A list of computed rows. A function that computes the rows gets columns, filtering, details and navigation.
+//! A list of computed rows. A function that computes the rows gets columns, filtering, details and
+//! navigation.
 
 use super::{CustomDetails, Response, Selection, Target, View, split_args};
 use crate::base::text::{Thousands, escape};
@@ -27,7 +28,8 @@ pub(super) struct ListRow {
 impl ListRow {
     /// Escapes the texts.
     pub(super) fn new(status: Status, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let cells = texts.into_iter().map(|text| Line::from(escape(text.as_ref()).into_owned())).collect();
+        let cells =
+            texts.into_iter().map(|text| Line::from(escape(text.as_ref()).into_owned())).collect();
         Self { grid_row: GridRow { status, cells, ..GridRow::default() }, ..Self::default() }
     }
 
@@ -44,10 +46,16 @@ impl ListRow {
     }
 
     /// Adds details under a title; `node` is the object that they are about, if it exists.
-    pub(super) fn with_details(self, title: impl Into<String>, page: Page, node: Option<(&Node, &Context)>) -> Self {
+    pub(super) fn with_details(
+        self,
+        title: impl Into<String>,
+        page: Page,
+        node: Option<(&Node, &Context)>,
+    ) -> Self {
         let path_or_selector = node.map(|(node, ctx)| ctx.tree().path(node)).unwrap_or_default();
         let record = node.and_then(|(node, ctx)| ctx.tree().origin_record(node));
-        let details = Arc::new(CustomDetails { title: title.into(), path_or_selector, record, page });
+        let details =
+            Arc::new(CustomDetails { title: title.into(), path_or_selector, record, page });
         Self { detail_subject: Some(Selection::Custom(details)), ..self }
     }
 
@@ -87,8 +95,8 @@ impl Listing {
     }
 }
 
-/// Computes the rows in the background, and again when the context gains a result. The flag is whether the user asked
-/// for the rows that are usually hidden. None if canceled.
+/// Computes the rows in the background, and again when the context gains a result. The flag is
+/// whether the user asked for the rows that are usually hidden. None if canceled.
 type LoadFn = dyn Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync;
 
 pub(super) struct ListView {
@@ -150,12 +158,17 @@ impl ListView {
     /// Applies the filter, and selects the row whose first cell is `subject` if there is one.
     fn apply_filter(&mut self, subject: Option<Line<'static>>) {
         let rows = self.listing.rows.iter().enumerate();
-        self.matching_rows =
-            rows.filter(|(_, row)| self.matcher.accepts_row(row.texts())).map(|(index, _)| index).collect();
+        self.matching_rows = rows
+            .filter(|(_, row)| self.matcher.accepts_row(row.texts()))
+            .map(|(index, _)| index)
+            .collect();
         self.list.resize(self.matching_rows.len(), 0);
-        let is_same =
-            |line: &usize| self.row_at_line(*line).is_some_and(|row| row.grid_row.cells.first() == subject.as_ref());
-        let found = std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
+        let is_same = |line: &usize| {
+            self.row_at_line(*line)
+                .is_some_and(|row| row.grid_row.cells.first() == subject.as_ref())
+        };
+        let found =
+            std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
         self.list.select(found.unwrap_or(0));
     }
 
@@ -173,9 +186,11 @@ impl View for ListView {
         let all = Thousands(self.listing.rows.len() as u64).to_string();
         let filter = (!self.matcher.is_empty())
             .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
-        // The listing's own summary may say that the rows are incomplete, so it stays beside a filter.
+        // The listing's own summary may say that the rows are incomplete, so it stays beside a
+        // filter.
         let own = self.listing.title_summary.clone().or(filter.is_none().then_some(all));
-        let parts: Vec<String> = filter.into_iter().chain(own).filter(|part| !part.is_empty()).collect();
+        let parts: Vec<String> =
+            filter.into_iter().chain(own).filter(|part| !part.is_empty()).collect();
         (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
     }
 
@@ -200,13 +215,21 @@ impl View for ListView {
 
     fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
         match (command, self.row_at_line(self.list.cursor())) {
-            (Command::Open, Some(ListRow { enter_target: Some(target), .. })) => return Response::Go(target.clone()),
-            (Command::Open, Some(ListRow { detail_subject: Some(_), .. })) => return Response::Go(Target::Details),
-            (Command::ToggleShowAll | Command::Open, _) if self.own_commands().contains(&Command::ToggleShowAll) => {
+            (Command::Open, Some(ListRow { enter_target: Some(target), .. })) => {
+                return Response::Go(target.clone());
+            }
+            (Command::Open, Some(ListRow { detail_subject: Some(_), .. })) => {
+                return Response::Go(Target::Details);
+            }
+            (Command::ToggleShowAll | Command::Open, _)
+                if self.own_commands().contains(&Command::ToggleShowAll) =>
+            {
                 self.show_all = !self.show_all;
                 self.invalidate();
             }
-            (Command::Left | Command::Right, _) => self.grid.scroll_columns(command == Command::Right),
+            (Command::Left | Command::Right, _) => {
+                self.grid.scroll_columns(command == Command::Right)
+            }
             _ => drop(self.list.try_handle_movement(command, height)),
         }
         Response::Handled
@@ -227,7 +250,10 @@ impl View for ListView {
             self.apply_filter(subject);
         }
         if let Some(path) = self.path_to_select.take_if(|_| !self.is_stale) {
-            let is_wanted = |line: &usize| match self.row_at_line(*line).and_then(|row| row.detail_subject.as_ref()) {
+            let is_wanted = |line: &usize| match self
+                .row_at_line(*line)
+                .and_then(|row| row.detail_subject.as_ref())
+            {
                 Some(Selection::Custom(details)) => details.path_or_selector == path,
                 _ => false,
             };
@@ -235,13 +261,16 @@ impl View for ListView {
         }
         self.list.resize(self.matching_rows.len(), height);
         let visible = self.matching_rows.iter().skip(self.list.top()).take(height);
-        self.grid.widen_to_fit(visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.grid_row)));
+        self.grid.widen_to_fit(
+            visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.grid_row)),
+        );
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
         match (self.matching_rows.is_empty(), self.listing.rows.is_empty()) {
             (false, _) => {
-                let rows = (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row));
+                let rows =
+                    (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row));
                 self.grid.draw(rows, &self.list, canvas);
             }
             _ if self.is_stale => Grid::draw_empty("reading …", canvas),

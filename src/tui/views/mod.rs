@@ -1,8 +1,9 @@
 //! The views and their registry.
 //!
-//! A view fills one panel: a type with [`View`], or a [`list_view::ListView`] of rows. A line in [`SCREENS`] makes a
-//! screen of one or more views; from it follow the number key, the name at `:`, the tab and the line in the help. Views
-//! know nothing of each other; they say with a [`Response`] where a key leads.
+//! A view fills one panel: a type with [`View`], or a [`list_view::ListView`] of rows. A line in
+//! [`SCREENS`] makes a screen of one or more views; from it follow the number key, the name at `:`,
+//! the tab and the line in the help. Views know nothing of each other; they say with a [`Response`]
+//! where a key leads.
 
 mod broker_configs;
 pub(super) mod controllers;
@@ -70,7 +71,12 @@ pub(super) struct ScreenEntry {
     pub(super) open: OpenFn,
 }
 
-const fn screen(id: ScreenId, name: &'static str, about: &'static str, open: OpenFn) -> ScreenEntry {
+const fn screen(
+    id: ScreenId,
+    name: &'static str,
+    about: &'static str,
+    open: OpenFn,
+) -> ScreenEntry {
     ScreenEntry { id, name, about, open }
 }
 
@@ -79,32 +85,55 @@ pub(super) const TAB_COUNT: usize = 9;
 
 /// In the order of [`ScreenId`].
 pub(super) static SCREENS: &[ScreenEntry] = &[
-    screen(ScreenId::Overview, "Overview", "how the cluster is, and what to do", |_| overview::open()),
-    screen(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| vec![timeline::open()]),
-    screen(ScreenId::Topics, "Topics", "topics and their partitions", |_| vec![TableView::open(Kind::Topic)]),
-    screen(ScreenId::Nodes, "Nodes", "controllers, brokers, and each node's copy of the log", |_| {
-        vec![controllers::open(false), TableView::open(Kind::Broker), copies::open()]
+    screen(ScreenId::Overview, "Overview", "how the cluster is, and what to do", |_| {
+        overview::open()
     }),
+    screen(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| {
+        vec![timeline::open()]
+    }),
+    screen(ScreenId::Topics, "Topics", "topics and their partitions", |_| {
+        vec![TableView::open(Kind::Topic)]
+    }),
+    screen(
+        ScreenId::Nodes,
+        "Nodes",
+        "controllers, brokers, and each node's copy of the log",
+        |_| vec![controllers::open(false), TableView::open(Kind::Broker), copies::open()],
+    ),
     screen(ScreenId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
         vec![broker_configs::open(), TableView::open(Kind::Config)]
     }),
-    screen(ScreenId::Security, "Security", "ACLs, SCRAM users, quotas and delegation tokens", |_| {
-        [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open).into()
-    }),
+    screen(
+        ScreenId::Security,
+        "Security",
+        "ACLs, SCRAM users, quotas and delegation tokens",
+        |_| [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open).into(),
+    ),
     screen(ScreenId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
-    screen(ScreenId::Records, "Records", "the log, record by record", |ctx| vec![records::open(ctx)]),
-    screen(ScreenId::Problems, "Problems", "what is wrong, and how to fix it", |_| vec![problems::open(true)]),
+    screen(ScreenId::Records, "Records", "the log, record by record", |ctx| {
+        vec![records::open(ctx)]
+    }),
+    screen(ScreenId::Problems, "Problems", "what is wrong, and how to fix it", |_| {
+        vec![problems::open(true)]
+    }),
     screen(ScreenId::Partitions, "Partitions", "the partitions of all topics", |_| {
         vec![TableView::open(Kind::Partition)]
     }),
     screen(ScreenId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
         vec![controllers::open(false)]
     }),
-    screen(ScreenId::Copies, "Copies", "each node's copy of the log, and its lag", |_| vec![copies::open()]),
-    screen(ScreenId::Features, "Features", "feature levels, and which upgrades are possible", |_| {
-        vec![features::open()]
+    screen(ScreenId::Copies, "Copies", "each node's copy of the log, and its lag", |_| {
+        vec![copies::open()]
     }),
-    screen(ScreenId::Files, "Files", "the files that were read or ignored", |_| vec![TableView::open(Kind::File)]),
+    screen(
+        ScreenId::Features,
+        "Features",
+        "feature levels, and which upgrades are possible",
+        |_| vec![features::open()],
+    ),
+    screen(ScreenId::Files, "Files", "the files that were read or ignored", |_| {
+        vec![TableView::open(Kind::File)]
+    }),
     screen(ScreenId::Changes, "Changes", "what changed since the mark", |_| {
         vec![diff::open(diff::DiffSource::MarkOrLastBatch)]
     }),
@@ -119,8 +148,8 @@ impl ScreenId {
         (self as usize) < TAB_COUNT
     }
 
-    /// The panels that fill the room that a screen leaves: the related events and the lanes. A lone snapshot has
-    /// neither, and shows more of its state.
+    /// The panels that fill the room that a screen leaves: the related events and the lanes. A lone
+    /// snapshot has neither, and shows more of its state.
     pub(super) fn open_filler_panels(self, ctx: &Context) -> Vec<Box<dyn View>> {
         let kinds: &[Kind] = match self {
             Self::Overview | Self::Timeline | Self::Records => return Vec::new(),
@@ -135,8 +164,12 @@ impl ScreenId {
             _ if ctx.has_log_history() => {
                 vec![timeline::open_latest_events(kinds), timeline::open_timeline_strip(usize::MAX)]
             }
-            Self::Nodes | Self::Controllers | Self::Copies => vec![features::open(), overview::open_topics()],
-            Self::Topics | Self::Partitions => vec![problems::open(false), overview::open_brokers()],
+            Self::Nodes | Self::Controllers | Self::Copies => {
+                vec![features::open(), overview::open_topics()]
+            }
+            Self::Topics | Self::Partitions => {
+                vec![problems::open(false), overview::open_brokers()]
+            }
             _ => vec![overview::open_brokers(), overview::open_topics()],
         }
     }
@@ -166,7 +199,10 @@ impl ScreenId {
     /// The screens with this prefix.
     pub(super) fn entries_with_prefix(name: &str) -> impl Iterator<Item = &'static ScreenEntry> {
         SCREENS.iter().filter(move |entry| {
-            entry.name.get(..name.len()).is_some_and(|start| !start.is_empty() && start.eq_ignore_ascii_case(name))
+            entry
+                .name
+                .get(..name.len())
+                .is_some_and(|start| !start.is_empty() && start.eq_ignore_ascii_case(name))
         })
     }
 }
@@ -221,12 +257,18 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    /// Reads the link of a page's row: a tree path, `?CONDITION` for partitions, or `@OFFSET` for a record.
+    /// Reads the link of a page's row: a tree path, `?CONDITION` for partitions, or `@OFFSET` for a
+    /// record.
     pub(super) fn from_link(link: &str) -> Self {
-        match (link.strip_prefix('?'), link.strip_prefix('@').and_then(|offset| offset.parse().ok())) {
-            (Some(condition), _) => {
-                Self::Table { kind: Kind::Partition, title: condition.to_owned(), condition: condition.to_owned() }
-            }
+        match (
+            link.strip_prefix('?'),
+            link.strip_prefix('@').and_then(|offset| offset.parse().ok()),
+        ) {
+            (Some(condition), _) => Self::Table {
+                kind: Kind::Partition,
+                title: condition.to_owned(),
+                condition: condition.to_owned(),
+            },
             (_, Some(offset)) => Self::RecordAtOffset(Offset(offset)),
             (None, None) => Self::PathOrSelector(link.to_owned()),
         }
@@ -259,12 +301,14 @@ pub(super) trait View {
     /// Handles a command, given the visible height.
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response;
 
-    /// Starts tasks, collects their results and clamps the cursor. Called after every action while it is visible.
+    /// Starts tasks, collects their results and clamps the cursor. Called after every action while
+    /// it is visible.
     fn update(&mut self, ctx: &Context, size: (usize, usize));
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>);
 
-    /// Prepares for another state, keeping the position. It starts no work, since the view may be hidden.
+    /// Prepares for another state, keeping the position. It starts no work, since the view may be
+    /// hidden.
     fn on_state_changed(&mut self, _ctx: &Context) {}
 
     /// The equivalent command, without PATH.
@@ -356,8 +400,10 @@ fn split_args(command: &str) -> Vec<String> {
 
 /// A duration without the noise: whole seconds, and from ten minutes on whole minutes.
 pub(super) fn round_duration(millis: i64) -> HumanDuration {
-    let unit =
-        [(600_000, 60_000), (1000, 1000)].into_iter().find(|(from, _)| millis >= *from).map_or(1, |(_, unit)| unit);
+    let unit = [(600_000, 60_000), (1000, 1000)]
+        .into_iter()
+        .find(|(from, _)| millis >= *from)
+        .map_or(1, |(_, unit)| unit);
     HumanDuration(millis / unit * unit)
 }
 

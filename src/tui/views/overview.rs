@@ -41,7 +41,8 @@ pub(super) fn open() -> Vec<Box<dyn View>> {
 }
 
 pub(super) fn open_brokers() -> Box<dyn View> {
-    let mut columns = vec![Column::untruncated("id"), Column::untruncated("state"), Column::number("leaders")];
+    let mut columns =
+        vec![Column::untruncated("id"), Column::untruncated("state"), Column::number("leaders")];
     columns.extend([Column::bar(), Column::text("rack")]);
     ListView::open("Brokers", columns, &[], list_brokers)
 }
@@ -61,10 +62,13 @@ pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
     match (screen, &ctx.diagnosis) {
         (ScreenId::Overview, Some(diagnosis)) => {
             let worst = diagnosis.problems.iter().map(|problem| problem.severity).max();
-            let tone = if diagnosis.lacks_newer_kafka_records { Some(Severity::Error) } else { worst }
-                .and_then(Tone::from_severity);
+            let tone =
+                if diagnosis.lacks_newer_kafka_records { Some(Severity::Error) } else { worst }
+                    .and_then(Tone::from_severity);
             page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
-            if let Some(error) = ctx.input.copies_if_several.iter().find_map(|copy| copy.last_record.as_ref().err()) {
+            if let Some(error) =
+                ctx.input.copies_if_several.iter().find_map(|copy| copy.last_record.as_ref().err())
+            {
                 page.line(format!("Not read: {error}"), Tone::Error);
             }
             page.line(&diagnosis.next_step, None);
@@ -73,8 +77,13 @@ pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
             page.line("Checking the cluster …", Tone::Dim);
             page.blank_line();
         }
-        (ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes, _) if ctx.is_cluster_stopped() => {
-            page.line("Shut down, so no partition has a leader. Press L to see the state before.", Tone::Warning);
+        (ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes, _)
+            if ctx.is_cluster_stopped() =>
+        {
+            page.line(
+                "Shut down, so no partition has a leader. Press L to see the state before.",
+                Tone::Warning,
+            );
         }
         _ => {}
     }
@@ -87,7 +96,10 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     let mut leaders: HashMap<i32, usize> = HashMap::default();
     for topic in image.topics().iter() {
         progress.continue_unless_canceled()?;
-        topic.partitions().iter().for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
+        topic
+            .partitions()
+            .iter()
+            .for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
     }
     let brokers = image.cluster().brokers();
     let led_by = |broker: &Broker| leaders.get(&broker.id).copied().unwrap_or(0);
@@ -95,26 +107,50 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
     let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
         let share = render_bar(led / count, max_leaders, BAR_WIDTH);
         let cells = [name, state, Thousands(led as u64).to_string(), share, rack.to_owned()];
-        ListRow::new(status, cells).with_cell_style(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
+        ListRow::new(status, cells)
+            .with_cell_style(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
     };
     let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
     for broker in brokers.values() {
-        let rack = image.broker_view(broker).and_then(|b| b.registration.rack).map(|rack| rack.to_str().into_owned());
+        let rack = image
+            .broker_view(broker)
+            .and_then(|b| b.registration.rack)
+            .map(|rack| rack.to_str().into_owned());
         let (status, state) = describe_broker_state(broker, ctx);
         if brokers.len() > MAX_UNGROUPED_BROKERS && status < Status::Warning {
             racks.entry((rack, status, state)).or_default().push(broker);
             continue;
         }
         let node = Node::Object(Id::Broker(broker.id));
-        let row = row(status, broker.id.to_string(), state, led_by(broker), 1, rack.as_deref().unwrap_or("-"));
+        let row = row(
+            status,
+            broker.id.to_string(),
+            state,
+            led_by(broker),
+            1,
+            rack.as_deref().unwrap_or("-"),
+        );
         rows.push(row.with_node_details(node.clone()).with_target(Target::Node(node)));
     }
     for ((rack, status, state), members) in racks {
-        let condition = rack.as_ref().map_or("rack is null".into(), |rack| format!("rack = {}", quote_value(rack)));
+        let condition = rack
+            .as_ref()
+            .map_or("rack is null".into(), |rack| format!("rack = {}", quote_value(rack)));
         let rack = rack.unwrap_or_else(|| "-".into());
         let led = members.iter().map(|broker| led_by(broker)).sum();
-        let row = row(status, counted(members.len(), "broker", "brokers"), state, led, members.len(), &rack);
-        rows.push(row.with_target(Target::Table { kind: Kind::Broker, title: format!("Rack {rack}"), condition }));
+        let row = row(
+            status,
+            counted(members.len(), "broker", "brokers"),
+            state,
+            led,
+            members.len(),
+            &rack,
+        );
+        rows.push(row.with_target(Target::Table {
+            kind: Kind::Broker,
+            title: format!("Rack {rack}"),
+            condition,
+        }));
     }
     let up = brokers.values().filter(|broker| !broker.fenced).count();
     let summary = if ctx.is_cluster_stopped() || up == brokers.len() {
@@ -134,20 +170,28 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
         BrokerState::Fenced | BrokerState::Unregistered => {
             let (log, offset) = (ctx.state.image().log(), ctx.log_position.offset);
             // The history may reach back before the snapshot that the state is built on.
-            let mut intervals = ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());
+            let mut intervals =
+                ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());
             let last_interval = intervals.find_map(|interval| match interval.kind {
-                IntervalKind::Broker { id, state } if id == broker.id && interval.start.offset <= offset => {
+                IntervalKind::Broker { id, state }
+                    if id == broker.id && interval.start.offset <= offset =>
+                {
                     Some((state, interval))
                 }
                 _ => None,
             });
             let since = match last_interval {
-                Some((BrokerPhase::Starting, _)) => return (Status::Warning, "starting".to_owned()),
+                Some((BrokerPhase::Starting, _)) => {
+                    return (Status::Warning, "starting".to_owned());
+                }
                 Some((_, interval)) => Some((interval.start.time, interval.began_before_log)),
-                None => log.origin(broker.fenced_change_record).map(|origin| (origin.time, origin.in_snapshot)),
+                None => log
+                    .origin(broker.fenced_change_record)
+                    .map(|origin| (origin.time, origin.in_snapshot)),
             };
             let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.log_position.time);
-            let since = since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
+            let since =
+                since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
             let state = match since {
                 Some((millis @ 1000.., is_bound)) => {
                     format!("down {}{}", if is_bound { "> " } else { "" }, round_duration(millis))
@@ -167,7 +211,8 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
         progress.continue_unless_canceled()?;
         let counted_partitions = topic.partitions().iter().filter(|_| !ctx.is_cluster_stopped());
         let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
-        let lagging = counted_partitions.filter(|partition| partition.is_under_replicated()).count();
+        let lagging =
+            counted_partitions.filter(|partition| partition.is_under_replicated()).count();
         ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
     }
     if ranked.len() > MAX_TOPICS {
@@ -179,7 +224,9 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
         let count = |n: usize| Thousands(n as u64);
         let (status, note) = match (offline, lagging) {
             (0, 0) => (Status::Plain, counted(count(size), "partition", "partitions")),
-            (0, _) => (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size))),
+            (0, _) => {
+                (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size)))
+            }
             _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
         };
         let node = ctx.prefer_by_name_node(Node::Topic(TopicsBy::Id, topic.id()));
@@ -195,11 +242,16 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
 fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
     let log = image.log();
-    let level = image.features().metadata_version().map_or("unknown".into(), |(level, _)| metadata_version_name(level));
+    let level = image
+        .features()
+        .metadata_version()
+        .map_or("unknown".into(), |(level, _)| metadata_version_name(level));
     let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
     let copies = ctx.input.copies_if_several.len();
-    let copies = if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
-    let no_log = (!ctx.has_log_history()).then(|| ("log", "none, so no timeline".to_owned(), ScreenId::Files));
+    let copies =
+        if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
+    let no_log = (!ctx.has_log_history())
+        .then(|| ("log", "none, so no timeline".to_owned(), ScreenId::Files));
     let facts = [
         ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ScreenId::Files),
         ("version", format!("metadata.version {level}"), ScreenId::Features),
@@ -207,7 +259,9 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
         ("copies", copies, ScreenId::Copies),
     ];
     let row = |(label, text, view): (&str, String, _)| {
-        ListRow::new(Status::Plain, [label, &text]).with_cell_style(0, theme::DIM).with_target(Target::Screen(view))
+        ListRow::new(Status::Plain, [label, &text])
+            .with_cell_style(0, theme::DIM)
+            .with_target(Target::Screen(view))
     };
     Some(Listing::new(facts.into_iter().chain(no_log).map(row).collect(), "").with_summary(""))
 }

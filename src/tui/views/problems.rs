@@ -14,8 +14,9 @@ const MAX_ROWS_TO_SHOW_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
 pub(super) fn open(shows_codes_and_notes: bool) -> Box<dyn View> {
-    let columns =
-        std::iter::once(Column::untruncated("")).chain(shows_codes_and_notes.then(|| Column::text(""))).collect();
+    let columns = std::iter::once(Column::untruncated(""))
+        .chain(shows_codes_and_notes.then(|| Column::text("")))
+        .collect();
     let commands: &[Command] = if shows_codes_and_notes { &[Command::ToggleShowAll] } else { &[] };
     ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {
         Some(load(ctx, shows_codes_and_notes, expands_notes).with_command_line("audit"))
@@ -26,19 +27,26 @@ fn load(ctx: &Context, shows_codes_and_notes: bool, expands_notes: bool) -> List
     let Some(diagnosis) = &ctx.diagnosis else {
         return Listing::new(Vec::new(), "checking …").with_summary("");
     };
-    let (notes, serious) =
-        (diagnosis.count(Severity::Info), diagnosis.count(Severity::Error) + diagnosis.count(Severity::Warning));
-    let expands_notes =
-        expands_notes || shows_codes_and_notes && (serious == 0 || serious + notes <= MAX_ROWS_TO_SHOW_NOTES);
-    let shown = diagnosis.problems.iter().filter(|problem| expands_notes || problem.severity > Severity::Info);
+    let (notes, serious) = (
+        diagnosis.count(Severity::Info),
+        diagnosis.count(Severity::Error) + diagnosis.count(Severity::Warning),
+    );
+    let expands_notes = expands_notes
+        || shows_codes_and_notes && (serious == 0 || serious + notes <= MAX_ROWS_TO_SHOW_NOTES);
+    let shown = diagnosis
+        .problems
+        .iter()
+        .filter(|problem| expands_notes || problem.severity > Severity::Info);
     let rows = shown.map(|problem| {
-        let row =
-            ListRow::new(problem.severity.into(), [&problem.message, problem.code]).with_cell_style(1, theme::DIM);
+        let row = ListRow::new(problem.severity.into(), [&problem.message, problem.code])
+            .with_cell_style(1, theme::DIM);
         row.with_details(problem.code, problem.details.clone(), None)
     });
     let hint = if expands_notes { "" } else { " (a shows them)" };
     let summary = match counted(notes, "note", "notes") {
-        notes_text if shows_codes_and_notes && notes > 0 => format!("{serious}, and {notes_text}{hint}"),
+        notes_text if shows_codes_and_notes && notes > 0 => {
+            format!("{serious}, and {notes_text}{hint}")
+        }
         _ => serious.to_string(),
     };
     Listing::new(rows.collect(), "No problem found.").with_summary(summary)

@@ -14,7 +14,8 @@ pub(crate) struct Canvas<'a> {
 }
 
 impl Canvas<'_> {
-    /// A writer at the start of a line, counted from the top of the area. Below the area it writes nothing.
+    /// A writer at the start of a line, counted from the top of the area. Below the area it writes
+    /// nothing.
     pub(crate) fn line_writer(&mut self, line: usize) -> LineWriter<'_> {
         let row = self.line_area(line);
         LineWriter::new(self.buffer, row)
@@ -31,7 +32,8 @@ impl Canvas<'_> {
 
     /// Highlights a line as selected.
     pub(crate) fn highlight_line(&mut self, line: usize) {
-        self.buffer.set_style(self.line_area(line), theme::selection_style(Status::Plain, self.focus));
+        self.buffer
+            .set_style(self.line_area(line), theme::selection_style(Status::Plain, self.focus));
     }
 }
 
@@ -47,7 +49,12 @@ impl<'a> LineWriter<'a> {
     /// At the start of the first line of an area.
     pub(crate) fn new(buffer: &'a mut Buffer, area: Rect) -> Self {
         let area = area.intersection(buffer.area);
-        Self { buffer, x: area.x, y: area.y, end_x: if area.is_empty() { area.x } else { area.right() } }
+        Self {
+            buffer,
+            x: area.x,
+            y: area.y,
+            end_x: if area.is_empty() { area.x } else { area.right() },
+        }
     }
 
     pub(crate) fn remaining_width(&self) -> usize {

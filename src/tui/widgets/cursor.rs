@@ -81,14 +81,19 @@ impl ListCursor {
         self.select(self.cursor.clamp(self.top, last));
     }
 
-    /// Shows some lines before the first one on the screen, as far as there are any and the cursor stays.
+    /// Shows some lines before the first one on the screen, as far as there are any and the cursor
+    /// stays.
     pub(crate) fn reveal_lines_above(&mut self, lines: usize) {
         self.top = self.top.saturating_sub(lines);
     }
 
-    /// Moves the window so that it also shows some lines after the cursor, as far as the cursor stays inside.
+    /// Moves the window so that it also shows some lines after the cursor, as far as the cursor
+    /// stays inside.
     pub(crate) fn reveal_lines_below(&mut self, lines: usize, height: usize) {
-        self.top = self.top.max((self.cursor + lines + 1).saturating_sub(self.page_height(height))).min(self.cursor);
+        self.top = self
+            .top
+            .max((self.cursor + lines + 1).saturating_sub(self.page_height(height)))
+            .min(self.cursor);
     }
 
     /// Adjusts for lines added or removed above, so that the view does not jump.

@@ -1,4 +1,5 @@
-//! Draws all tables. A column that names the subject of a row is never cut; others are cut or dropped from the right.
+//! Draws all tables. A column that names the subject of a row is never cut; others are cut or
+//! dropped from the right.
 //!
 //! ```text
 //!    name     partitions▼  offline  out of sync ›
@@ -47,7 +48,11 @@ pub(crate) struct Column {
 
 impl Column {
     pub(crate) fn text(title: &str) -> Self {
-        Self { title: title.to_owned(), kind: ColumnKind::Text, max_cell_width: display_width(title) }
+        Self {
+            title: title.to_owned(),
+            kind: ColumnKind::Text,
+            max_cell_width: display_width(title),
+        }
     }
 
     pub(crate) fn untruncated(title: &str) -> Self {
@@ -103,14 +108,19 @@ impl Grid {
 
     /// Forgets the widths of the rows seen so far.
     pub(crate) fn reset_widths(&mut self) {
-        self.columns.iter_mut().for_each(|column| column.max_cell_width = display_width(&column.title));
+        self.columns
+            .iter_mut()
+            .for_each(|column| column.max_cell_width = display_width(&column.title));
     }
 
     /// Scrolls horizontally.
     pub(crate) fn scroll_columns(&mut self, right: bool) {
         let last = self.columns.len().saturating_sub(2);
-        self.scrolled_out_columns =
-            if right { last.min(self.scrolled_out_columns + 1) } else { self.scrolled_out_columns.saturating_sub(1) };
+        self.scrolled_out_columns = if right {
+            last.min(self.scrolled_out_columns + 1)
+        } else {
+            self.scrolled_out_columns.saturating_sub(1)
+        };
     }
 
     fn title_with_sort_arrow(&self, index: usize, column: &Column) -> String {
@@ -125,18 +135,24 @@ impl Grid {
     fn visible_columns(&self, width: usize) -> Vec<(usize, &Column, usize)> {
         let mut remaining = (width + COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
-        for (index, column) in
-            self.columns.iter().enumerate().filter(|(index, _)| *index == 0 || *index > self.scrolled_out_columns)
+        for (index, column) in self
+            .columns
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| *index == 0 || *index > self.scrolled_out_columns)
         {
-            let (room, title) =
-                (remaining.saturating_sub(COLUMN_GAP), display_width(&self.title_with_sort_arrow(index, column)));
+            let (room, title) = (
+                remaining.saturating_sub(COLUMN_GAP),
+                display_width(&self.title_with_sort_arrow(index, column)),
+            );
             let wanted = column
                 .max_cell_width
                 .min(if column.kind == ColumnKind::Text { SOFT_MAX_TEXT_WIDTH } else { usize::MAX })
                 .max(title);
             if wanted > room
                 && index > 0
-                && (matches!(column.kind, ColumnKind::Bar | ColumnKind::Number) || room < MIN_TEXT_WIDTH.max(title))
+                && (matches!(column.kind, ColumnKind::Bar | ColumnKind::Number)
+                    || room < MIN_TEXT_WIDTH.max(title))
             {
                 break;
             }
@@ -172,32 +188,48 @@ impl Grid {
         let visible = self.visible_columns(canvas.area.width.into());
         let to_row = |symbol: Span<'static>, cell: &dyn Fn(usize, &Column) -> Line<'static>| {
             let cells = visible.iter().map(|(index, column, width)| {
-                let alignment = if column.kind == ColumnKind::Number { Alignment::Right } else { Alignment::Left };
+                let alignment = if column.kind == ColumnKind::Number {
+                    Alignment::Right
+                } else {
+                    Alignment::Left
+                };
                 truncate(cell(*index, column), *width).alignment(alignment)
             });
             // The symbol is one space from its row, where cells are two apart.
             let mut cells: Vec<Line<'static>> = cells.collect();
             if let (Some(first), Some((.., width))) = (cells.first_mut(), visible.first()) {
-                let padding = if first.alignment.take() == Some(Alignment::Right) { width - first.width() } else { 0 };
+                let padding = if first.alignment.take() == Some(Alignment::Right) {
+                    width - first.width()
+                } else {
+                    0
+                };
                 first.spans.splice(..0, [symbol, Span::raw(" ".repeat(padding))]);
             }
             Row::new(cells)
         };
-        let rows: Vec<&GridRow> = rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
+        let rows: Vec<&GridRow> =
+            rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
         let selected = list.cursor().saturating_sub(list.top());
-        let highlight = theme::selection_style(rows.get(selected).map_or(Status::Plain, |r| r.status), canvas.focus);
+        let highlight = theme::selection_style(
+            rows.get(selected).map_or(Status::Plain, |r| r.status),
+            canvas.focus,
+        );
         let rows = rows.into_iter().map(|row| {
-            let symbol = Span::styled(format!(" {} ", row.status.symbol()), row.status.symbol_style());
+            let symbol =
+                Span::styled(format!(" {} ", row.status.symbol()), row.status.symbol_style());
             let cell = |index: usize, _: &Column| row.cells.get(index).cloned().unwrap_or_default();
             to_row(symbol, &cell).style(row.status.row_style().patch(row.style))
         });
-        let widths =
-            visible.iter().map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
-        let mut table = Table::new(rows, widths.map(Constraint::Length)).column_spacing(COLUMN_GAP as u16);
+        let widths = visible
+            .iter()
+            .map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
+        let mut table =
+            Table::new(rows, widths.map(Constraint::Length)).column_spacing(COLUMN_GAP as u16);
         if self.header_height() > 0 {
             let before = Span::raw(if self.scrolled_out_columns > 0 { " ‹ " } else { "   " });
             table = table.header(
-                to_row(before, &|index, column| self.title_with_sort_arrow(index, column).into()).style(theme::DIM),
+                to_row(before, &|index, column| self.title_with_sort_arrow(index, column).into())
+                    .style(theme::DIM),
             );
         }
         table.row_highlight_style(highlight).render(
@@ -206,9 +238,9 @@ impl Grid {
             &mut TableState::new().with_selected(selected),
         );
         if self.header_height() > 0
-            && visible
-                .last()
-                .is_some_and(|(index, ..)| self.columns.iter().skip(index + 1).any(|column| column.max_cell_width > 0))
+            && visible.last().is_some_and(|(index, ..)| {
+                self.columns.iter().skip(index + 1).any(|column| column.max_cell_width > 0)
+            })
         {
             canvas.line_writer(0).write_right("›", theme::ACCENT);
         }
@@ -217,14 +249,17 @@ impl Grid {
     pub(crate) fn wrap_empty_message(message: &str, width: usize) -> Vec<Cow<'_, str>> {
         let options = textwrap::Options::new(width.saturating_sub(SYMBOL_WIDTH));
         // An option such as --server-properties stays in one piece.
-        let mut lines = textwrap::wrap(message, options.word_splitter(textwrap::WordSplitter::NoHyphenation));
+        let mut lines =
+            textwrap::wrap(message, options.word_splitter(textwrap::WordSplitter::NoHyphenation));
         lines.retain(|line| !line.is_empty());
         lines
     }
 
     /// Says that there are no rows.
     pub(crate) fn draw_empty(message: &str, canvas: &mut Canvas<'_>) {
-        for (line, text) in Self::wrap_empty_message(message, canvas.area.width.into()).iter().enumerate() {
+        for (line, text) in
+            Self::wrap_empty_message(message, canvas.area.width.into()).iter().enumerate()
+        {
             canvas.line_writer(line).write(&format!("   {text}"), theme::DIM);
         }
     }

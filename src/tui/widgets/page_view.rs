@@ -34,7 +34,9 @@ impl PageView {
             self.page_lines = self.page.pane_lines(Some(width));
             let lines = self.page_lines.iter().enumerate();
             self.screen_lines = lines
-                .flat_map(|(index, line)| wrap_line(line, width).into_iter().map(move |line| (index, line)))
+                .flat_map(|(index, line)| {
+                    wrap_line(line, width).into_iter().map(move |line| (index, line))
+                })
                 .collect();
         }
         self.list.resize(self.screen_lines.len(), height);
@@ -46,26 +48,40 @@ impl PageView {
 
     /// Selects the first link among the first `height` lines, unless the cursor has been moved.
     pub(crate) fn select_first_link(&mut self, height: usize) {
-        if let Some(line) = (0..height).find(|line| self.list.cursor() == 0 && self.link(*line).is_some()) {
+        if let Some(line) =
+            (0..height).find(|line| self.list.cursor() == 0 && self.link(*line).is_some())
+        {
             self.list.select(line);
         }
     }
 
     /// The whole page, escaped and not wrapped.
     pub(crate) fn text(&self) -> String {
-        let text = |line: &render::StyledLine| line.spans.iter().map(|(_, text)| text.as_str()).collect::<String>();
+        let text = |line: &render::StyledLine| {
+            line.spans.iter().map(|(_, text)| text.as_str()).collect::<String>()
+        };
         self.page.pane_lines(None).iter().map(text).collect::<Vec<_>>().join("\n")
     }
 
     /// The value of the selected row, escaped, joined again if it was wrapped.
     pub(crate) fn selected_value(&self) -> Option<String> {
-        let is_continuation =
-            |line: &render::StyledLine| matches!(&*line.spans, [(_, label), _] if label.trim().is_empty());
+        let is_continuation = |line: &render::StyledLine| matches!(&*line.spans, [(_, label), _] if label.trim().is_empty());
         let selected = self.screen_lines.get(self.list.cursor())?.0;
-        let first = self.page_lines.get(..=selected)?.iter().rposition(|line| !is_continuation(line)).unwrap_or(0);
-        let row =
-            self.page_lines.iter().skip(first).enumerate().take_while(|(n, line)| *n == 0 || is_continuation(line));
-        let parts = row.filter_map(|(_, line)| line.spans.last()).map(|(_, text)| text.trim().trim_end_matches(" \\"));
+        let first = self
+            .page_lines
+            .get(..=selected)?
+            .iter()
+            .rposition(|line| !is_continuation(line))
+            .unwrap_or(0);
+        let row = self
+            .page_lines
+            .iter()
+            .skip(first)
+            .enumerate()
+            .take_while(|(n, line)| *n == 0 || is_continuation(line));
+        let parts = row
+            .filter_map(|(_, line)| line.spans.last())
+            .map(|(_, text)| text.trim().trim_end_matches(" \\"));
         Some(parts.collect::<Vec<_>>().join(" "))
     }
 
@@ -98,13 +114,20 @@ pub(crate) fn tone_style(tone: Option<Tone>) -> Style {
 
 /// Breaks a line that is too wide, so that no part of a path or an id is lost.
 pub(crate) fn wrap_line(line: &render::StyledLine, width: usize) -> Vec<Line<'static>> {
-    let label = line.spans.first().filter(|_| line.spans.len() > 1).map_or(0, |(_, label)| display_width(label));
+    let label = line
+        .spans
+        .first()
+        .filter(|_| line.spans.len() > 1)
+        .map_or(0, |(_, label)| display_width(label));
     let indent = if label > width / 2 { 0 } else { label };
     let (mut lines, mut current) = (Vec::new(), Line::default());
     for (tone, text) in &line.spans {
         let room = width.saturating_sub(current.width());
-        let parts =
-            if display_width(text) <= room { vec![text.into()] } else { textwrap::wrap(text, room.max(width / 2)) };
+        let parts = if display_width(text) <= room {
+            vec![text.into()]
+        } else {
+            textwrap::wrap(text, room.max(width / 2))
+        };
         for (n, part) in parts.into_iter().enumerate() {
             if n > 0 || display_width(&part) > room {
                 lines.push(std::mem::replace(&mut current, Line::raw(" ".repeat(indent))));

@@ -1,4 +1,5 @@
-//! The text typed at `/`: a substring, a glob or a regular expression, negated by a leading `!` as in k9s.
+//! The text typed at `/`: a substring, a glob or a regular expression, negated by a leading `!` as
+//! in k9s.
 
 use crate::base::text::GlobPattern;
 use regex::{Regex, RegexBuilder};
@@ -29,18 +30,28 @@ pub(crate) enum Syntax {
 impl Matcher {
     /// An expression that is not valid, perhaps because it is still being typed, is a substring.
     pub(crate) fn new(text: &str) -> Self {
-        let mut matcher = Self { text: text.to_owned(), negated: text.trim().starts_with('!'), syntax: Syntax::Empty };
+        let mut matcher = Self {
+            text: text.to_owned(),
+            negated: text.trim().starts_with('!'),
+            syntax: Syntax::Empty,
+        };
         let pattern = matcher.pattern();
         let compile = |regex: &str| {
             let any_case = !pattern.contains(char::is_uppercase);
-            RegexBuilder::new(regex).case_insensitive(any_case).size_limit(COMPILED_REGEX_LIMIT).build().ok()
+            RegexBuilder::new(regex)
+                .case_insensitive(any_case)
+                .size_limit(COMPILED_REGEX_LIMIT)
+                .build()
+                .ok()
         };
-        let is_regex = pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
+        let is_regex =
+            pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
         if !pattern.is_empty() {
             let regex = is_regex.then(|| compile(pattern)).flatten().map(Syntax::Regex);
             let syntax = regex.or_else(|| GlobPattern::new(pattern).map(Syntax::Glob));
-            matcher.syntax =
-                syntax.or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal)).unwrap_or_default();
+            matcher.syntax = syntax
+                .or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal))
+                .unwrap_or_default();
         }
         matcher
     }
@@ -64,14 +75,17 @@ impl Matcher {
     pub(crate) fn find(&self, text: &str) -> Option<Range<usize>> {
         match &self.syntax {
             Syntax::Empty => None,
-            Syntax::Literal(regex) | Syntax::Regex(regex) => regex.find(text).map(|found| found.range()),
+            Syntax::Literal(regex) | Syntax::Regex(regex) => {
+                regex.find(text).map(|found| found.range())
+            }
             Syntax::Glob(glob) => glob.matches(text).then_some(0..text.len()),
         }
     }
 
     /// Whether a row with these cells is shown.
     pub(crate) fn accepts_row(&self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> bool {
-        self.is_empty() || cells.into_iter().any(|cell| self.find(cell.as_ref()).is_some()) != self.negated
+        self.is_empty()
+            || cells.into_iter().any(|cell| self.find(cell.as_ref()).is_some()) != self.negated
     }
 }
 
@@ -96,7 +110,8 @@ mod tests {
             ("*s", "orders Payments"),
         ] {
             let matcher = Matcher::new(text);
-            let kept: Vec<&str> = names.into_iter().filter(|name| matcher.accepts_row([name])).collect();
+            let kept: Vec<&str> =
+                names.into_iter().filter(|name| matcher.accepts_row([name])).collect();
             assert_eq!(kept.join(" "), expected, "{text}");
         }
     }

@@ -13,7 +13,13 @@ fn steps(case: &str, properties: Option<&str>) -> String {
     args.extend(file.iter().flat_map(|file| ["--server-properties", arg(file)]));
     let line = |step: &Value| {
         let argv = step["action"]["fix"]["command"]["argv"].as_array().into_iter().flatten();
-        [&step["text"]].into_iter().chain(argv).map(|word| word.as_str().unwrap()).collect::<Vec<_>>().join(" ") + "\n"
+        [&step["text"]]
+            .into_iter()
+            .chain(argv)
+            .map(|word| word.as_str().unwrap())
+            .collect::<Vec<_>>()
+            .join(" ")
+            + "\n"
     };
     items(&only_cluster(&args)["plan"]["steps"]).iter().map(line).collect()
 }
@@ -22,7 +28,10 @@ fn steps(case: &str, properties: Option<&str>) -> String {
 #[test]
 fn each_config_fault_gets_its_own_fix() {
     let renamed = "quorum/voter-hostnames-changed";
-    let plan = steps(&format!("{renamed}/controller-1"), Some(&format!("{renamed}/controller-1.properties")));
+    let plan = steps(
+        &format!("{renamed}/controller-1"),
+        Some(&format!("{renamed}/controller-1.properties")),
+    );
     assert!(plan.contains("/etc/hosts"), "{plan}");
     let scaled = "quorum/static-quorum-scaled-out";
     let with = |file: &str| steps(&format!("{scaled}/node-0"), Some(&format!("{scaled}/{file}")));
@@ -38,20 +47,32 @@ fn plan_omits_steps_that_do_not_help() {
     let down = steps("partitions/min-isr-above-replicas/two-are-down", None);
     assert!(!down.contains("add replicas"), "{down}");
     let one_address = steps("brokers/same-advertised-address/one-address", None);
-    assert!(one_address.contains("advertised.listeners") && !one_address.contains("unregister"), "{one_address}");
+    assert!(
+        one_address.contains("advertised.listeners") && !one_address.contains("unregister"),
+        "{one_address}"
+    );
     let migration = |part: &str| steps(&format!("migration/skipped-steps/{part}"), None);
     let finish = "Do not finish";
-    assert!(!migration("finished-at-once").contains(finish) && migration("state-without-a-copy").contains(finish));
+    assert!(
+        !migration("finished-at-once").contains(finish)
+            && migration("state-without-a-copy").contains(finish)
+    );
     // Controllers 3, 4 and 5 are no longer static voters.
     let left = steps("upgrades/blocked-by-old-controllers", None);
-    assert!(!left.contains("controller.quorum.voters") && left.contains("--controller-id 3"), "{left}");
+    assert!(
+        !left.contains("controller.quorum.voters") && left.contains("--controller-id 3"),
+        "{left}"
+    );
 }
 
 /// Commands name their objects instead of placeholders, so they can be pasted.
 #[test]
 fn commands_name_their_objects() {
     for (case, expected) in [
-        ("partitions/elr-cleared/after-both", "--entity-name 0 --delete-config min.insync.replicas"),
+        (
+            "partitions/elr-cleared/after-both",
+            "--entity-name 0 --delete-config min.insync.replicas",
+        ),
         ("partitions/offline", "partition:orders-3"),
         ("migration/broker-left-in-zookeeper-mode", "--id 2"),
         ("configs/values-that-brokers-ignore", "--entity-name 1 --delete-config log.retention.ms"),
@@ -59,7 +80,9 @@ fn commands_name_their_objects() {
     ] {
         let steps = steps(case, None);
         assert!(steps.contains(expected), "{case}: {steps}");
-        for placeholder in ["--id N", "--entity-name N", "--entity-name ID", "KEY", "PATH", "TOPIC-N"] {
+        for placeholder in
+            ["--id N", "--entity-name N", "--entity-name ID", "KEY", "PATH", "TOPIC-N"]
+        {
             assert!(!steps.contains(placeholder), "{case}: {placeholder}: {steps}");
         }
     }
@@ -71,7 +94,8 @@ fn commands_suggested_by_info_run() {
         let output = kraftlens(["info", arg(&input(case))]).out;
         let (_, more) = output.split_once("More: ").unwrap();
         let commands = more.split('`').filter_map(|part| part.strip_prefix("kraftlens "));
-        let commands: Vec<Vec<&str>> = commands.map(|command| command.split(' ').collect()).collect();
+        let commands: Vec<Vec<&str>> =
+            commands.map(|command| command.split(' ').collect()).collect();
         assert_eq!(commands.len(), 2, "{more}");
         for command in commands {
             assert_ne!(kraftlens(command.iter().copied()).status, 2, "{command:?}");
@@ -83,8 +107,15 @@ fn commands_suggested_by_info_run() {
 #[test]
 fn ignored_value_falls_back_to_next_source() {
     let case = input("configs/values-that-brokers-ignore");
-    let ran =
-        kraftlens(["list", "effective-configs", arg(&case), "--columns", "broker,name,value,source", "-o", "csv"]);
+    let ran = kraftlens([
+        "list",
+        "effective-configs",
+        arg(&case),
+        "--columns",
+        "broker,name,value,source",
+        "-o",
+        "csv",
+    ]);
     let rows: Vec<&str> = ran.out.lines().skip(1).collect();
     let expected = [
         "1,log.retention.ms,86400000,cluster-default",
@@ -96,14 +127,17 @@ fn ignored_value_falls_back_to_next_source() {
 }
 
 fn run_compare(paths: &[&Path]) -> Value {
-    only_cluster(&["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>())
+    only_cluster(
+        &["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>(),
+    )
 }
 
 /// The voters of the dynamic sample are 3001 and 3002, and its broker has the whole log.
 #[test]
 fn new_disks_replace_lost_voters() {
     let sample = samples().join("kafka-4.4.0-dynamic");
-    let nodes = ["broker-1", "controller-3003", "controller-3001", "controller-3002"].map(|node| sample.join(node));
+    let nodes = ["broker-1", "controller-3003", "controller-3001", "controller-3002"]
+        .map(|node| sample.join(node));
     let [broker, removed, one, two] = &nodes;
     let replaced = |paths: &[&Path]| -> Vec<Value> {
         cli::steps(&run_compare(paths), "replace-voter")
@@ -115,14 +149,18 @@ fn new_disks_replace_lost_voters() {
     assert!(replaced(&[broker, one, two]).is_empty());
 }
 
-/// With two voters, the damaged one is needed for the election. With three, it truncates its log and fetches the rest.
+/// With two voters, the damaged one is needed for the election. With three, it truncates its log
+/// and fetches the rest.
 #[test]
 fn damaged_voter_needed_for_election_keeps_its_log() {
     let dir = tempfile::tempdir().unwrap();
     let damaged = |from: &Path, name: &str| {
         let to = dir.path().join(name);
         copy_dir(from, &to);
-        let log = walk(&to).into_iter().rfind(|path| path.extension().is_some_and(|end| end == "log")).unwrap();
+        let log = walk(&to)
+            .into_iter()
+            .rfind(|path| path.extension().is_some_and(|end| end == "log"))
+            .unwrap();
         let mut bytes = std::fs::read(&log).unwrap();
         let middle = bytes.len() / 2;
         bytes[middle] ^= 0xff;
@@ -130,21 +168,32 @@ fn damaged_voter_needed_for_election_keeps_its_log() {
         to
     };
     let two = samples().join("kafka-3.9.2-static");
-    let needed = run_compare(&[&two.join("controller-3001"), &damaged(&two.join("controller-3002"), "needed")]);
+    let needed = run_compare(&[
+        &two.join("controller-3001"),
+        &damaged(&two.join("controller-3002"), "needed"),
+    ]);
     assert_eq!(start_order(&needed), [[3001, 3002]], "{needed}");
-    assert!(cli::steps(&needed, "edit").iter().all(|step| step["action"]["edit"]["kind"] == "copy-log"), "{needed}");
+    assert!(
+        cli::steps(&needed, "edit").iter().all(|step| step["action"]["edit"]["kind"] == "copy-log"),
+        "{needed}"
+    );
     let three = input("elections/last-election-on-one-node/stopped-in-turn");
-    let spare = run_compare(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
+    let spare =
+        run_compare(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
     assert!(cli::steps(&spare, "edit").is_empty() && spare["plan"]["safety"] == "safe", "{spare}");
     assert!([needed, spare].iter().all(|cluster| cli::steps(cluster, "backup").len() == 1));
 }
 
-/// The log of 3003 ends while broker 3 is shutting down. The log of 3001 continues until the broker is back.
+/// The log of 3003 ends while broker 3 is shutting down. The log of 3001 continues until the broker
+/// is back.
 #[test]
 fn first_line_counts_partitions_offline_at_log_end() {
     let first = |node: &str| {
         let dir = tempfile::tempdir().unwrap();
-        copy_dir(&samples().join("kafka-4.4.0-dynamic").join(node).join("__cluster_metadata-0"), dir.path());
+        copy_dir(
+            &samples().join("kafka-4.4.0-dynamic").join(node).join("__cluster_metadata-0"),
+            dir.path(),
+        );
         let out = kraftlens(["info", arg(dir.path())]).out;
         out.lines().next().unwrap_or_default().to_owned()
     };
@@ -152,9 +201,11 @@ fn first_line_counts_partitions_offline_at_log_end() {
     assert!(!first("controller-3001").contains("partition"), "{}", first("controller-3001"));
 }
 
-/// The log of Kafka 4.3.1 begins at 6488, but the files before that were only renamed to `*.deleted`.
+/// The log of Kafka 4.3.1 begins at 6488, but the files before that were only renamed to
+/// `*.deleted`.
 #[test]
 fn files_renamed_to_deleted_are_readable() {
-    let text = kraftlens(["info", "-v", arg(&samples().join("kafka-4.3.1-dynamic/controller-3001"))]).out;
+    let text =
+        kraftlens(["info", "-v", arg(&samples().join("kafka-4.3.1-dynamic/controller-3001"))]).out;
     assert!(has_facts(&text, &["--at takes", "offset 0", "offset 9016"]), "{text}");
 }

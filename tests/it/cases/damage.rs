@@ -15,8 +15,17 @@ fn flipped_bit_loses_one_batch() {
     let lost = fault.lost.as_ref().unwrap();
     assert_eq!(lost.bytes, Some(169), "{}", case.context("size of the batch"));
     assert_eq!(lost.record_count, Some(2), "{}", case.context("records"));
-    assert_eq!(lost.first_and_last_offset, Some((Offset(6), Offset(7))), "{}", case.context("offsets"));
-    assert!(fault.kafka_behavior.as_deref().unwrap().contains("truncates"), "{}", case.context("Kafka"));
+    assert_eq!(
+        lost.first_and_last_offset,
+        Some((Offset(6), Offset(7))),
+        "{}",
+        case.context("offsets")
+    );
+    assert!(
+        fault.kafka_behavior.as_deref().unwrap().contains("truncates"),
+        "{}",
+        case.context("Kafka")
+    );
     let trusted: Vec<_> = case.batches().iter().map(|b| b.1).collect();
     assert_eq!(trusted, [true, true, false, true, true, true], "{}", case.context("batches"));
     let batch = case.log.batches().nth(2).unwrap();
@@ -70,8 +79,18 @@ fn batch_after_zeros_is_salvageable_but_not_applied() {
     };
     assert_eq!(salvageable.position, Position(5428), "{}", case.context("its position"));
     assert_eq!(salvageable.bytes, 168, "{}", case.context("its size"));
-    assert_eq!(salvageable.first_and_last_offset, (Offset(20), Offset(21)), "{}", case.context("its offsets"));
-    assert_eq!(salvageable.verified_crc, Some(2_427_051_340), "{}", case.context("its CRC is right"));
+    assert_eq!(
+        salvageable.first_and_last_offset,
+        (Offset(20), Offset(21)),
+        "{}",
+        case.context("its offsets")
+    );
+    assert_eq!(
+        salvageable.verified_crc,
+        Some(2_427_051_340),
+        "{}",
+        case.context("its CRC is right")
+    );
     assert_eq!(salvageable.complete_record_count, 2, "{}", case.context("its records"));
     case.assert_provenance(16, 1, "2026-01-01T00:00:01.250Z");
     case.assert_topics(&["audit", "orders", "payments", "refunds"]);
@@ -90,7 +109,12 @@ fn truncated_batch_reports_lost_bytes_and_records() {
     ] {
         let case = Case::open_log(&format!("segments/half-written-last-batch/{part}"));
         let truncated = case.sole_problem(Code::TruncatedBatch, Severity::Warning);
-        assert_eq!(truncated.location.position, Some(Position(940)), "{}", case.context("position"));
+        assert_eq!(
+            truncated.location.position,
+            Some(Position(940)),
+            "{}",
+            case.context("position")
+        );
         let lost = truncated.lost.as_ref().unwrap();
         assert_eq!(lost.bytes, Some(left), "{}", case.context("trailing bytes"));
         let all = format!("{left} of {} bytes", left + missing);
@@ -98,12 +122,23 @@ fn truncated_batch_reports_lost_bytes_and_records() {
         assert_eq!(lost.record_count, records, "{}", case.context("record count from the header"));
         assert_eq!(lost.first_and_last_offset, offsets, "{}", case.context("offsets lost"));
         let found = truncated.found.as_deref().unwrap();
-        assert!(contains_all(found, &["offset 12", "epoch 1"]), "{}", case.context("base offset and epoch"));
-        let salvageable: Vec<_> =
-            truncated.salvageable_batches.iter().map(|o| (o.complete_record_count, o.verified_crc)).collect();
+        assert!(
+            contains_all(found, &["offset 12", "epoch 1"]),
+            "{}",
+            case.context("base offset and epoch")
+        );
+        let salvageable: Vec<_> = truncated
+            .salvageable_batches
+            .iter()
+            .map(|o| (o.complete_record_count, o.verified_crc))
+            .collect();
         let expected: Vec<_> = (intact > 0).then_some((intact, None)).into_iter().collect();
         assert_eq!(salvageable, expected, "{}", case.context("complete records, untrusted"));
-        assert!(truncated.summary.contains("running node"), "{}", case.context("normal for a copy of a running node"));
+        assert!(
+            truncated.summary.contains("running node"),
+            "{}",
+            case.context("normal for a copy of a running node")
+        );
         case.assert_provenance(11, 1, "2026-01-01T00:00:01Z");
         case.assert_topics(&["audit", "orders", "payments"]);
         case.assert_info_shows(&["byte 940"]);

@@ -15,20 +15,49 @@ fn control_records_are_no_damage() {
     running.assert_no_problems();
     running.assert_provenance(273, 1, "2026-01-01T00:01:30Z");
     let snapshot = running.log.snapshot().unwrap();
-    assert!(snapshot.last_contained_time.is_some() && snapshot.has_footer, "{}", running.context("header and footer"));
-    assert_eq!(running.field("/quorum/kraft.version", "level"), 1, "{}", running.context("kraft.version"));
+    assert!(
+        snapshot.last_contained_time.is_some() && snapshot.has_footer,
+        "{}",
+        running.context("header and footer")
+    );
+    assert_eq!(
+        running.field("/quorum/kraft.version", "level"),
+        1,
+        "{}",
+        running.context("kraft.version")
+    );
     running.assert_children("/quorum/voters", &["1"], "one voter");
     let voter = running.fields("/quorum/voters/1");
     assert_eq!(voter["directoryId"], "pwCWj9KqQ1CAoT9D8-Vljg", "{}", running.context("voter"));
-    assert_eq!(voter["endpoints"]["CONTROLLER"]["host"], "ctl-1.example", "{}", running.context("voter's host"));
-    assert_eq!(voter["endpoints"]["CONTROLLER"]["port"], 9093, "{}", running.context("voter's port"));
-    assert_eq!(voter["kraftVersion"], serde_json::json!({"min": 0, "max": 1}), "{}", running.context("voter's range"));
+    assert_eq!(
+        voter["endpoints"]["CONTROLLER"]["host"],
+        "ctl-1.example",
+        "{}",
+        running.context("voter's host")
+    );
+    assert_eq!(
+        voter["endpoints"]["CONTROLLER"]["port"],
+        9093,
+        "{}",
+        running.context("voter's port")
+    );
+    assert_eq!(
+        voter["kraftVersion"],
+        serde_json::json!({"min": 0, "max": 1}),
+        "{}",
+        running.context("voter's range")
+    );
     running.assert_children(
         "/image/features",
         &["finalized_group.version", "finalized_transaction.version", "metadataVersion"],
         "features",
     );
-    assert_eq!(running.field("/image/features/metadataVersion", "level"), 25, "{}", running.context("level"));
+    assert_eq!(
+        running.field("/image/features/metadataVersion", "level"),
+        25,
+        "{}",
+        running.context("level")
+    );
     running.assert_children("/image/cluster/brokers", &["1"], "brokers");
     running.assert_children("/image/cluster/controllers", &["1"], "controllers");
     running.assert_topics(&["orders"]);
@@ -46,7 +75,12 @@ fn control_records_are_no_damage() {
 fn formatted_node_reports_never_started() {
     let formatted = Case::open_log("snapshots/healthy-control-records/formatted");
     formatted.assert_no_problems();
-    assert_eq!(formatted.state.image().provenance().offset, Offset(-1), "{}", formatted.context("offset"));
+    assert_eq!(
+        formatted.state.image().provenance().offset,
+        Offset(-1),
+        "{}",
+        formatted.context("offset")
+    );
     let time = formatted.log.snapshot().unwrap().last_contained_time.unwrap();
     let time = kraftlens::internal::base::text::Rfc3339(time).to_string();
     assert_eq!(time, "2026-01-01T00:00:00Z", "{}", formatted.context("time of the header"));
@@ -95,9 +129,17 @@ fn assert_refused(path: &str, description: &str) {
         let ran = kraftlens([command, arg(&input(path))]);
         assert_eq!(ran.status, 2, "{path}: {command} refuses it: {}", ran.err);
         assert_eq!(ran.out, "", "{path}: {command} shows nothing of it");
-        assert!(ran.err.contains(description), "{path}: {command} says {description:?}: {}", ran.err);
+        assert!(
+            ran.err.contains(description),
+            "{path}: {command} says {description:?}: {}",
+            ran.err
+        );
         assert!(!ran.err.contains("corrupt"), "{path}: it is not corrupt");
-        assert!(contains_all(&ran.err, &["hint: ", LOG]), "{path}: a hint points to the log: {}", ran.err);
+        assert!(
+            contains_all(&ran.err, &["hint: ", LOG]),
+            "{path}: a hint points to the log: {}",
+            ran.err
+        );
     }
 }
 
@@ -118,7 +160,11 @@ fn reading_changes_no_file() {
         set_read_only(&path);
     }
     let read_only = kraftlens(["info", arg(&node)]);
-    assert_eq!((read_only.status, &read_only.out), (0, &expected.out), "read-only files can be read");
+    assert_eq!(
+        (read_only.status, &read_only.out),
+        (0, &expected.out),
+        "read-only files can be read"
+    );
 }
 
 fn contents(dir: &Path) -> Vec<(std::path::PathBuf, Vec<u8>, SystemTime)> {
@@ -155,12 +201,28 @@ fn dir_is_snapshot_plus_later_log() {
             .filter(|p| p.kind == "checkpoint")
             .map(|p| (p.path.file_name().unwrap().to_str().unwrap(), p.reason.as_str()))
             .collect();
-        let older = ("00000000000000000008-0000000001.checkpoint", "older than the snapshot that is used");
+        let older =
+            ("00000000000000000008-0000000001.checkpoint", "older than the snapshot that is used");
         assert_eq!(ignored, [older], "{}", case.context("ignored snapshot"));
-        assert_eq!(case.log.first_applied_offset(), Offset(16), "{}", case.context("segments 0 and 8 are not applied"));
+        assert_eq!(
+            case.log.first_applied_offset(),
+            Offset(16),
+            "{}",
+            case.context("segments 0 and 8 are not applied")
+        );
         case.assert_children("/image/cluster/brokers", &["1", "2"], "brokers");
-        assert_eq!(case.field("/image/cluster/brokers/1", "epoch"), 5, "{}", case.context("broker 1"));
-        assert_eq!(case.field("/image/cluster/brokers/2", "epoch"), 12, "{}", case.context("broker 2"));
+        assert_eq!(
+            case.field("/image/cluster/brokers/1", "epoch"),
+            5,
+            "{}",
+            case.context("broker 1")
+        );
+        assert_eq!(
+            case.field("/image/cluster/brokers/2", "epoch"),
+            12,
+            "{}",
+            case.context("broker 2")
+        );
         case.assert_children("/image/cluster/controllers", &["1"], "controllers");
         case.assert_topics(&["audit", "orders"]);
         let orders = case.fields("/image/topics/byName/orders/0");
@@ -174,19 +236,24 @@ fn dir_is_snapshot_plus_later_log() {
         let retention = case.kafka_text("/image/configs/TOPIC:orders/retention.ms");
         assert_eq!(retention.trim(), "7200000", "{}", case.context("retention.ms"));
         let epochs = case.field("/files/leader-epoch-checkpoint", "epochs");
-        let expected = serde_json::json!([{"epoch": 1, "startOffset": 0}, {"epoch": 2, "startOffset": 11}]);
+        let expected =
+            serde_json::json!([{"epoch": 1, "startOffset": 0}, {"epoch": 2, "startOffset": 11}]);
         assert_eq!(epochs, expected, "{}", case.context("leader epochs"));
         assert_eq!(case.field("/files/meta.properties", "nodeId"), 1, "{}", case.context("node"));
         let cluster = case.field("/files/meta.properties", "clusterId");
         assert_eq!(cluster, "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.context("cluster"));
         case.assert_info_codes(&[]);
-        case.assert_info_shows(&["up to offset 20, epoch 2", "older than the snapshot that is used"]);
+        case.assert_info_shows(&[
+            "up to offset 20, epoch 2",
+            "older than the snapshot that is used",
+        ]);
     }
 }
 
 #[test]
 fn single_segment_reports_missing_history() {
-    let segment = |base: u64| format!("segments/three-segments-two-snapshots/node/{LOG}/{base:020}.log");
+    let segment =
+        |base: u64| format!("segments/three-segments-two-snapshots/node/{LOG}/{base:020}.log");
     let first = Case::open(&segment(0));
     first.assert_no_problems();
     first.assert_provenance(7, 1, "2026-01-01T00:00:00.500Z");
@@ -194,9 +261,16 @@ fn single_segment_reports_missing_history() {
         let case = Case::open(&segment(base));
         let missing = (Code::LoneSegment, base as i64);
         case.assert_problems(Severity::Error, &[]);
-        case.assert_problems(Severity::Warning, &[missing, (Code::UnknownTopic, unknown_topic_offset)]);
+        case.assert_problems(
+            Severity::Warning,
+            &[missing, (Code::UnknownTopic, unknown_topic_offset)],
+        );
         let message = format!("history before offset {base} is missing");
-        assert!(case.problems(Severity::Warning)[0].summary.contains(&message), "{}", case.context(&message));
+        assert!(
+            case.problems(Severity::Warning)[0].summary.contains(&message),
+            "{}",
+            case.context(&message)
+        );
         case.assert_info_shows(&["metadata.version unknown"]);
     }
 }
@@ -211,7 +285,12 @@ fn log_with_deleted_old_segments_is_complete() {
     assert_eq!(case.state.log_tally().record_count(), 60, "{}", case.context("log records"));
     let no_ops = case.state.log_tally().metadata().find(|(key, _)| *key == 20).unwrap().1;
     assert_eq!(no_ops.records, 58, "{}", case.context("NoOp records"));
-    assert_eq!(case.field("/image/features/metadataVersion", "level"), 21, "{}", case.context("level"));
+    assert_eq!(
+        case.field("/image/features/metadataVersion", "level"),
+        21,
+        "{}",
+        case.context("level")
+    );
     case.assert_children("/image/cluster/brokers", &["1", "2", "3"], "brokers");
     for (broker, epoch) in [(1, 56_964_788), (2, 56_964_789), (3, 56_964_790)] {
         let path = format!("/image/cluster/brokers/{broker}");
@@ -233,7 +312,12 @@ fn log_with_deleted_old_segments_is_complete() {
         "{}",
         case.context("producer id")
     );
-    assert_eq!(case.field("/quorum/kraft.version", "level"), 0, "{}", case.context("kraft.version"));
+    assert_eq!(
+        case.field("/quorum/kraft.version", "level"),
+        0,
+        "{}",
+        case.context("kraft.version")
+    );
     case.assert_info_codes(&[]);
     case.assert_info_shows(&["log offsets 57054787 to", "node 102"]);
 }
@@ -257,9 +341,18 @@ fn log_start_above_zero_needs_covering_snapshot() {
     b.assert_problems(Severity::Error, &[(Code::NoBaseSnapshot, 100)]);
     let hole = b.problems(Severity::Error)[0].lost.as_ref().unwrap();
     assert_eq!(hole.record_count, Some(50), "{}", b.context("how many are missing"));
-    assert_eq!(hole.first_and_last_offset, Some((Offset(50), Offset(99))), "{}", b.context("which are missing"));
+    assert_eq!(
+        hole.first_and_last_offset,
+        Some((Offset(50), Offset(99))),
+        "{}",
+        b.context("which are missing")
+    );
     let kafka = b.problems(Severity::Error)[0].kafka_behavior.as_deref().unwrap();
-    assert!(contains_all(kafka, &["ignores", "refuses to start"]), "{}", b.context("what Kafka does"));
+    assert!(
+        contains_all(kafka, &["ignores", "refuses to start"]),
+        "{}",
+        b.context("what Kafka does")
+    );
     b.assert_info_codes(&["state-before-unknown"]);
     b.assert_info_shows_error(&[" 50 to 99 "]);
 
@@ -277,8 +370,15 @@ fn log_start_above_zero_needs_covering_snapshot() {
     let d = Case::open_log("segments/log-starts-above-zero/d");
     let ahead = d.sole_problem(Code::SnapshotAhead, Severity::Info);
     assert!(ahead.summary.contains("120 to 139"), "{}", d.context("only in the snapshot"));
-    assert!(ahead.kafka_behavior.as_deref().unwrap().contains(" 140"), "{}", d.context("where Kafka restarts the log"));
-    assert_eq!(only_cluster(&["verify", arg(&input(&d.name))])["nodes"][0]["atStart"][0]["effect"], "drops-log");
+    assert!(
+        ahead.kafka_behavior.as_deref().unwrap().contains(" 140"),
+        "{}",
+        d.context("where Kafka restarts the log")
+    );
+    assert_eq!(
+        only_cluster(&["verify", arg(&input(&d.name))])["nodes"][0]["atStart"][0]["effect"],
+        "drops-log"
+    );
     let p = d.state.image().provenance();
     assert_eq!((p.offset, p.epoch), (Offset(139), Epoch(2)), "{}", d.context("state as of"));
     d.assert_topics(&["late", "newest", "orders"]);
@@ -289,7 +389,11 @@ fn log_start_above_zero_needs_covering_snapshot() {
 fn snapshot_inside_batch_applies_only_later_records() {
     let case = Case::open_log("snapshots/ends-inside-a-batch");
     let inside = case.sole_problem(Code::SnapshotInsideBatch, Severity::Info);
-    assert!(contains_all(&inside.summary, &["105", "100 to 109"]), "{}", case.context("which batch"));
+    assert!(
+        contains_all(&inside.summary, &["105", "100 to 109"]),
+        "{}",
+        case.context("which batch")
+    );
     assert_eq!(case.batch_position(inside), 171, "{}", case.context("its position"));
     let p = case.state.image().provenance();
     assert_eq!(p.offset, Offset(110), "{}", case.context("state as of"));

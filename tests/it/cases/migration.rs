@@ -10,7 +10,12 @@ fn stalled_migration_shows_state_and_readiness() {
     assert_eq!(migration["state"], "PRE_MIGRATION", "{}", case.context("state"));
     assert_eq!(migration["code"], 2, "{}", case.context("its number"));
     assert_eq!(migration["originOffset"], 4, "{}", case.context("since"));
-    assert_eq!(migration["originTime"], "2026-01-01T00:00:00.250Z", "{}", case.context("since when"));
+    assert_eq!(
+        migration["originTime"],
+        "2026-01-01T00:00:00.250Z",
+        "{}",
+        case.context("since when")
+    );
     // 3.75 s after that time.
     case.assert_provenance(39, 1, "2026-01-01T00:00:04Z");
     case.assert_children("/image/cluster/brokers", &[], "no broker is registered");
@@ -20,8 +25,16 @@ fn stalled_migration_shows_state_and_readiness() {
         assert_eq!(case.field(&path, "zkMigrationReady"), ready, "{}", case.context(&path));
     }
     let present = case.field("/image/cluster/controllers/8", "incarnationId");
-    assert_eq!(present, "ZfLNDob-RK-qktRzAqZMDA", "{}", case.context("the second incarnation of 8"));
-    case.assert_info_shows(&["migration state PRE_MIGRATION (2), since offset 4", "none registered"]);
+    assert_eq!(
+        present,
+        "ZfLNDob-RK-qktRzAqZMDA",
+        "{}",
+        case.context("the second incarnation of 8")
+    );
+    case.assert_info_shows(&[
+        "migration state PRE_MIGRATION (2), since offset 4",
+        "none registered",
+    ]);
 }
 
 #[test]
@@ -36,7 +49,12 @@ fn finished_migration_shows_remaining_zk_broker() {
         let path = format!("/image/cluster/brokers/{broker}");
         assert_eq!(case.field(&path, "isMigratingZkBroker"), zk, "{}", case.context(&path));
     }
-    assert_eq!(case.field("/image/cluster/brokers/2", "epoch"), 6, "{}", case.context("epoch of 2"));
+    assert_eq!(
+        case.field("/image/cluster/brokers/2", "epoch"),
+        6,
+        "{}",
+        case.context("epoch of 2")
+    );
     for list in ["replicas", "isr"] {
         let ids = case.field("/image/topics/byName/orders/0", list);
         assert!(ids.as_array().unwrap().contains(&2.into()), "{}", case.context(list));

@@ -1,5 +1,5 @@
-//! Tests on the inputs in tests/cases. Expected values come from how an input was made and from what Kafka does with
-//! it, never from what this program prints.
+//! Tests on the inputs in tests/cases. Expected values come from how an input was made and from
+//! what Kafka does with it, never from what this program prints.
 
 mod advice;
 mod damage;
@@ -51,7 +51,8 @@ impl Case {
     /// An assertion message: the case name, the checked fact and the problems found.
     fn context(&self, fact: &str) -> String {
         let found = self.state.defects().stored();
-        let found: Vec<_> = found.iter().map(|f| format!("{} {}: {}", f.severity, f.code, f.summary)).collect();
+        let found: Vec<_> =
+            found.iter().map(|f| format!("{} {}: {}", f.severity, f.code, f.summary)).collect();
         format!("{}: {fact}\nproblems: {found:#?}", self.name)
     }
 
@@ -122,8 +123,11 @@ impl Case {
     /// Asserts that the problems of a severity have exactly these codes and offsets, in this order.
     #[track_caller]
     fn assert_problems(&self, severity: Severity, expected: &[(Code, i64)]) {
-        let found: Vec<_> =
-            self.problems(severity).into_iter().map(|f| (f.code, f.location.offset.map_or(-1, |o| o.0))).collect();
+        let found: Vec<_> = self
+            .problems(severity)
+            .into_iter()
+            .map(|f| (f.code, f.location.offset.map_or(-1, |o| o.0)))
+            .collect();
         let fact = format!("every problem of severity {severity}, with its offset");
         assert_eq!(found, expected, "{}", self.context(&fact));
     }
@@ -166,7 +170,12 @@ impl Case {
     #[track_caller]
     fn assert_info_shows_error(&self, facts: &[&str]) {
         self.assert_info_shows(facts);
-        assert_eq!(kraftlens(["info", "--fail-on=error", arg(&input(&self.name))]).status, 1, "{}", self.name);
+        assert_eq!(
+            kraftlens(["info", "--fail-on=error", arg(&input(&self.name))]).status,
+            1,
+            "{}",
+            self.name
+        );
     }
 
     /// The file position of each batch, and whether it is trusted.
@@ -177,7 +186,8 @@ impl Case {
 
     /// The position of the batch that contains a problem's location.
     fn batch_position(&self, problem: &Defect) -> u64 {
-        let (batch, _) = self.log.find_at_location(&problem.location).expect("the location is in a batch");
+        let (batch, _) =
+            self.log.find_at_location(&problem.location).expect("the location is in a batch");
         batch.position().0
     }
 }

@@ -10,7 +10,11 @@ fn kafka_3_0_log_has_no_metadata_version() {
     let level = case.sole_problem(Code::NoMetadataVersion, Severity::Warning);
     assert!(level.summary.contains("not recorded"), "{}", case.context("not recorded"));
     let kafka = level.kafka_behavior.as_deref().unwrap();
-    assert!(contains_all(kafka, &["3.0-IV1", "stops", "unknown metadata version"]), "{}", case.context("Kafka"));
+    assert!(
+        contains_all(kafka, &["3.0-IV1", "stops", "unknown metadata version"]),
+        "{}",
+        case.context("Kafka")
+    );
     let recorded = case.field("/image/features/metadataVersion", "level");
     assert_eq!(recorded, Value::Null, "{}", case.context("no level is assumed"));
     case.assert_provenance(5, 1, "2022-01-01T00:00:01Z");
@@ -22,10 +26,17 @@ fn kafka_3_0_log_has_no_metadata_version() {
     let partition = case.fields("/image/topics/byName/orders/0");
     assert_eq!(partition["leader"], 2, "{}", case.context("leader"));
     let text = case.kafka_text("/image/topics/byName/orders/0");
-    assert!(text.contains("directories=[AAAAAAAAAAAAAAAAAAAAAA]"), "{}", case.context("MIGRATING: its id"));
+    assert!(
+        text.contains("directories=[AAAAAAAAAAAAAAAAAAAAAA]"),
+        "{}",
+        case.context("MIGRATING: its id")
+    );
     let producer = case.kafka_text("/image/producerIds/nextProducerId");
     assert_eq!(producer.trim(), "1000", "{}", case.context("next producer id"));
-    case.assert_info_shows(&["metadata.version not recorded: Kafka 3.x assumes 3.0-IV1", "controller of 4.x stops"]);
+    case.assert_info_shows(&[
+        "metadata.version not recorded: Kafka 3.x assumes 3.0-IV1",
+        "controller of 4.x stops",
+    ]);
 }
 
 #[test]
@@ -34,13 +45,22 @@ fn kafka_2_8_preview_records_are_not_applied() {
     case.assert_problems(Severity::Error, &[1, 2, 3].map(|offset| (Code::PreviewFrame, offset)));
     case.assert_problems(Severity::Warning, &[]);
     for problem in case.problems(Severity::Error) {
-        assert!(contains_all(&problem.summary, &["2.8 preview", "cannot upgrade"]), "{}", case.context("summary"));
+        assert!(
+            contains_all(&problem.summary, &["2.8 preview", "cannot upgrade"]),
+            "{}",
+            case.context("summary")
+        );
     }
     let batches = case.log.batches().map(|b| {
         assert!(b.is_trusted(), "{}", case.context("CRCs are valid"));
         (b.header.base_offset.0, b.header.last_offset().0)
     });
-    assert_eq!(batches.collect::<Vec<_>>(), [(0, 0), (1, 2), (3, 3)], "{}", case.context("batches"));
+    assert_eq!(
+        batches.collect::<Vec<_>>(),
+        [(0, 0), (1, 2), (3, 3)],
+        "{}",
+        case.context("batches")
+    );
     case.assert_topics(&[]);
     case.assert_children("/image/cluster/brokers", &[], "nothing is half decoded");
     case.assert_children("/quorum/epoch-leaders", &["1"], "the leader change at 0 is read");

@@ -11,7 +11,11 @@ use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 fn change_with_wrong_broker_epoch_is_not_applied() {
     let case = Case::open_log("records/broker-epoch-mismatch/a-change");
     let conflict = case.sole_problem(Code::BrokerEpochMismatch, Severity::Error);
-    assert!(contains_all(&conflict.summary, &["9915562", "9914910"]), "{}", case.context("both epochs"));
+    assert!(
+        contains_all(&conflict.summary, &["9915562", "9914910"]),
+        "{}",
+        case.context("both epochs")
+    );
     let (other, _) = conflict.conflict.as_ref().unwrap();
     let offsets = [&conflict.location, other].map(|p| p.offset.unwrap().0);
     assert_eq!(offsets, [9_915_570, 9_914_910], "{}", case.context("both offsets"));
@@ -19,7 +23,11 @@ fn change_with_wrong_broker_epoch_is_not_applied() {
     let facts = case.fields("/problems/0");
     assert_eq!(facts["time"], "2026-01-01T00:00:07Z", "{}", case.context("its time"));
     assert_eq!(conflict.loads_if_record_skipped, Some(true), "{}", case.context("the rest loads"));
-    assert!(conflict.kafka_behavior.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
+    assert!(
+        conflict.kafka_behavior.as_deref().unwrap().contains("controller stops"),
+        "{}",
+        case.context("Kafka")
+    );
     assert_broker_3_unchanged(&case, 9_914_910);
     case.assert_topics(&["orders"]);
     case.assert_info_shows_error(&["9915562", "9914910"]);
@@ -32,7 +40,12 @@ fn fencing_with_wrong_epoch_is_not_applied() {
     case.assert_problems(Severity::Error, &[(code, 5), (code, 6)]);
     case.assert_problems(Severity::Warning, &[]);
     for (problem, epoch) in case.problems(Severity::Error).into_iter().zip(["2", "9"]) {
-        assert_eq!(problem.found.as_deref(), Some(epoch), "{}", case.context("epoch in the record"));
+        assert_eq!(
+            problem.found.as_deref(),
+            Some(epoch),
+            "{}",
+            case.context("epoch in the record")
+        );
         assert_eq!(problem.expected.as_deref(), Some("3"), "{}", case.context("epoch registered"));
     }
     assert_broker_3_unchanged(&case, 3);
@@ -74,13 +87,21 @@ fn vendor_record_types_are_shown_raw() {
     let raw = raw.as_str().unwrap();
     assert!(raw.starts_with("01ac0200"), "{}: {raw}", case.context("raw bytes of type 300"));
     let raw = case.field("/problems/0", "value");
-    assert!(raw.as_str().unwrap().starts_with("016500"), "{}", case.context("raw bytes of type 101"));
+    assert!(
+        raw.as_str().unwrap().starts_with("016500"),
+        "{}",
+        case.context("raw bytes of type 101")
+    );
     case.assert_topics(&["orders"]);
     case.assert_info_shows(&[]);
     let dir = input(&case.name);
     let ran = kraftlens(["cat", arg(&dir), "/problems/3"]);
     assert_eq!(ran.status, 0, "{}", case.context("status of cat"));
-    assert!(contains_all(&ran.out, &["type 300", "01ac0200"]), "{}", case.context("cat shows them"));
+    assert!(
+        contains_all(&ran.out, &["type 300", "01ac0200"]),
+        "{}",
+        case.context("cat shows them")
+    );
 }
 
 #[test]
@@ -93,8 +114,18 @@ fn last_of_alternating_registrations_wins() {
     let broker = case.fields("/image/cluster/brokers/1");
     assert_eq!(broker["epoch"], 207, "{}", case.context("current epoch"));
     assert_eq!(broker["fenced"], true, "{}", case.context("fenced"));
-    assert_eq!(broker["incarnationId"], "MibSLyPhS_CR6QT1OnBhCw", "{}", case.context("incarnation"));
-    assert_eq!(broker["endpoints"]["PLAINTEXT"]["host"], "broker-1a.example", "{}", case.context("host"));
+    assert_eq!(
+        broker["incarnationId"],
+        "MibSLyPhS_CR6QT1OnBhCw",
+        "{}",
+        case.context("incarnation")
+    );
+    assert_eq!(
+        broker["endpoints"]["PLAINTEXT"]["host"],
+        "broker-1a.example",
+        "{}",
+        case.context("host")
+    );
     case.assert_provenance(207, 1, "2026-01-01T00:21:00Z");
     case.assert_info_shows(&["up to offset 207"]);
 }
@@ -112,9 +143,19 @@ fn every_record_type_is_known() {
         &["finalized_eligible.leader.replicas.version", "metadataVersion"],
         "features",
     );
-    assert_eq!(case.field("/image/features/metadataVersion", "level"), 33, "{}", case.context("level"));
+    assert_eq!(
+        case.field("/image/features/metadataVersion", "level"),
+        33,
+        "{}",
+        case.context("level")
+    );
     case.assert_children("/image/cluster/brokers", &["1", "2"], "broker 3 is gone");
-    assert_eq!(case.field("/image/cluster/brokers/1", "fenced"), false, "{}", case.context("broker 1"));
+    assert_eq!(
+        case.field("/image/cluster/brokers/1", "fenced"),
+        false,
+        "{}",
+        case.context("broker 1")
+    );
     let shutdown = case.field("/image/cluster/brokers/2", "inControlledShutdown");
     assert_eq!(shutdown, true, "{}", case.context("broker 2"));
     case.assert_children("/image/cluster/controllers", &["10"], "controller 11 is gone");
@@ -144,15 +185,30 @@ fn idle_log_is_mostly_no_op() {
     case.assert_no_problems();
     case.assert_provenance(1602, 1, "2026-01-01T00:05:01Z");
     let log = case.state.log_tally();
-    assert_eq!((log.record_count(), log.batch_count()), (603, 603), "{}", case.context("one record per batch"));
+    assert_eq!(
+        (log.record_count(), log.batch_count()),
+        (603, 603),
+        "{}",
+        case.context("one record per batch")
+    );
     assert_eq!(tally(&case, 20).records, 600, "{}", case.context("NoOp records"));
     let bytes = case.log.segments()[0].size;
     assert_eq!(bytes, 43_487, "{}", case.context("bytes"));
     // 61 bytes of header and the record: 72 a batch.
-    assert_eq!(tally(&case, 20).bytes, 600 * (72 - 61), "{}", case.context("bytes of NoOp records"));
+    assert_eq!(
+        tally(&case, 20).bytes,
+        600 * (72 - 61),
+        "{}",
+        case.context("bytes of NoOp records")
+    );
     case.assert_topics(&["audit", "orders"]);
     case.assert_children("/image/configs", &[], "no config is left");
-    assert_eq!(case.field("/image/topics/byName/audit", "partitions"), 0, "{}", case.context("audit"));
+    assert_eq!(
+        case.field("/image/topics/byName/audit", "partitions"),
+        0,
+        "{}",
+        case.context("audit")
+    );
     let dir = input(&format!("segments/idle-log-of-no-ops/{LOG}/00000000000000001000.log"));
     let ran = kraftlens(["records", arg(&dir)]);
     let real = |line: &&str| ["topic audit", "config "].iter().any(|w| line.contains(w));

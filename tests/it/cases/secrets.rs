@@ -16,7 +16,14 @@ fn acls_are_listed_by_id() {
         (bob, ["GROUP", "billing", "LITERAL", "User:bob", "READ", "DENY"]),
     ] {
         let acl = case.fields(&format!("/image/acls/byId/{id}"));
-        let keys = ["resourceType", "resourceName", "patternType", "principal", "operation", "permissionType"];
+        let keys = [
+            "resourceType",
+            "resourceName",
+            "patternType",
+            "principal",
+            "operation",
+            "permissionType",
+        ];
         for (key, value) in keys.into_iter().zip(facts) {
             assert_eq!(acl[key], value, "{}", case.context(key));
         }
@@ -36,7 +43,11 @@ fn tokens_expire_by_log_time() {
         "{}",
         case.context("a plain value is not masked")
     );
-    case.assert_children("/image/delegationToken", &["tok-a", "tok-b", "tok-c", "tok-e"], "tok-d is removed");
+    case.assert_children(
+        "/image/delegationToken",
+        &["tok-a", "tok-b", "tok-c", "tok-e"],
+        "tok-d is removed",
+    );
     for (token, state, expires) in [
         ("tok-a", "valid", "2026-01-05T00:00:00Z"),
         ("tok-b", "expired", "2026-01-01T00:00:00Z"),

@@ -12,19 +12,32 @@ fn duplicate_topic_name_keeps_both_ids() {
     let case = Case::open_log("copies/two-histories/one-log");
     let [a, b] = ["slfoSOhPRbO9qUtxlEq3YQ", "QzfzwnS5SQicTjoRQIs8Jg"];
     let duplicate = case.sole_problem(Code::DuplicateTopicName, Severity::Error);
-    assert!(contains_all(&duplicate.summary, &["__consumer_offsets", a, b]), "{}", case.context("both ids"));
+    assert!(
+        contains_all(&duplicate.summary, &["__consumer_offsets", a, b]),
+        "{}",
+        case.context("both ids")
+    );
     let other = &duplicate.conflict.as_ref().unwrap().0;
     let offsets = [&duplicate.location, other].map(|p| p.offset.unwrap().0);
     assert_eq!(offsets, [163, 40], "{}", case.context("both offsets"));
     assert_eq!(case.batch_position(duplicate), 3479, "{}", case.context("position of the second"));
     let (first, _) = case.log.find_at_location(other).unwrap();
     assert_eq!(first.position().0, 1050, "{}", case.context("position of the first"));
-    assert!(duplicate.kafka_behavior.as_deref().unwrap().contains("controller stops"), "{}", case.context("Kafka"));
+    assert!(
+        duplicate.kafka_behavior.as_deref().unwrap().contains("controller stops"),
+        "{}",
+        case.context("Kafka")
+    );
     case.assert_children("/image/topics/byId", &[b, a], "both by id");
     for (id, partitions, name_taken) in [(a, 2, true), (b, 1, false)] {
         let topic = case.fields(&format!("/image/topics/byId/{id}"));
         assert_eq!(topic["partitions"], partitions, "{}", case.context("partitions"));
-        assert_eq!(topic["nameTaken"], name_taken, "{}", case.context("whether another topic took the name"));
+        assert_eq!(
+            topic["nameTaken"],
+            name_taken,
+            "{}",
+            case.context("whether another topic took the name")
+        );
     }
     let named = case.fields("/image/topics/byName/__consumer_offsets");
     assert_eq!(named["id"], b, "{}", case.context("the name resolves to the newer topic"));
@@ -35,11 +48,21 @@ fn duplicate_topic_name_keeps_both_ids() {
 fn log_beside_partition_dirs_is_read() {
     let case = Case::open_log("disks/partition-without-topic-id/data");
     case.assert_no_problems();
-    assert_eq!(case.field("/image/topics/byName/orders", "id"), "SLv6ZqGcT4a0qgAT-nhGQQ", "{}", case.context("id"));
+    assert_eq!(
+        case.field("/image/topics/byName/orders", "id"),
+        "SLv6ZqGcT4a0qgAT-nhGQQ",
+        "{}",
+        case.context("id")
+    );
     for partition in [0, 1] {
         let p = case.fields(&format!("/image/topics/byName/orders/{partition}"));
         assert_eq!(p["replicas"], json!([1]), "{}", case.context("replicas"));
-        assert_eq!(p["directories"], json!(["pwCWj9KqQ1CAoT9D8-Vljg"]), "{}", case.context("directory"));
+        assert_eq!(
+            p["directories"],
+            json!(["pwCWj9KqQ1CAoT9D8-Vljg"]),
+            "{}",
+            case.context("directory")
+        );
     }
     let case = Case::open_log("disks/partitions-differ-from-metadata/data");
     case.assert_no_problems();
@@ -54,18 +77,34 @@ fn log_beside_partition_dirs_is_read() {
     }
     let created = case.fields("/image/topics/byName/test-topic");
     assert_eq!(created["originOffset"], 21, "{}", case.context("created again at"));
-    assert_eq!(created["originTime"], "2026-01-01T00:00:01.500Z", "{}", case.context("created again when"));
-    assert_eq!(case.field("/image/topics/byName/billing/0", "replicas"), json!([2, 3]), "{}", case.context("billing"));
+    assert_eq!(
+        created["originTime"],
+        "2026-01-01T00:00:01.500Z",
+        "{}",
+        case.context("created again when")
+    );
+    assert_eq!(
+        case.field("/image/topics/byName/billing/0", "replicas"),
+        json!([2, 3]),
+        "{}",
+        case.context("billing")
+    );
 }
 
 #[test]
 fn reserved_directory_ids_are_shown_by_name() {
-    let [migrating, unassigned, lost] = ["AAAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAAAQ", "AAAAAAAAAAAAAAAAAAAAAg"];
+    let [migrating, unassigned, lost] =
+        ["AAAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAAAQ", "AAAAAAAAAAAAAAAAAAAAAg"];
     let a = Case::open_log("partitions/reserved-directory-ids/a-level-14");
     a.assert_no_problems();
     let p = a.fields("/image/topics/byName/orders/0");
     assert_eq!(p["replicas"], json!([1, 2, 3, 4]), "{}", a.context("replicas"));
-    assert_eq!(p["directories"], json!([migrating, migrating, migrating, migrating]), "{}", a.context("all MIGRATING"));
+    assert_eq!(
+        p["directories"],
+        json!([migrating, migrating, migrating, migrating]),
+        "{}",
+        a.context("all MIGRATING")
+    );
     assert_eq!(p["addingReplicas"], json!([3, 4]), "{}", a.context("adding"));
     a.assert_info_codes(&[]);
     a.assert_info_shows(&["1 being reassigned"]);
@@ -85,7 +124,12 @@ fn reserved_directory_ids_are_shown_by_name() {
         let parts = ["3 replicas", "2 directories"];
         assert!(contains_all(&problem.summary, &parts), "{}", c.context("both lengths"));
     }
-    assert_eq!(c.field("/image/topics/byName/orders", "partitions"), 0, "{}", c.context("orders-0 is not applied"));
+    assert_eq!(
+        c.field("/image/topics/byName/orders", "partitions"),
+        0,
+        "{}",
+        c.context("orders-0 is not applied")
+    );
     let kept = c.field("/image/topics/byName/audit/0", "replicas");
     assert_eq!(kept, json!([1, 2]), "{}", c.context("audit-0 stays"));
     c.assert_info_shows_error(&[]);
@@ -101,7 +145,12 @@ fn clear_elr_record_empties_elr() {
         assert_eq!(a0["elr"], json!([]), "{}", case.context("a-0 elr"));
         assert_eq!(a0["lastKnownElr"], json!([]), "{}", case.context("a-0 last known"));
         assert_eq!(a0["partitionEpoch"], 1, "{}", case.context("a-0 epoch"));
-        assert_eq!(case.field("/image/topics/byName/a/1", "partitionEpoch"), 0, "{}", case.context("a-1"));
+        assert_eq!(
+            case.field("/image/topics/byName/a/1", "partitionEpoch"),
+            0,
+            "{}",
+            case.context("a-1")
+        );
         let b0 = case.fields("/image/topics/byName/b/0");
         assert_eq!(b0["isr"], json!([1]), "{}", case.context("b-0 isr"));
         assert_eq!(b0["elr"], b0_elr, "{}", case.context("b-0 elr"));
@@ -112,8 +161,18 @@ fn clear_elr_record_empties_elr() {
             let topic = image.topics().by_name(topic).unwrap();
             min.for_partition(topic, topic.partition(0).unwrap())
         };
-        assert_eq!(value("a"), (1, ConfigSource::Broker), "{}", case.context("a-0: its leader's config"));
-        assert_eq!(value("b"), (2, ConfigSource::ClusterDefault), "{}", case.context("b-0: the default"));
+        assert_eq!(
+            value("a"),
+            (1, ConfigSource::Broker),
+            "{}",
+            case.context("a-0: its leader's config")
+        );
+        assert_eq!(
+            value("b"),
+            (2, ConfigSource::ClusterDefault),
+            "{}",
+            case.context("b-0: the default")
+        );
         case.assert_info_shows(&["1 under min ISR", "the leading broker's dynamic config"]);
     }
 }
@@ -130,7 +189,12 @@ fn offline_partitions_show_isr_and_elr() {
     ] {
         let p = case.fields(&format!("/image/topics/byName/orders/{n}"));
         let found = [&p["leader"], &p["isr"], &p["elr"], &p["lastKnownElr"]];
-        assert_eq!(found, [&leader, &isr, &elr, &known], "{}", case.context(&format!("orders-{n}")));
+        assert_eq!(
+            found,
+            [&leader, &isr, &elr, &known],
+            "{}",
+            case.context(&format!("orders-{n}"))
+        );
         let recovery = if n == 3 { "RECOVERING" } else { "RECOVERED" };
         assert_eq!(p["leaderRecoveryState"], recovery, "{}", case.context("recovery state"));
     }
@@ -153,8 +217,18 @@ fn static_default_and_override_keep_their_origins() {
     case.assert_children("/static-configs", &["1", "2"], "broker 3 reports none");
     for (broker, threads) in [(1, "2"), (2, "8")] {
         let path = format!("/static-configs/{broker}");
-        assert_eq!(case.field(&format!("{path}/num.io.threads"), "value"), threads, "{}", case.context(&path));
-        assert_eq!(case.field(&format!("{path}/num.network.threads"), "value"), "3", "{}", case.context(&path));
+        assert_eq!(
+            case.field(&format!("{path}/num.io.threads"), "value"),
+            threads,
+            "{}",
+            case.context(&path)
+        );
+        assert_eq!(
+            case.field(&format!("{path}/num.network.threads"), "value"),
+            "3",
+            "{}",
+            case.context(&path)
+        );
         let origin = case.field(&format!("{path}/num.io.threads"), "originOffset");
         assert_eq!(origin, 59, "{}", case.context("from the snapshot"));
     }
@@ -179,7 +253,8 @@ fn default_empty_and_named_quota_entities_differ() {
     case.assert_no_problems();
     let mut found = Vec::new();
     for entity in case.names("/image/clientQuotas") {
-        let path = format!("/image/clientQuotas/{}", kraftlens::internal::query::tree::quote(&entity));
+        let path =
+            format!("/image/clientQuotas/{}", kraftlens::internal::query::tree::quote(&entity));
         found.push((entity, case.fields(&path).to_string()));
     }
     found.sort();

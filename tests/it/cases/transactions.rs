@@ -12,7 +12,11 @@ fn committed_transaction_is_applied() {
     let case = case("a-ended");
     case.assert_no_problems();
     case.assert_topics(&["audit", "before", "orders", "payments"]);
-    case.assert_children("/transactions", &["0", "1"], "the first transaction of every log, and this one");
+    case.assert_children(
+        "/transactions",
+        &["0", "1"],
+        "the first transaction of every log, and this one",
+    );
     case.assert_info_codes(&[]);
     case.assert_info_shows(&["2 committed"]);
 }
@@ -23,7 +27,9 @@ fn aborted_transaction_is_listed_but_not_applied() {
     case.assert_no_problems();
     case.assert_topics(&["before"]);
     let aborted = case.fields("/transactions/1");
-    for (key, value) in [("name", "Bootstrap records"), ("state", "aborted"), ("reason", "Controller failover")] {
+    for (key, value) in
+        [("name", "Bootstrap records"), ("state", "aborted"), ("reason", "Controller failover")]
+    {
         assert_eq!(aborted[key], value, "{}", case.context(key));
     }
     assert_eq!(aborted["records"], 3, "{}", case.context("records"));

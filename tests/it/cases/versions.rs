@@ -18,7 +18,11 @@ fn record_version_ahead_of_level_warns() {
     let ahead = case.sole_problem(Code::PrematureRecordVersion, Severity::Warning);
     assert_eq!(ahead.location.offset.unwrap().0, 1613, "{}", case.context("where"));
     let parts = ["PartitionRecord", "version 2", "20", "23", "4.0-IV1"];
-    assert!(contains_all(&ahead.summary, &parts), "{}", case.context("version, level, and the level it needs"));
+    assert!(
+        contains_all(&ahead.summary, &parts),
+        "{}",
+        case.context("version, level, and the level it needs")
+    );
     assert_level_20_since_1609(&case);
     case.assert_info_codes(&["elr-without-feature"]);
     case.assert_info_shows_error(&["3.8-IV0 (20)"]);
@@ -38,14 +42,29 @@ fn assert_level_20_since_1609(case: &Case) {
 
 #[test]
 fn snapshot_without_controllers_defines_state() {
-    for (part, level, codes) in [("level-16", 16, &["snapshot-differs"][..]), ("level-14", 14, &[])] {
+    for (part, level, codes) in [("level-16", 16, &["snapshot-differs"][..]), ("level-14", 14, &[])]
+    {
         let case = Case::open_log(&format!("snapshots/controllers-missing/{part}"));
         case.assert_problems(Severity::Error, &[]);
         case.assert_problems(Severity::Warning, &[]);
-        assert_eq!(case.field("/image/features/metadataVersion", "level"), level, "{}", case.context("level"));
-        case.assert_children("/image/cluster/controllers", &[], "the checkpoint has no controllers");
+        assert_eq!(
+            case.field("/image/features/metadataVersion", "level"),
+            level,
+            "{}",
+            case.context("level")
+        );
+        case.assert_children(
+            "/image/cluster/controllers",
+            &[],
+            "the checkpoint has no controllers",
+        );
         case.assert_children("/image/cluster/brokers", &["11"], "broker");
-        assert_eq!(case.field("/image/cluster/brokers/11", "epoch"), 4, "{}", case.context("its epoch"));
+        assert_eq!(
+            case.field("/image/cluster/brokers/11", "epoch"),
+            4,
+            "{}",
+            case.context("its epoch")
+        );
         case.assert_topics(&["orders"]);
         assert_eq!(case.state.image().provenance().offset.0, 89, "{}", case.context("as of"));
         case.assert_info_codes(codes);

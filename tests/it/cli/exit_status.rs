@@ -14,7 +14,8 @@ fn topic(name: &str) -> Vec<u8> {
 }
 
 fn level() -> Vec<u8> {
-    let level = record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
+    let level =
+        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
     level.to_bytes().unwrap()
 }
 
@@ -52,7 +53,8 @@ fn exit_status_and_stderr() {
         args.extend(flags.iter().map(|&w| w.to_owned()));
         args
     };
-    let cat = |path: &Path, node: &str| vec!["cat".to_owned(), arg(path).to_owned(), node.to_owned()];
+    let cat =
+        |path: &Path, node: &str| vec!["cat".to_owned(), arg(path).to_owned(), node.to_owned()];
     let table: Vec<(Vec<String>, i32, &[&str])> = vec![
         (ls(&intact), 0, &[]),
         (with(&intact, &["--strict"]), 0, &[]),
@@ -101,7 +103,13 @@ fn exit_status_and_stderr() {
         (with(&intact, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
         (with(&intact, &["--max-batch", "0"]), 2, &["--max-batch"]),
         (
-            vec!["tree".into(), arg(&intact).into(), "/image".into(), "--format".into(), "kafka-jsonl".into()],
+            vec![
+                "tree".into(),
+                arg(&intact).into(),
+                "/image".into(),
+                "--format".into(),
+                "kafka-jsonl".into(),
+            ],
             2,
             &["ENTRY"],
         ),
@@ -156,8 +164,8 @@ fn dir_without_records_is_not_healthy() {
     assert!(shows(&ran.out, &copy["headline"]), "{}", ran.out);
 }
 
-/// In 3.9.2 the copy of controller 3001 ends with the leader change of epoch 3, a control record; the
-/// others end one offset earlier, in epoch 2.
+/// In 3.9.2 the copy of controller 3001 ends with the leader change of epoch 3, a control record;
+/// the others end one offset earlier, in epoch 2.
 #[test]
 fn newest_copy_counts_control_records() {
     let cluster = only_cluster(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
@@ -169,10 +177,14 @@ fn newest_copy_counts_control_records() {
 fn closed_pipe_is_not_an_error() {
     let sample = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
     for command in ["find", "tree"] {
-        // Close the read end before the command starts, or its whole output might fit in the pipe buffer.
+        // Close the read end before the command starts, or its whole output might fit in the pipe
+        // buffer.
         let (_, pipe) = std::io::pipe().unwrap();
-        let output =
-            super::command().args([command, arg(&sample), "/", "--format", "jsonl"]).stdout(pipe).output().unwrap();
+        let output = super::command()
+            .args([command, arg(&sample), "/", "--format", "jsonl"])
+            .stdout(pipe)
+            .output()
+            .unwrap();
         assert_eq!(output.status.code(), Some(0), "{command}");
         assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{command}");
     }
@@ -262,7 +274,9 @@ fn suggested_path_resolves() {
     let temp = tempfile::tempdir().unwrap();
     write_raw_segment(temp.path(), &[level(), topic("cl\\(x\\)-orders"), topic("a/b\nlong")]);
     let path = arg(temp.path());
-    for misspelled in ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""] {
+    for misspelled in
+        ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""]
+    {
         let output = kraftlens(["cat", path, misspelled]).err;
         let suggested = output.lines().last().unwrap().strip_prefix("hint: did you mean ");
         let ran = kraftlens(["ls", path, suggested.unwrap()]);
@@ -280,15 +294,21 @@ fn color_follows_option() {
     }
 }
 
-/// Messages use the relative path as typed, so the absolute path on this machine does not appear in them.
+/// Messages use the relative path as typed, so the absolute path on this machine does not appear in
+/// them.
 #[test]
 fn locations_use_paths_as_typed() {
     let ran = kraftlens(["ls", "sample-snapshots/every-record"]);
-    assert!(ran.err.starts_with("kraftlens: sample-snapshots/every-record/00000000000000000000.log, byte "));
+    assert!(
+        ran.err.starts_with(
+            "kraftlens: sample-snapshots/every-record/00000000000000000000.log, byte "
+        )
+    );
     assert!(!ran.err.contains(arg(project())));
 }
 
-/// An offset past the end of the log is a mistake. A time after the last record means the newest state.
+/// An offset past the end of the log is a mistake. A time after the last record means the newest
+/// state.
 #[test]
 fn offset_past_end_is_refused_and_time_is_clamped() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
@@ -312,7 +332,8 @@ fn offset_past_end_is_refused_and_time_is_clamped() {
     assert!(earlier.out.contains("as requested"), "{}", earlier.out);
 }
 
-/// The files are intact, so the status is 0, but the cluster's first problem is shown in the first lines.
+/// The files are intact, so the status is 0, but the cluster's first problem is shown in the first
+/// lines.
 #[test]
 fn info_headline_shows_first_problem() {
     for (case, code) in [

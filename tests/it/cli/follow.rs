@@ -1,4 +1,5 @@
-//! `--follow` on a log that is being written: new records are printed, and every way of stopping exits cleanly.
+//! `--follow` on a log that is being written: new records are printed, and every way of stopping
+//! exits cleanly.
 
 use super::arg;
 use crate::support::builder::batch_bytes;
@@ -37,7 +38,8 @@ impl Writer {
 
     fn batch(&mut self, record: &RecordBuilder) -> Vec<u8> {
         let time = Timestamp(1_767_225_600_000 + self.next * 500);
-        let bytes = batch_bytes(Offset(self.next), Epoch(self.epoch), time, std::slice::from_ref(record));
+        let bytes =
+            batch_bytes(Offset(self.next), Epoch(self.epoch), time, std::slice::from_ref(record));
         self.next += 1;
         bytes
     }
@@ -168,8 +170,9 @@ fn follow_ends_at_to_offset() {
     assert_eq!(follower.child.wait().unwrap().code(), Some(0));
     let lines: Vec<_> = follower.lines.iter().collect();
     let records = lines.iter().filter(|line| line.contains("\"kind\":\"record\""));
-    let offsets: Vec<_> =
-        records.map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap()["offset"].as_i64()).collect();
+    let offsets: Vec<_> = records
+        .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap()["offset"].as_i64())
+        .collect();
     assert_eq!(offsets, [Some(2), Some(3)], "{lines:#?}");
 }
 
@@ -178,7 +181,9 @@ fn history_follows_and_reports_truncation() {
     let mut node = Writer::new(&[topic("orders", 1), config("orders", "1")]);
     let args = ["history", "config:topic:orders/retention.ms", "--format", "jsonl"];
     let follower = Follower::start(&args, node.dir.path());
-    let event = |expected: &str| -> serde_json::Value { serde_json::from_str(&follower.wait_for(expected)).unwrap() };
+    let event = |expected: &str| -> serde_json::Value {
+        serde_json::from_str(&follower.wait_for(expected)).unwrap()
+    };
     assert_eq!(event("created")["fields"][0]["after"], "1");
     let kept = std::fs::read(&node.segment).unwrap();
     node.write(&config("orders", "2"));
@@ -199,8 +204,11 @@ fn history_follows_and_reports_truncation() {
 #[test]
 fn follow_ends_when_stdout_closes() {
     let node = Writer::new(&[topic("orders", 1)]);
-    let mut child =
-        super::command().args(["records", arg(node.dir.path()), "--follow"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut child = super::command()
+        .args(["records", arg(node.dir.path()), "--follow"])
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
     let mut out = child.stdout.take().unwrap();
     out.read_exact(&mut [0; 10]).unwrap();
     drop(out);

@@ -11,7 +11,8 @@ use std::fmt::Write as _;
 #[test]
 fn cli_reference_is_current() {
     let mut page = String::from(
-        "# Command reference\n\nEvery command and option, generated from `--help`. For JSON see [json.md](json.md).\n",
+        "# Command reference\n\nEvery command and option, generated from `--help`. For JSON see \
+         [json.md](json.md).\n",
     );
     for (command, help) in kraftlens::internal::cli::help_pages() {
         let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
@@ -24,9 +25,12 @@ fn cli_reference_is_current() {
 #[test]
 fn rule_reference_is_current() {
     let mut page = String::from(
-        "# Problem codes\n\nWhat does this code mean, and what should I do? Generated from the rules; \
-         `kraftlens explain CODE` prints the same.\n`audit --rule` and `--ignore` take these codes.\n\n\
-         | code | severity | finds |\n|---|---|---|\n",
+        "# Problem codes\n\n\
+         What does this code mean, and what should I do? Generated from the rules; `kraftlens \
+         explain CODE` prints the same.\n\
+         `audit --rule` and `--ignore` take these codes.\n\n\
+         | code | severity | finds |\n\
+         |---|---|---|\n",
     );
     for rule in RULES {
         let (id, severity, title) = (rule.code.id, rule.code.severity, rule.title);
@@ -41,8 +45,11 @@ fn rule_reference_is_current() {
         );
     }
     page.push_str(
-        "\n## Problems in the files\n\n`audit` also reports damage, and records that are unknown or cannot be \
-         applied.\n\n| code | severity | meaning |\n|---|---|---|\n",
+        "\n\
+         ## Problems in the files\n\n\
+         `audit` also reports damage, and records that are unknown or cannot be applied.\n\n\
+         | code | severity | meaning |\n\
+         |---|---|---|\n",
     );
     for code in Code::ALL {
         let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.description());
@@ -54,10 +61,11 @@ fn rule_reference_is_current() {
 #[test]
 fn field_reference_is_current() {
     let mut page = String::from(
-        "# Objects and their fields\n\nWhich fields can I filter, sort and print? \
-         Generated from the object model.\n\nThe names are the same in `list`, `cat`, \
-         `tree`, `diff`, `history`, JSON and the browser. Any value may be null. Fields with a star are printed as text \
-         without `--columns`.\n",
+        "# Objects and their fields\n\n\
+         Which fields can I filter, sort and print? Generated from the object model.\n\n\
+         The names are the same in `list`, `cat`, `tree`, `diff`, `history`, JSON and the \
+         browser. Any value may be null. Fields with a star are printed as text without \
+         `--columns`.\n",
     );
     let table = "\n| field | type | unit | meaning |\n|---|---|---|---|\n";
     let line = |field: &Field| {
@@ -65,24 +73,34 @@ fn field_reference_is_current() {
         let about = field.description.replace('|', "\\|");
         format!("| `{}`{star} | {} | {} | {about} |\n", field.name, field.value_type, field.unit)
     };
-    let is_origin = |field: &&Field| field.name.starts_with("origin") || field.name == "afterSnapshot";
+    let is_origin =
+        |field: &&Field| field.name.starts_with("origin") || field.name == "afterSnapshot";
     for kind in Kind::ALL {
         let fields = kind.fields().filter(|field| !is_origin(field)).map(line);
-        let _ = write!(page, "\n## {}\n\n{}\n{table}{}", kind.plural(), kind.description(), fields.collect::<String>());
+        let _ = write!(
+            page,
+            "\n## {}\n\n{}\n{table}{}",
+            kind.plural(),
+            kind.description(),
+            fields.collect::<String>()
+        );
     }
     let origin = Kind::Topic.fields().filter(is_origin).map(line).collect::<String>();
     let _ = write!(
         page,
-        "\n## The record that last set an object\n\nAll but provenance, files and problems have these.\n{table}{origin}"
+        "\n## The record that last set an object\n\nAll but provenance, files and problems have \
+         these.\n{table}{origin}"
     );
     check_generated("docs/fields.md", &page);
 }
 
-/// `docs/schema/tables.json` is generated from the object model; KRAFTLENS_REWRITE=1 regenerates it.
+/// `docs/schema/tables.json` is generated from the object model; KRAFTLENS_REWRITE=1 regenerates
+/// it.
 #[test]
 fn table_schema_is_current() {
     let counts = json!({
-        "description": "With --count-by: a value under the name of the field, and how many rows have it.",
+        "description": "With --count-by: a value under the name of the field, and how many rows have \
+             it.",
         "type": "array",
         "items": {"type": "object", "properties": {"count": {"type": "integer"}}, "required": ["count"]},
     });
@@ -105,7 +123,8 @@ fn table_schema_is_current() {
     );
     let kind_schema = |kind: &Kind| {
         let row = format!("#/$defs/{kind}");
-        let properties = json!({"kind": {"const": kind.plural()}, "rows": {"items": {"$ref": row}}});
+        let properties =
+            json!({"kind": {"const": kind.plural()}, "rows": {"items": {"$ref": row}}});
         format!("  {}", json!({ "properties": properties }))
     };
     page.push_str(&Kind::ALL.iter().map(kind_schema).collect::<Vec<_>>().join(",\n"));
@@ -119,8 +138,10 @@ fn table_schema_is_current() {
         let properties: Vec<String> = kind.fields().map(property).collect();
         let about = json!(kind.description());
         format!(
-            "  \"{kind}\": {{\"description\": {about}, \"type\": \"object\", \"additionalProperties\": false, \
-             \"properties\": {{\n{}\n  }}}}",
+            "  \"{kind}\": {{\"description\": {about}, \"type\": \"object\", \
+             \"additionalProperties\": false, \"properties\": {{\n\
+             {}\n  \
+             }}}}",
             properties.join(",\n")
         )
     };

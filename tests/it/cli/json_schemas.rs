@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Mutex;
 
-/// A compiled schema. Supports only the JSON Schema keywords that our schemas use, and panics on any other.
+/// A compiled schema. Supports only the JSON Schema keywords that our schemas use, and panics on
+/// any other.
 struct Schema(Vec<Rule>);
 
 enum Rule {
@@ -60,7 +61,11 @@ impl Schema {
                 "$schema" | "$defs" | "title" | "description" => continue,
                 "$ref" => {
                     let (other, pointer) = rule.as_str().unwrap().split_once('#').unwrap();
-                    Rule::Ref(if other.is_empty() { file } else { other }.into(), pointer.into(), OnceCell::new())
+                    Rule::Ref(
+                        if other.is_empty() { file } else { other }.into(),
+                        pointer.into(),
+                        OnceCell::new(),
+                    )
                 }
                 "const" => Rule::Const(rule.clone()),
                 "enum" => Rule::Enum(list.to_vec()),
@@ -75,7 +80,10 @@ impl Schema {
                         Value::Bool(false) => ExtraKeys::Forbidden,
                         others => ExtraKeys::Fit(compile(others)),
                     };
-                    Rule::Properties(listed.map(|(name, rule)| (name.clone(), compile(rule))).collect(), others)
+                    Rule::Properties(
+                        listed.map(|(name, rule)| (name.clone(), compile(rule))).collect(),
+                        others,
+                    )
                 }
                 "required" => Rule::Required(names()),
                 "prefixItems" => Rule::Tuple(list.iter().map(compile).collect()),
@@ -87,7 +95,8 @@ impl Schema {
     }
 
     fn check(&self, value: &Value) -> Result<(), Violation> {
-        let require = |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
+        let require =
+            |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
         let prefix_location = |name: &dyn Display, checked: Result<(), Violation>| {
             checked.map_err(|(location, keyword)| (format!("/{name}{location}"), keyword))
         };
@@ -98,16 +107,22 @@ impl Schema {
                 }
                 Rule::Const(constant) => require(constant == value, "const")?,
                 Rule::Enum(values) => require(values.contains(value), "enum")?,
-                Rule::Type(types) => require(types.iter().any(|name| name == type_of(value)), "type")?,
+                Rule::Type(types) => {
+                    require(types.iter().any(|name| name == type_of(value)), "type")?
+                }
                 Rule::AllOf(all) => all.iter().try_for_each(|one| one.check(value))?,
-                Rule::AnyOf(all) => require(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?,
+                Rule::AnyOf(all) => {
+                    require(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?
+                }
                 Rule::Properties(listed, others) => {
                     for (name, value) in value.as_object().into_iter().flatten() {
                         match (listed.get(name), others) {
                             (Some(schema), _) | (None, ExtraKeys::Fit(schema)) => {
                                 prefix_location(name, schema.check(value))?
                             }
-                            (None, ExtraKeys::Forbidden) => return Err((format!("/{name}"), "additionalProperties")),
+                            (None, ExtraKeys::Forbidden) => {
+                                return Err((format!("/{name}"), "additionalProperties"));
+                            }
                             (None, ExtraKeys::Allowed) => {}
                         }
                     }
@@ -118,7 +133,9 @@ impl Schema {
                     }
                 }
                 Rule::Tuple(schemas) => {
-                    for (n, (schema, item)) in schemas.iter().zip(value.as_array().into_iter().flatten()).enumerate() {
+                    for (n, (schema, item)) in
+                        schemas.iter().zip(value.as_array().into_iter().flatten()).enumerate()
+                    {
                         prefix_location(&n, schema.check(item))?;
                     }
                 }
@@ -151,7 +168,8 @@ fn histories_fit_their_schema() {
     let mut events = 0;
     for golden in small_trees() {
         // Without an object, `history` covers the whole cluster.
-        for object in ["", "broker:1", "topic:orders", "voters", "epoch-leaders", "static-configs"] {
+        for object in ["", "broker:1", "topic:orders", "voters", "epoch-leaders", "static-configs"]
+        {
             let path = arg(&golden.sample);
             let history = |format| {
                 let args = ["history", path, "--format", format].into_iter();
@@ -161,7 +179,8 @@ fn histories_fit_their_schema() {
             schema.check(&document).unwrap();
             events += document["events"].as_array().unwrap().len();
             let lines = history("jsonl");
-            let lines: Vec<Value> = lines.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+            let lines: Vec<Value> =
+                lines.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
             assert_eq!(document["events"], Value::Array(lines), "{path} {object}");
         }
     }
@@ -199,9 +218,17 @@ fn answers_fit_their_schemas() {
 #[test]
 fn diagnoses_of_all_cases_fit_their_schema() {
     let schema = Schema::read("audit.json");
-    let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"].map(|name| samples().join(name));
-    for (path, command) in all_cases().into_iter().chain(clusters).zip(["audit", "info", "verify"].iter().cycle()) {
-        assert_eq!(schema.check(&super::run_json(&[command, arg(&path)])), Ok(()), "{command} {}", path.display());
+    let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"]
+        .map(|name| samples().join(name));
+    for (path, command) in
+        all_cases().into_iter().chain(clusters).zip(["audit", "info", "verify"].iter().cycle())
+    {
+        assert_eq!(
+            schema.check(&super::run_json(&[command, arg(&path)])),
+            Ok(()),
+            "{command} {}",
+            path.display()
+        );
     }
     let compared = super::run_json(&["compare", "tests/cases/segments/log-starts-above-zero"]);
     assert_eq!(schema.check(&compared), Ok(()));
@@ -234,14 +261,16 @@ fn clusters_without_parts_fit_their_schema() {
     let schema = Schema::read("whatif.json");
     for golden in small_trees() {
         let path = arg(&golden.sample);
-        let brokers = kraftlens(["list", "brokers", path, "--columns", "id", "--format", "jsonl"]).out;
+        let brokers =
+            kraftlens(["list", "brokers", path, "--columns", "id", "--format", "jsonl"]).out;
         for line in brokers.lines() {
             let id = serde_json::from_str::<Value>(line).unwrap()["id"].to_string();
             let ran = kraftlens(["whatif", path, &id, "--format", "json"]);
             let answer: Value = serde_json::from_str(&ran.out).unwrap();
             assert_eq!(schema.check(&answer), Ok(()), "{path} without {id}");
         }
-        let answer: Value = serde_json::from_str(&kraftlens(["whatif", path, "--format", "json"]).out).unwrap();
+        let answer: Value =
+            serde_json::from_str(&kraftlens(["whatif", path, "--format", "json"]).out).unwrap();
         assert_eq!(schema.check(&answer), Ok(()), "{path}");
         assert!(answer["answers"].as_array().unwrap().len() >= brokers.lines().count(), "{path}");
     }
@@ -288,7 +317,8 @@ fn lines_of_records_fit_their_schema() {
     for dir in [samples(), project().join("tests/dump-log")] {
         let files = walk(&dir).into_iter().filter(|file| {
             let name = file.to_str().unwrap();
-            !crate::support::is_large(file) && (name.ends_with(".log") || name.ends_with(".checkpoint"))
+            !crate::support::is_large(file)
+                && (name.ends_with(".log") || name.ends_with(".checkpoint"))
         });
         for file in files {
             let ran = kraftlens(["records", arg(&file), "--format", "jsonl"]);
@@ -298,7 +328,11 @@ fn lines_of_records_fit_their_schema() {
                 *lines.entry(kind).or_insert(0) += 1;
                 // Thousands of lines have the same shape, so check only the first few of each.
                 let keys: Vec<String> = line.as_object().unwrap().keys().cloned().collect();
-                let shape_count = shapes.entry((keys, line["type"].to_string(), line["data"]["version"].to_string()));
+                let shape_count = shapes.entry((
+                    keys,
+                    line["type"].to_string(),
+                    line["data"]["version"].to_string(),
+                ));
                 let shape_count = shape_count.or_insert(0);
                 *shape_count += 1;
                 if *shape_count < 10 {
@@ -331,8 +365,16 @@ fn schema_violations_are_detected() {
         (r#"{"version":2,"nodes":[]}"#, "/version", "const"),
         (r#"{"version":1}"#, "/nodes", "required"),
         (r#"{"version":1,"nodes":[],"more":0}"#, "/more", "additionalProperties"),
-        (r#"{"version":1,"nodes":[{"path":1,"kind":"root","directory":true}]}"#, "/nodes/0/path", "type"),
-        (r#"{"version":1,"nodes":[{"path":"/","kind":"topic"}]}"#, "/nodes/0/directory", "required"),
+        (
+            r#"{"version":1,"nodes":[{"path":1,"kind":"root","directory":true}]}"#,
+            "/nodes/0/path",
+            "type",
+        ),
+        (
+            r#"{"version":1,"nodes":[{"path":"/","kind":"topic"}]}"#,
+            "/nodes/0/directory",
+            "required",
+        ),
     ] {
         let checked = schema.check(&serde_json::from_str(answer).unwrap());
         assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
@@ -356,13 +398,19 @@ fn differences_fit_their_schema() {
                 kraftlens(&args)
             };
             let document = diff("json");
-            assert_eq!(document.status, if [before, after].contains(&&every) { 2 } else { 1 }, "{}", document.err);
+            assert_eq!(
+                document.status,
+                if [before, after].contains(&&every) { 2 } else { 1 },
+                "{}",
+                document.err
+            );
             let document: Value = serde_json::from_str(&document.out).unwrap();
             assert_eq!(schema.check(&document), Ok(()), "{more:?}");
             let changes = document["changes"].as_array().unwrap();
             assert_eq!(document["total"], changes.len());
             let lines = diff("jsonl").out;
-            let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+            let lines: Vec<Value> =
+                lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
             assert_eq!(&lines, changes);
             for line in &lines {
                 kinds.insert(line["kind"].as_str().unwrap().to_owned());
@@ -370,7 +418,8 @@ fn differences_fit_their_schema() {
         }
     }
     let all = kraftlens::internal::model::Kind::ALL.iter().filter(|kind| kind.appears_in_diffs());
-    let missing: Vec<_> = all.map(|kind| kind.name()).filter(|kind| !kinds.contains(*kind)).collect();
+    let missing: Vec<_> =
+        all.map(|kind| kind.name()).filter(|kind| !kinds.contains(*kind)).collect();
     // No sample holds a token.
     assert_eq!(missing, ["token"]);
 }

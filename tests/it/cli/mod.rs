@@ -31,36 +31,42 @@ pub(super) fn command() -> Command {
     command
 }
 
-/// Runs a command. Starting the binary takes longer than most commands, so read-only commands run in this process.
+/// Runs a command. Starting the binary takes longer than most commands, so read-only commands run
+/// in this process.
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
-    const IN_PROCESS: &str = "info audit verify compare list diff history ls cat tree find preflight explain records \
-                                whatif growth recover report export";
+    const IN_PROCESS: &str = "info audit verify compare list diff history ls cat tree find preflight explain \
+         records whatif growth recover report export";
     let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().into()).collect();
-    let is_pipe =
-        |arg: &OsString| arg == "-" || Path::new(arg).metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
-    let (status, out, err) = if IN_PROCESS.split(' ').any(|name| args.first().is_some_and(|first| first == name))
-        && !args.iter().any(is_pipe)
-    {
-        let (status, out, err) = run_in_process(args, false);
-        (status.into(), out, err)
-    } else {
-        let Output { status, stdout, stderr } = command().args(args).output().unwrap();
-        (status.code().expect("the process was killed by a signal"), stdout, stderr)
+    let is_pipe = |arg: &OsString| {
+        arg == "-" || Path::new(arg).metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
     };
+    let (status, out, err) =
+        if IN_PROCESS.split(' ').any(|name| args.first().is_some_and(|first| first == name))
+            && !args.iter().any(is_pipe)
+        {
+            let (status, out, err) = run_in_process(args, false);
+            (status.into(), out, err)
+        } else {
+            let Output { status, stdout, stderr } = command().args(args).output().unwrap();
+            (status.code().expect("the process was killed by a signal"), stdout, stderr)
+        };
     RunOutput { status, out: String::from_utf8(out).unwrap(), err: String::from_utf8(err).unwrap() }
 }
 
 /// The JSON answer of a command.
 pub(super) fn run_json(args: &[&str]) -> Value {
     let output = kraftlens([args, &["--format", "json"]].concat());
-    serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{args:?}: {error}: {}", output.err))
+    serde_json::from_str(&output.out)
+        .unwrap_or_else(|error| panic!("{args:?}: {error}: {}", output.err))
 }
 
 /// The only cluster in the JSON answer of `info`, `audit`, `verify` or `compare`.
 #[track_caller]
 pub(super) fn only_cluster(args: &[&str]) -> Value {
     let answer = run_json(args);
-    let [cluster] = items(&answer["clusters"]) else { panic!("{args:?}: not one cluster: {answer}") };
+    let [cluster] = items(&answer["clusters"]) else {
+        panic!("{args:?}: not one cluster: {answer}")
+    };
     cluster.clone()
 }
 
@@ -87,8 +93,13 @@ pub(super) fn steps<'a>(cluster: &'a Value, kind: &str) -> Vec<&'a Value> {
 
 /// The ids of the nodes that each start step of a plan names.
 pub(super) fn start_order(cluster: &Value) -> Vec<Vec<i64>> {
-    let id = |index: &Value| cluster["nodes"][index.as_u64().unwrap() as usize]["nodeId"].as_i64().unwrap();
-    steps(cluster, "start").into_iter().map(|step| items(&step["action"]["nodes"]).iter().map(id).collect()).collect()
+    let id = |index: &Value| {
+        cluster["nodes"][index.as_u64().unwrap() as usize]["nodeId"].as_i64().unwrap()
+    };
+    steps(cluster, "start")
+        .into_iter()
+        .map(|step| items(&step["action"]["nodes"]).iter().map(id).collect())
+        .collect()
 }
 
 /// Whether a text shows a string of a JSON answer, however it is wrapped or capitalized.

@@ -1,4 +1,5 @@
-//! Every command on every sample: the exit status is right, stderr has nothing unexpected, and no file changes.
+//! Every command on every sample: the exit status is right, stderr has nothing unexpected, and no
+//! file changes.
 
 use super::{arg, kraftlens};
 use crate::support::{samples, trees, walk};
@@ -46,7 +47,8 @@ fn every_command_answers_and_changes_nothing() {
             assert_eq!(ran.status, 0, "{}: {}", sample.name(), ran.err);
         }
         // A decommissioned voter and a removed one should not be started as they are.
-        let not_startable = ["marked-live-voter", "kafka-4.4.0-dynamic/controller-3003/__cluster_metadata-0"];
+        let not_startable =
+            ["marked-live-voter", "kafka-4.4.0-dynamic/controller-3003/__cluster_metadata-0"];
         let status = i32::from(not_startable.iter().any(|name| sample.sample.ends_with(name)));
         for format in ["text", "json"] {
             let ran = kraftlens(["verify", arg(&sample.sample), "--format", format]);
@@ -68,11 +70,17 @@ fn every_command_answers_and_changes_nothing() {
 fn every_sample_file_opens_alone() {
     for golden in crate::support::files("records.jsonl") {
         let cluster = super::only_cluster(&["info", arg(&golden.sample)]);
-        let is_damage = |problem: &&serde_json::Value| problem["damage"] == true && problem["severity"] == "error";
+        let is_damage = |problem: &&serde_json::Value| {
+            problem["damage"] == true && problem["severity"] == "error"
+        };
         let is_damaged = super::problems(&cluster).iter().any(is_damage);
         // A segment that does not start at offset 0 has no complete state on its own.
-        let starts_above_zero = !golden.name().ends_with("00000000000000000000.log") && golden.name().ends_with(".log");
-        assert!(starts_above_zero || is_damaged == golden.name().starts_with("every-record"), "{cluster}");
+        let starts_above_zero =
+            !golden.name().ends_with("00000000000000000000.log") && golden.name().ends_with(".log");
+        assert!(
+            starts_above_zero || is_damaged == golden.name().starts_with("every-record"),
+            "{cluster}"
+        );
     }
 }
 
@@ -110,7 +118,8 @@ fn planned_facts_can_be_read() {
             vec![
                 "voters 3001  JEXGHDFPRpeXXXnFhSEUpA  CONTROLLER localhost:19101",
                 "3002  OaNRPWp4S6iBzoeC7Gtk0w  CONTROLLER localhost:19102",
-                "removed       3003  cGFydGl0aW9uLW1ldGFkYQ  CONTROLLER localhost:19103, since offset",
+                "removed       3003  cGFydGl0aW9uLW1ldGFkYQ  CONTROLLER localhost:19103, since \
+                 offset",
                 "leader 3001 of epoch 1",
                 "metadata.version 4.4-IV2 (33)",
                 "topics      7 with 19 partitions",
@@ -119,7 +128,10 @@ fn planned_facts_can_be_read() {
         ),
         (
             vec!["info", "-v", arg(&marked.join("option-a"))],
-            vec!["metadata.version 3.3-IV3 to 4.0-IV3 (7-25)", "3000: decommissioned, since offset 4999 or before"],
+            vec![
+                "metadata.version 3.3-IV3 to 4.0-IV3 (7-25)",
+                "3000: decommissioned, since offset 4999 or before",
+            ],
         ),
         (vec!["info", "-v", arg(&marked.join("option-g"))], vec!["(7-32767)", "open-ranges"]),
         (
@@ -144,7 +156,11 @@ fn planned_facts_can_be_read() {
         ),
         (
             vec!["info", "-v", arg(&configs)],
-            vec!["1, 2, 3 and 4: reported static configs", "5: reported no static configs", "node 9 is not registered"],
+            vec![
+                "1, 2, 3 and 4: reported static configs",
+                "5: reported no static configs",
+                "node 9 is not registered",
+            ],
         ),
         (
             vec![
@@ -161,7 +177,8 @@ fn planned_facts_can_be_read() {
             ],
             vec![
                 "broker 3 name num.io.threads value 4",
-                "name num.io.threads value 16 valueType INT default 8 differs yes firstRelease 3.3.2",
+                "name num.io.threads value 16 valueType INT default 8 differs yes firstRelease \
+                 3.3.2",
                 "broker 2 name background.threads value 5",
                 "broker 3 name num.network.threads value 6",
                 "broker 4 name client.configs.policy.class.name value none",
@@ -172,7 +189,8 @@ fn planned_facts_can_be_read() {
     ] {
         let ran = kraftlens(&args);
         for fact in facts {
-            let collapse_whitespace = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+            let collapse_whitespace =
+                |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(
                 collapse_whitespace(&ran.out).contains(&collapse_whitespace(fact)),
                 "{args:?}: no {fact:?} in\n{}",

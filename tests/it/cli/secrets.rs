@@ -45,7 +45,11 @@ fn canary(value: &str) -> &str {
 
 pub(crate) fn write_secrets(dir: &Path) {
     let mut values = vec![
-        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap(),
+        record("FeatureLevelRecord", 0)
+            .set("Name", "metadata.version")
+            .set("FeatureLevel", 25i16)
+            .to_bytes()
+            .unwrap(),
         record("UserScramCredentialRecord", 0)
             .set("Name", "alice")
             .set("Mechanism", 1i8)
@@ -81,7 +85,8 @@ pub(crate) fn write_secrets(dir: &Path) {
     let mut truncated = config(4, "2", "ssl.keystore.password", UNDECODABLE[0]).to_bytes().unwrap();
     truncated.truncate(truncated.len() - 1);
     values.push(truncated);
-    let leftover = config(4, "3", "log.cleaner.threads", "1").trailing_bytes(UNDECODABLE[1].as_bytes());
+    let leftover =
+        config(4, "3", "log.cleaner.threads", "1").trailing_bytes(UNDECODABLE[1].as_bytes());
     values.push(leftover.to_bytes().unwrap());
     let mut broken = record("UserScramCredentialRecord", 0)
         .set("Name", "bob")
@@ -95,8 +100,8 @@ pub(crate) fn write_secrets(dir: &Path) {
     write_raw_segment(dir, &values);
 }
 
-/// The word in plain text, hex and base64. Base64 depends on the preceding bytes, so for each of the three alignments
-/// this returns the part that depends only on the word.
+/// The word in plain text, hex and base64. Base64 depends on the preceding bytes, so for each of
+/// the three alignments this returns the part that depends only on the word.
 pub(crate) fn encodings(word: &str) -> Vec<String> {
     let mut all = vec![word.to_owned()];
     let hex: String = word.bytes().map(|b| format!("{b:02x}")).collect();
@@ -116,12 +121,25 @@ pub(crate) fn encodings(word: &str) -> Vec<String> {
 
 pub(crate) fn canaries() -> Vec<&'static str> {
     let configs = SHOWN_WHEN_REVEALED.iter().map(|(_, value)| canary(value));
-    SCRAM.into_iter().chain(configs).chain(STATIC.map(|(_, value)| canary(value))).chain(UNDECODABLE).collect()
+    SCRAM
+        .into_iter()
+        .chain(configs)
+        .chain(STATIC.map(|(_, value)| canary(value)))
+        .chain(UNDECODABLE)
+        .collect()
 }
 
 fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
-    const EVERYTHING: [&str; 8] =
-        ["/", "/*", "/*/*", "/*/*/*", "/*/*/*/*", "/*/*/*/*/*", "/problems/*", "/static-configs/1/*"];
+    const EVERYTHING: [&str; 8] = [
+        "/",
+        "/*",
+        "/*/*",
+        "/*/*/*",
+        "/*/*/*/*",
+        "/*/*/*/*/*",
+        "/problems/*",
+        "/static-configs/1/*",
+    ];
     let mut all = vec![vec!["info", path], vec!["info", path, "--format", "json"], vec![path]];
     for format in ["text", "json", "jsonl", "kafka"] {
         for command in ["ls", "cat", "find", "tree"] {
@@ -138,7 +156,9 @@ fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
     }
     all.push(vec!["records", path, "--raw"]);
     for format in ["text", "csv", "json", "jsonl"] {
-        for kind in ["configs", "static-configs", "effective-configs", "scram", "brokers", "problems"] {
+        for kind in
+            ["configs", "static-configs", "effective-configs", "scram", "brokers", "problems"]
+        {
             all.push(vec!["list", kind, path, "--format", format]);
         }
     }
@@ -174,7 +194,8 @@ fn no_output_has_secrets_without_reveal() {
     let path = arg(temp.path());
     let (mut masked, mut revealed) = (String::new(), String::new());
     let other = tempfile::tempdir().unwrap();
-    let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
+    let feature =
+        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
     write_raw_segment(other.path(), &[feature.to_bytes().unwrap()]);
     for args in all_command_lines(path, arg(other.path())) {
         let ran = kraftlens(&args);
@@ -192,8 +213,10 @@ fn no_output_has_secrets_without_reveal() {
     }
     assert!(masked.contains("[redacted]"));
     // With --reveal the canaries do appear, which proves that they were planted.
-    let readable =
-        SHOWN_WHEN_REVEALED.iter().map(|(_, value)| canary(value)).chain(STATIC.map(|(_, value)| canary(value)));
+    let readable = SHOWN_WHEN_REVEALED
+        .iter()
+        .map(|(_, value)| canary(value))
+        .chain(STATIC.map(|(_, value)| canary(value)));
     for word in readable {
         assert!(revealed.contains(word), "{word} was never planted");
     }
@@ -216,7 +239,8 @@ fn only_the_secret_part_is_masked() {
     let ran = kraftlens(["cat", arg(temp.path()), node, "--format", "kafka"]);
     assert_eq!(
         ran.out,
-        "ScramCredentialData(salt=[redacted], storedKey=[redacted], serverKey=[redacted], iterations=4096)\n"
+        "ScramCredentialData(salt=[redacted], storedKey=[redacted], serverKey=[redacted], \
+         iterations=4096)\n"
     );
 }
 
@@ -240,7 +264,10 @@ fn filters_do_not_match_masked_values() {
 #[test]
 fn diff_masks_secrets_of_new_topic() {
     let temp = tempfile::tempdir().unwrap();
-    builder::write(temp.path(), &[builder::topic("t", builder::T), builder::config(2, "t", "db.pwd", Some("canary"))]);
+    builder::write(
+        temp.path(),
+        &[builder::topic("t", builder::T), builder::config(2, "t", "db.pwd", Some("canary"))],
+    );
     let shows = |flag| kraftlens(["history", arg(temp.path()), flag]).out.contains("canary");
     assert_eq!(["-otext", "--reveal"].map(shows), [false, true]);
 }
@@ -260,5 +287,8 @@ fn damaged_control_record_leftovers_are_masked() {
         assert!(out.contains("kraft.version"), "{out}");
         encodings("canary").iter().any(|encoding| out.contains(encoding))
     };
-    assert_eq!([shows(true, "-otext"), shows(true, "--reveal"), shows(false, "-otext")], [false, true, true]);
+    assert_eq!(
+        [shows(true, "-otext"), shows(true, "--reveal"), shows(false, "-otext")],
+        [false, true, true]
+    );
 }

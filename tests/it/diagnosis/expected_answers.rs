@@ -1,7 +1,8 @@
 //! The expected diagnosis of each directory in tests/cases. Near misses must raise no alarm.
 
 use crate::assessed::{
-    alarms, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence, find,
+    alarms, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence,
+    find,
 };
 use crate::support::{case, samples};
 use kraftlens::internal::base::ids::Offset;
@@ -64,7 +65,10 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ("upgrades/level-too-old-for-kafka-4/level-6", &[(Warning, "old-metadata-version")]),
     ("upgrades/level-too-old-for-kafka-4/level-7", &[]),
     ("snapshots/topic-missing/equal", &[(Error, "broker-down")]),
-    ("snapshots/topic-missing/topic-lost", &[(Error, "snapshot-differs"), (Warning, "broker-down")]),
+    (
+        "snapshots/topic-missing/topic-lost",
+        &[(Error, "snapshot-differs"), (Warning, "broker-down")],
+    ),
     ("snapshots/two-unfinished/older-is-better", &[(Error, "no-footer")]),
     ("snapshots/two-unfinished/newer-is-better", &[(Error, "no-footer")]),
     ("configs/values-that-brokers-ignore", &[(Warning, "ignored-broker-config")]),
@@ -124,7 +128,10 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     // Only the metadata of a broker that has a replica, without partition directories.
     ("copies/old-cluster-beside-its-successor/one-left-behind/n1", &[]),
     ("partitions/elr-cleared/after-both", &[(Error, "under-min-isr"), (Error, "elr-min-isr")]),
-    ("partitions/offline", &[(Error, "broker-down"), (Error, "offline-partition"), (Warning, "recovering-partition")]),
+    (
+        "partitions/offline",
+        &[(Error, "broker-down"), (Error, "offline-partition"), (Warning, "recovering-partition")],
+    ),
     ("records/acls-and-every-type/every-type", &[]),
     ("records/nearly-empty-cluster", &[]),
     ("segments/idle-log-of-no-ops", &[]),
@@ -142,29 +149,40 @@ fn cases_report_exactly_expected_alarms() {
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// One of two log directories (also of a release without directory ids), a voter, and a removed voter.
+/// One of two log directories (also of a release without directory ids), a voter, and a removed
+/// voter.
 #[test]
 fn partial_copies_of_real_nodes_raise_no_alarm() {
     let codes = |path: &str| codes(&assess_path(&samples().join(path)));
-    for node in
-        ["kafka-4.4.0-dynamic/broker-1/d1", "kafka-3.3.2-static/broker-1/d1", "kafka-4.4.0-dynamic/controller-3001"]
-    {
+    for node in [
+        "kafka-4.4.0-dynamic/broker-1/d1",
+        "kafka-3.3.2-static/broker-1/d1",
+        "kafka-4.4.0-dynamic/controller-3001",
+    ] {
         assert_eq!(codes(node), [""; 0], "{node}");
     }
     assert_eq!(codes("kafka-4.4.0-dynamic/controller-3003"), ["removed-controller"]);
 }
 
-/// Partitions 0, 1 and 2 are offline. Partition 0 waits for broker 2. Partition 1 was last led by broker 3. Partition 2
-/// has broker 4 in its ISR and broker 5 in its ELR.
+/// Partitions 0, 1 and 2 are offline. Partition 0 waits for broker 2. Partition 1 was last led by
+/// broker 3. Partition 2 has broker 4 in its ISR and broker 5 in its ELR.
 #[test]
 fn offline_partition_gets_matching_fix() {
     let answer = assess("partitions/offline");
     let problem = |code: &str| find(&answer, code).unwrap();
-    let offline = problem("broker-down").consequences.iter().find(|all| all.kind == ConsequenceKind::Offline).unwrap();
-    assert_eq!((offline.partition_count, offline.first_partition.as_deref()), (1, Some("orders-0")));
+    let offline = problem("broker-down")
+        .consequences
+        .iter()
+        .find(|all| all.kind == ConsequenceKind::Offline)
+        .unwrap();
+    assert_eq!(
+        (offline.partition_count, offline.first_partition.as_deref()),
+        (1, Some("orders-0"))
+    );
     assert_eq!(answer.diagnosis.offline_partition_count(), 3);
     let stuck = problem("offline-partition");
-    let named: Vec<_> = stuck.affected.as_ref().unwrap().first_objects.iter().map(|object| &*object.name).collect();
+    let named: Vec<_> =
+        stuck.affected.as_ref().unwrap().first_objects.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
     // The election that loses no data comes first.
@@ -180,14 +198,16 @@ fn offline_partition_gets_matching_fix() {
 fn symptoms_are_counted_under_cause() {
     let answer = assess("partitions/elr-cleared/after-both");
     let cause = &answer.diagnosis.causes[0].problem;
-    let out_of_sync = cause.consequences.iter().find(|all| all.kind == ConsequenceKind::UnderReplicated).unwrap();
+    let out_of_sync =
+        cause.consequences.iter().find(|all| all.kind == ConsequenceKind::UnderReplicated).unwrap();
     assert_eq!((cause.code.as_str(), out_of_sync.partition_count), ("under-min-isr", 2));
     let effect = find(&answer, "under-replicated-partition").unwrap();
     assert_eq!(effect.severity, Severity::Info);
     assert_eq!(effect.caused_by.as_ref().unwrap().0, cause.location);
 }
 
-/// Kafka loads the newer snapshot, which has 5 of the 16 topics in one case and all of them in the other.
+/// Kafka loads the newer snapshot, which has 5 of the 16 topics in one case and all of them in the
+/// other.
 #[test]
 fn fuller_of_two_unfinished_snapshots_is_used() {
     for (case, loads_fewer) in [("older-is-better", true), ("newer-is-better", false)] {
@@ -195,9 +215,14 @@ fn fuller_of_two_unfinished_snapshots_is_used() {
         let message = format!("{case}{}", describe(&answer));
         assert_eq!(answer.diagnosis.audited_state.image().topics().len(), 16, "{message}");
         let kafka = answer.diagnosis.causes[0].problem.kafka_behavior.as_deref().unwrap();
-        assert_eq!(crate::support::has_facts(kafka, &["5", "16", "topics"]), loads_fewer, "{kafka}");
+        assert_eq!(
+            crate::support::has_facts(kafka, &["5", "16", "topics"]),
+            loads_fewer,
+            "{kafka}"
+        );
         let moves = |offset: &str| {
-            let has_offset = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
+            let has_offset =
+                |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
             edits(&answer)
                 .iter()
                 .any(|(_, edit)| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(has_offset)))
@@ -216,13 +241,29 @@ fn configuration_files_fit_their_quorum() {
             "after-the-upgrade.properties",
             Some("server-properties"),
         ),
-        ("quorum/static-voters-dropped-from-config/controller-0", "before-the-upgrade.properties", None),
-        ("quorum/static-voters-dropped-from-config/dynamic-0", "after-the-upgrade.properties", None),
-        ("quorum/voter-hostnames-changed/controller-1", "controller-1.properties", Some("server-properties")),
+        (
+            "quorum/static-voters-dropped-from-config/controller-0",
+            "before-the-upgrade.properties",
+            None,
+        ),
+        (
+            "quorum/static-voters-dropped-from-config/dynamic-0",
+            "after-the-upgrade.properties",
+            None,
+        ),
+        (
+            "quorum/voter-hostnames-changed/controller-1",
+            "controller-1.properties",
+            Some("server-properties"),
+        ),
         ("quorum/voter-hostnames-changed/static-1", "static-1.properties", None),
         ("quorum/static-quorum-scaled-out/node-0", "five.properties", Some("static-voters")),
         ("quorum/static-quorum-scaled-out/node-0", "three.properties", None),
-        ("elections/scram-between-controllers/never-elected", "controller-1.properties", Some("server-properties")),
+        (
+            "elections/scram-between-controllers/never-elected",
+            "controller-1.properties",
+            Some("server-properties"),
+        ),
     ];
     for (name, file, expected) in cases {
         let path = case(name);
@@ -245,19 +286,26 @@ fn situation_matches_end_of_log() {
     let running = assess("brokers/cluster-stopped/one-broker-down").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers_up: 1, .. }), "{running:?}");
     // Broker 1 left, and the other two kept running.
-    let running = assess("partitions/only-replica-came-back/another-replica-elected").diagnosis.situation;
+    let running =
+        assess("partitions/only-replica-came-back/another-replica-elected").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers_up: 2, .. }), "{running:?}");
     // Broker 1 registers again and again, and the other two are up.
     let running = assess("brokers/flapping-registration").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers_up: 2, .. }), "{running:?}");
     let gone = assess("disks/metadata-log-missing/without-its-log").diagnosis.situation;
     assert_eq!(gone, Situation::LogMissing);
-    assert_eq!(assess("disks/metadata-log-missing/just-formatted").diagnosis.situation, Situation::NeverStarted);
-    assert_eq!(assess("segments/empty-segment-on-new-node/fresh").diagnosis.situation, Situation::AwaitingLeader);
+    assert_eq!(
+        assess("disks/metadata-log-missing/just-formatted").diagnosis.situation,
+        Situation::NeverStarted
+    );
+    assert_eq!(
+        assess("segments/empty-segment-on-new-node/fresh").diagnosis.situation,
+        Situation::AwaitingLeader
+    );
 }
 
-/// Real clusters, each with the offset at which its last broker left (as `history` shows it) and the problems that it
-/// had before the shutdown.
+/// Real clusters, each with the offset at which its last broker left (as `history` shows it) and
+/// the problems that it had before the shutdown.
 #[test]
 fn stopped_clusters_are_audited_before_shutdown() {
     type Case = (&'static str, i64, &'static [(Severity, &'static str)]);
@@ -277,7 +325,9 @@ fn stopped_clusters_are_audited_before_shutdown() {
         let answer = assess_log(log);
         for situation in [&Situation::from_audit(&audit), &answer.diagnosis.situation] {
             match situation {
-                Situation::Stopped { since, how: StopKind::Clean, .. } => assert_eq!(since.offset.0, last, "{sample}"),
+                Situation::Stopped { since, how: StopKind::Clean, .. } => {
+                    assert_eq!(since.offset.0, last, "{sample}")
+                }
                 other => panic!("{sample}: {other:?}"),
             }
         }
@@ -296,12 +346,14 @@ fn headline_puts_shutdown_before_earlier_problems() {
     assert!(!begins_with_situation("brokers/cluster-stopped/one-broker-down"));
 }
 
-/// The affected partitions of a broker that is down are reported as its consequences, not as separate problems.
+/// The affected partitions of a broker that is down are reported as its consequences, not as
+/// separate problems.
 #[test]
 fn cause_counts_its_consequences() {
     let first = |case: &str| assess(case).diagnosis.causes.remove(0).problem;
     let down = first("brokers/cluster-stopped/one-broker-down");
-    let counted: Vec<_> = down.consequences.iter().map(|all| (all.kind, all.partition_count)).collect();
+    let counted: Vec<_> =
+        down.consequences.iter().map(|all| (all.kind, all.partition_count)).collect();
     assert_eq!(counted, [(ConsequenceKind::Offline, 1)]);
     assert_eq!(down.affected.unwrap().first_objects[0].location.offset, Some(Offset(42)));
     let shared = &first("brokers/same-advertised-address/one-address").consequences[0];
@@ -317,13 +369,14 @@ fn misnamed_log_is_renamed_back() {
         (Some("00000000000000000000 (1).log"), "misnamed-file", true),
         (None, "missing-end", false),
     ] {
-        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
-            let segment = node.join("__cluster_metadata-0").join(EXPECTED);
-            match log {
-                Some(name) => fs::rename(&segment, segment.with_file_name(name)).unwrap(),
-                None => fs::remove_file(segment).unwrap(),
-            }
-        });
+        let answer =
+            assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+                let segment = node.join("__cluster_metadata-0").join(EXPECTED);
+                match log {
+                    Some(name) => fs::rename(&segment, segment.with_file_name(name)).unwrap(),
+                    None => fs::remove_file(segment).unwrap(),
+                }
+            });
         assert_eq!(alarms(&answer)[0], (Error, code), "{log:?}{}", describe(&answer));
         let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(EXPECTED));
         assert_eq!(renames, is_renamed, "{log:?}{}", describe(&answer));
@@ -340,7 +393,11 @@ fn renamed_snapshot_is_not_never_started() {
     let copied = dir.path().join("monday.checkpoint");
     fs::copy(sample.join("00000000000000000158-0000000001.checkpoint"), &copied).unwrap();
     let diagnosis = assess_path(&copied).diagnosis;
-    assert!(matches!(diagnosis.situation, Situation::SingleFile { .. }), "{:?}", diagnosis.situation);
+    assert!(
+        matches!(diagnosis.situation, Situation::SingleFile { .. }),
+        "{:?}",
+        diagnosis.situation
+    );
 }
 
 /// In these cases, quorum-state or the log shows that there is only one voter.
@@ -355,10 +412,15 @@ fn single_controller_advice_does_not_rely_on_others() {
         let answer = assess_changed(&case(name), |node| {
             // Without an identity, the log could be that of a broker.
             if !node.join("meta.properties").exists() {
-                fs::write(node.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n").unwrap();
+                fs::write(node.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n")
+                    .unwrap();
             }
         });
-        assert!(!answer.plan.steps.is_empty() && !relies_on_others(&answer), "{name}{}", describe(&answer));
+        assert!(
+            !answer.plan.steps.is_empty() && !relies_on_others(&answer),
+            "{name}{}",
+            describe(&answer)
+        );
     }
     // Here the voters are unknown.
     assert!(relies_on_others(&assess("segments/log-starts-above-zero/b")));
@@ -367,7 +429,9 @@ fn single_controller_advice_does_not_rely_on_others() {
 fn relies_on_others(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| match &step.action {
         Action::AuditWithVoters { .. } => true,
-        Action::Fix { fix, .. } => matches!(fix.when, Some(Fix::WHEN_QUORUM_HAS_LEADER | Fix::WHEN_NO_LEADER)),
+        Action::Fix { fix, .. } => {
+            matches!(fix.when, Some(Fix::WHEN_QUORUM_HAS_LEADER | Fix::WHEN_NO_LEADER))
+        }
         _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
     })
 }

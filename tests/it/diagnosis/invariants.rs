@@ -1,7 +1,9 @@
-//! Invariants of the diagnosis, for any directory and for real clusters at every moment of a restart.
+//! Invariants of the diagnosis, for any directory and for real clusters at every moment of a
+//! restart.
 
 use crate::assessed::{
-    assess_all, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence, find, starts,
+    assess_all, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits,
+    evidence, find, starts,
 };
 use crate::cli::{arg, kraftlens};
 use crate::support::{case, copy_dir, samples, walk};
@@ -34,12 +36,19 @@ fn with_config(path: &Path, file: &Path) -> Assessment {
 
 /// The codes of the problems of all clusters in a directory.
 fn all_codes(path: &Path) -> Vec<&'static str> {
-    assess_all(evidence(&[path.to_owned()], &[]), &DiagnoseOptions::default()).iter().flat_map(codes).collect()
+    assess_all(evidence(&[path.to_owned()], &[]), &DiagnoseOptions::default())
+        .iter()
+        .flat_map(codes)
+        .collect()
 }
 
 /// Whether the plan has a start step without a condition.
 fn starts_unconditionally(answer: &Assessment) -> bool {
-    answer.plan.steps.iter().any(|step| matches!(step.action, Action::Start { .. }) && step.only_if.is_none())
+    answer
+        .plan
+        .steps
+        .iter()
+        .any(|step| matches!(step.action, Action::Start { .. }) && step.only_if.is_none())
 }
 
 fn open(path: &Path) -> Arc<Log> {
@@ -49,10 +58,17 @@ fn open(path: &Path) -> Arc<Log> {
 #[test]
 fn partial_checks_point_to_audit() {
     for (command, broken, healthy) in [
-        ("verify", "upgrades/level-too-old-for-kafka-4/level-6", "snapshots/ahead-of-the-log/one-of-three"),
+        (
+            "verify",
+            "upgrades/level-too-old-for-kafka-4/level-6",
+            "snapshots/ahead-of-the-log/one-of-three",
+        ),
         ("compare", "elections/hang-after-cold-start", "brokers/healthy-restarts/kafka-4.4.0"),
     ] {
-        assert!(kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"), "{command}");
+        assert!(
+            kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"),
+            "{command}"
+        );
         let ran = kraftlens([command, arg(&case(healthy))]);
         assert!(ran.status == 0 && !ran.out.contains("kraftlens audit"), "{}", ran.out);
     }
@@ -71,14 +87,20 @@ fn no_step_needs_leader_without_quorum() {
     let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
     for name in ["partitions/offline", "configs/values-that-brokers-ignore"] {
         assert!(needs_leader(&assess_path(&case(name))), "{name}");
-        let answer =
-            assess_changed(&case(name), |node| fs::write(node.join(METADATA).join("quorum-state"), state).unwrap());
-        assert!(matches!(answer.diagnosis.situation, Situation::NoLeader { .. }) && !needs_leader(&answer), "{name}");
+        let answer = assess_changed(&case(name), |node| {
+            fs::write(node.join(METADATA).join("quorum-state"), state).unwrap()
+        });
+        assert!(
+            matches!(answer.diagnosis.situation, Situation::NoLeader { .. })
+                && !needs_leader(&answer),
+            "{name}"
+        );
         assert_eq!(codes(&answer)[0], "failed-elections");
     }
 }
 
-/// Three combined nodes were stopped together, killed, suspended and stopped in turn. A copy can be taken at any time.
+/// Three combined nodes were stopped together, killed, suspended and stopped in turn. A copy can be
+/// taken at any time.
 #[test]
 fn healthy_restarts_raise_no_alarm() {
     for node in [
@@ -89,7 +111,9 @@ fn healthy_restarts_raise_no_alarm() {
         let log = open(&case(node)).reopen(None, BaseSnapshot::Earliest).unwrap();
         // An idle batch has 72 bytes.
         for batch in log.batches().filter(|batch| {
-            !batch.in_snapshot() && batch.header.base_offset >= log.first_applied_offset() && batch.bytes().len() > 72
+            !batch.in_snapshot()
+                && batch.header.base_offset >= log.first_applied_offset()
+                && batch.bytes().len() > 72
         }) {
             let offset = batch.header.last_offset();
             let then = Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).unwrap());
@@ -107,11 +131,15 @@ fn partial_copy_has_one_problem() {
         assess_changed(&node, |node| fs::write(log(node), "").unwrap()),
         assess_changed(&node, |node| fs::remove_dir_all(node.join(METADATA)).unwrap()),
     ] {
-        assert_eq!((codes(&answer), &answer.diagnosis.situation), (vec!["missing-end"], &Situation::LogMissing));
+        assert_eq!(
+            (codes(&answer), &answer.diagnosis.situation),
+            (vec!["missing-end"], &Situation::LogMissing)
+        );
     }
 }
 
-/// Deleting partition.metadata repairs the metadata directory, but turns a topic partition into a stray.
+/// Deleting partition.metadata repairs the metadata directory, but turns a topic partition into a
+/// stray.
 #[test]
 fn metadata_advice_is_not_applied_to_partitions() {
     let append = |text: &'static str| {
@@ -123,15 +151,20 @@ fn metadata_advice_is_not_applied_to_partitions() {
     };
     let answer = append("garbage");
     assert_eq!(codes(&answer), ["bad-side-file"; 2], "{}", describe(&answer));
-    let [(_, FileEdit::MoveAway { paths })] = edits(&answer)[..] else { panic!("{}", describe(&answer)) };
+    let [(_, FileEdit::MoveAway { paths })] = edits(&answer)[..] else {
+        panic!("{}", describe(&answer))
+    };
     assert!(paths.iter().all(|path| path.parent().unwrap().ends_with(METADATA)), "{paths:?}");
     assert_eq!(codes(&append("\r")), [""; 0]);
 }
 
 #[test]
 fn only_brokers_reject_foreign_dirs() {
-    let with_notes =
-        |node: &str| codes(&assess_changed(&samples().join(node), |node| fs::create_dir(node.join("notes")).unwrap()));
+    let with_notes = |node: &str| {
+        codes(&assess_changed(&samples().join(node), |node| {
+            fs::create_dir(node.join("notes")).unwrap()
+        }))
+    };
     assert_eq!(with_notes("kafka-4.4.0-dynamic/broker-1/d1"), ["unexpected-directory"]);
     assert_eq!(with_notes("kafka-4.4.0-dynamic/controller-3001"), [""; 0]);
 }
@@ -141,8 +174,8 @@ fn configured_roles_and_dirs_are_checked() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("server.properties");
     let node = samples().join("kafka-4.4.0-dynamic/broker-1");
-    let valid_config =
-        "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\ncontroller.quorum.bootstrap.servers=lb:9093\n";
+    let valid_config = "node.id=1\nprocess.roles=broker\nlog.dirs=/a/d1,/a/d2\n\
+         controller.quorum.bootstrap.servers=lb:9093\n";
     for (line, is_wrong) in [
         ("", false),
         ("log.dirs=/x,/y", false),
@@ -170,20 +203,27 @@ fn configured_roles_and_dirs_are_checked() {
 fn backup_reports_its_end_and_contents() {
     let backup = |name| BackupStatus::from_state(&State::read(open(&case(name))));
     let secrets = backup("security/tokens-and-secrets");
-    assert_eq!((secrets.secret_configs, secrets.scram_credentials, secrets.missing[0]), (3, 1, "meta.properties"));
+    assert_eq!(
+        (secrets.secret_configs, secrets.scram_credentials, secrets.missing[0]),
+        (3, 1, "meta.properties")
+    );
     assert_eq!(backup("segments/crc-mismatch").complete_up_to, Some(Offset(5)));
     assert_eq!(backup("segments/log-starts-above-zero/a").complete_up_to, None);
     let complete = backup("quorum/one-voter-left-of-three/controller-1");
     assert_eq!((complete.complete_up_to, complete.missing.len()), (Some(Offset(149)), 0));
 }
 
-/// The migration is finished, but broker 2 was left in ZooKeeper mode. In the near miss the migration is still running.
+/// The migration is finished, but broker 2 was left in ZooKeeper mode. In the near miss the
+/// migration is still running.
 #[test]
 fn preflight_and_audit_agree_on_migration() {
     use kraftlens::internal::predict::upgrade::{ClusterFeatures, ClusterOverrides};
     let left = |name| {
-        ClusterFeatures::from_image(State::read(open(&case(name))).image(), &ClusterOverrides::default())
-            .zk_brokers_after_migration
+        ClusterFeatures::from_image(
+            State::read(open(&case(name))).image(),
+            &ClusterOverrides::default(),
+        )
+        .zk_brokers_after_migration
     };
     assert_eq!(left("migration/broker-left-in-zookeeper-mode"), [2]);
     assert_eq!(left("migration/skipped-steps/in-order"), [0; 0]);
@@ -201,7 +241,9 @@ fn snapshot_missing_acl_is_reported() {
         bytes[record + user + 5] ^= 1;
         let mut start = 0;
         while start < bytes.len() {
-            let end = start + 12 + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize;
+            let end = start
+                + 12
+                + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize;
             kraftlens::internal::log::writer::update_crc(&mut bytes[start..end]);
             start = end;
         }
@@ -215,24 +257,34 @@ fn snapshot_missing_acl_is_reported() {
 fn missing_replica_is_reported_in_its_last_dir() {
     let without = |listed: &'static str| {
         assess_changed(&samples().join("kafka-3.3.2-static/broker-1"), |node| {
-            let replica =
-                ["d1", "d2"].map(|disk| node.join(disk).join("orders-0")).into_iter().find(|dir| dir.is_dir()).unwrap();
+            let replica = ["d1", "d2"]
+                .map(|disk| node.join(disk).join("orders-0"))
+                .into_iter()
+                .find(|dir| dir.is_dir())
+                .unwrap();
             fs::remove_dir_all(&replica).unwrap();
             for name in ["replication", "recovery-point", "log-start"] {
-                fs::write(replica.with_file_name(format!("{name}-offset-checkpoint")), listed).unwrap();
+                fs::write(replica.with_file_name(format!("{name}-offset-checkpoint")), listed)
+                    .unwrap();
             }
         })
     };
     assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
     let unknown = without("0\n0\n");
-    assert!(codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::MissingLogDir), "{}", describe(&unknown));
+    assert!(
+        codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::MissingLogDir),
+        "{}",
+        describe(&unknown)
+    );
 }
 
 /// SCRAM users need metadata.version level 11.
 #[test]
 fn upgrade_lists_new_features() {
     let brings_scram = |name| {
-        kraftlens(["preflight", arg(&case("security/scram-needs-newer-level").join(name)), "3.7"]).out.contains("SCRAM")
+        kraftlens(["preflight", arg(&case("security/scram-needs-newer-level").join(name)), "3.7"])
+            .out
+            .contains("SCRAM")
     };
     assert!(brings_scram("too-old") && !brings_scram("old-enough"));
 }
@@ -253,9 +305,10 @@ fn controller_without_meta_properties_is_not_ready() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let lacks_meta_properties =
         |answer: Assessment| answer.diagnosis.evidence_gaps.contains(&"meta.properties".to_owned());
-    assert!(
-        lacks_meta_properties(assess_changed(&node, |node| fs::remove_file(node.join("meta.properties")).unwrap()))
-    );
+    assert!(lacks_meta_properties(assess_changed(&node, |node| fs::remove_file(
+        node.join("meta.properties")
+    )
+    .unwrap())));
     assert!(!lacks_meta_properties(assess_path(&node)));
 }
 
@@ -272,17 +325,33 @@ fn advice_is_not_contradictory() {
     assert!(without[&5].is_harmful() && !without[&6].is_harmful());
 }
 
-/// One corrupt byte on the only node that has offsets 640 to 899. Started without a repair, Kafka lost two topics.
+/// One corrupt byte on the only node that has offsets 640 to 899. Started without a repair, Kafka
+/// lost two topics.
 #[test]
 fn records_after_damage_prevent_start() {
-    let damaged = |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
+    let damaged =
+        |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
     let (only, lagging) = (damaged("controller-1"), damaged("controller-2"));
-    assert!(only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only), "{}", describe(&only));
-    assert!(lagging.plan.safety == Safety::Safe && starts_unconditionally(&lagging), "{}", describe(&lagging));
+    assert!(
+        only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only),
+        "{}",
+        describe(&only)
+    );
+    assert!(
+        lagging.plan.safety == Safety::Safe && starts_unconditionally(&lagging),
+        "{}",
+        describe(&lagging)
+    );
     // Audited alone, this node must not rely on a leader that lacks its records.
-    let alone = assess_changed(&case(EMPTY_AND_LAGGING).join("controller-1"), |node| damage(node, 2000));
+    let alone =
+        assess_changed(&case(EMPTY_AND_LAGGING).join("controller-1"), |node| damage(node, 2000));
     let condition = alone.plan.steps.last().and_then(|step| step.only_if.clone());
-    assert_eq!(condition, Some(Condition::LeaderHasOffset { offset: Offset(899) }), "{}", describe(&alone));
+    assert_eq!(
+        condition,
+        Some(Condition::LeaderHasOffset { offset: Offset(899) }),
+        "{}",
+        describe(&alone)
+    );
 }
 
 /// The voters are 3001 and 3002. The log of 3003 ends 46 offsets before that of the broker.
@@ -305,7 +374,11 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
             .any(|edit| matches!(edit, (own, FileEdit::CopyLog { from, .. }) if *own == id && is_from(from)))
     };
     let both = restored(&[3001, 3002]);
-    assert!(gets_log(&both, 3001, "broker-1") && gets_log(&both, 3002, "broker-1"), "{}", describe(&both));
+    assert!(
+        gets_log(&both, 3001, "broker-1") && gets_log(&both, 3002, "broker-1"),
+        "{}",
+        describe(&both)
+    );
     assert_eq!(codes(&restored(&[3002])), [""; 0]);
     let wiped = assess_changed(&sample, |all| fs::remove_dir_all(log(all, 3002)).unwrap());
     assert!(gets_log(&wiped, 3002, "controller-3001"), "{}", describe(&wiped));
@@ -316,7 +389,11 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
     });
     assert_eq!(codes(&standalone), ["standalone-voter"], "{}", describe(&standalone));
     assert_eq!(starts(&standalone), [vec![2, 3], vec![1]]);
-    assert!(matches!(edits(&standalone)[..], [.., (1, FileEdit::MoveAway { .. })]), "{}", describe(&standalone));
+    assert!(
+        matches!(edits(&standalone)[..], [.., (1, FileEdit::MoveAway { .. })]),
+        "{}",
+        describe(&standalone)
+    );
 }
 
 #[test]
@@ -346,20 +423,29 @@ fn level_is_checked_against_release() {
 fn missing_meta_properties_is_reported_unless_only_metadata_dirs_were_copied() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
     let without = |nodes: &[&str]| {
-        codes(&assess_changed(&case(THREE_VOTERS), |all| nodes.iter().for_each(|node| remove(&all.join(node)))))
+        codes(&assess_changed(&case(THREE_VOTERS), |all| {
+            nodes.iter().for_each(|node| remove(&all.join(node)))
+        }))
     };
     assert_eq!(without(&["n3"]), ["no-identity"]);
     assert_eq!(without(&["n1", "n2", "n3"]), [""; 0]);
     // This one has a bootstrap.checkpoint.
-    assert_eq!(codes(&assess_changed(&samples().join("kafka-3.3.2-static/controller-3001"), remove)), ["no-identity"]);
+    assert_eq!(
+        codes(&assess_changed(&samples().join("kafka-3.3.2-static/controller-3001"), remove)),
+        ["no-identity"]
+    );
 
     let dir = tempfile::tempdir().unwrap();
     let (node, file) = (dir.path().join("node"), dir.path().join("server.properties"));
     copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
     remove(&node);
     for (configured, status) in [(arg(&node), 1), ("/var/lib/kafka", 0)] {
-        fs::write(&file, format!("node.id=3001\nlog.dirs={}\n", configured.replace('\\', "/"))).unwrap();
-        assert_eq!(kraftlens(["audit", arg(&node), "--server-properties", arg(&file)]).status, status);
+        fs::write(&file, format!("node.id=3001\nlog.dirs={}\n", configured.replace('\\', "/")))
+            .unwrap();
+        assert_eq!(
+            kraftlens(["audit", arg(&node), "--server-properties", arg(&file)]).status,
+            status
+        );
     }
 }
 
@@ -394,7 +480,8 @@ fn shared_cause_is_reported_once() {
     assert_eq!(emptied("partition.metadata"), ["bad-side-file"; 2]);
 }
 
-/// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 after broker 1 left too.
+/// Broker 3 was down before the shutdown. Snapshot 7785 was taken during it, and 9012 after broker
+/// 1 left too.
 #[test]
 fn broker_down_before_shutdown_is_found_in_snapshot() {
     let without = |files: &[&str]| {
@@ -404,12 +491,16 @@ fn broker_down_before_shutdown_is_found_in_snapshot() {
     };
     let files = ["00000000000000004635.log", "00000000000000007785-0000000002.checkpoint"];
     let found = without(&files[..1]);
-    assert_eq!((codes(&found), found.diagnosis.offline_partition_count()), (vec!["broker-down"], 1));
+    assert_eq!(
+        (codes(&found), found.diagnosis.offline_partition_count()),
+        (vec!["broker-down"], 1)
+    );
     let unknown = without(&files);
     assert!(unknown.diagnosis.no_problem_caveat().is_some() && codes(&unknown).is_empty());
 }
 
-/// Broker 21 has the disk of another broker. In the near miss a broker is down, which does not prevent a start.
+/// Broker 21 has the disk of another broker. In the near miss a broker is down, which does not
+/// prevent a start.
 #[test]
 fn verify_fails_for_intact_files_that_do_not_start() {
     let status = |name| kraftlens(["verify", arg(&case(name))]).status;
@@ -455,20 +546,33 @@ fn zeroed_page_is_one_problem_with_loss_from_first_batch() {
 #[test]
 fn missing_identity_does_not_change_cluster_diagnosis() {
     let remove = |node: &Path| fs::remove_file(node.join("meta.properties")).unwrap();
-    assert_eq!(codes(&assess_changed(&case("brokers/healthy-restarts/kafka-3.5.2/k3"), remove)), ["no-identity"]);
+    assert_eq!(
+        codes(&assess_changed(&case("brokers/healthy-restarts/kafka-3.5.2/k3"), remove)),
+        ["no-identity"]
+    );
 }
 
 /// If two of three voters start with truncated logs, they elect one of themselves.
 #[test]
 fn damaged_voters_are_not_started_as_majority() {
     let damaged = |nodes: &[&str]| {
-        assess_changed(&case(THREE_VOTERS), |all| nodes.iter().for_each(|node| damage(&all.join(node), 700)))
+        assess_changed(&case(THREE_VOTERS), |all| {
+            nodes.iter().for_each(|node| damage(&all.join(node), 700))
+        })
     };
     let two = damaged(&["n1", "n2"]);
     assert!(two.plan.safety == Safety::Safe && starts(&two)[0].contains(&3), "{}", describe(&two));
-    assert_eq!(starts(&two)[0].len(), 2, "only two voters start, so a leader needs the vote of node 3");
+    assert_eq!(
+        starts(&two)[0].len(),
+        2,
+        "only two voters start, so a leader needs the vote of node 3"
+    );
     let all = damaged(&["n1", "n2", "n3"]);
-    assert!(all.plan.safety == Safety::DoNotStart && !starts_unconditionally(&all), "{}", describe(&all));
+    assert!(
+        all.plan.safety == Safety::DoNotStart && !starts_unconditionally(&all),
+        "{}",
+        describe(&all)
+    );
 }
 
 #[test]
@@ -482,8 +586,15 @@ fn problem_between_copies_can_be_selected() {
             ("junit", r#"type="records-at-risk""#),
             ("text", "  records-at-risk\n"),
         ] {
-            let ran = kraftlens(["audit", arg(&nodes), "--fail-on", "error", "-o", format].iter().chain(more));
-            assert_eq!((ran.out.contains(mark), ran.status), (expected, expected.into()), "{more:?}: {}", ran.out);
+            let ran = kraftlens(
+                ["audit", arg(&nodes), "--fail-on", "error", "-o", format].iter().chain(more),
+            );
+            assert_eq!(
+                (ran.out.contains(mark), ran.status),
+                (expected, expected.into()),
+                "{more:?}: {}",
+                ran.out
+            );
         }
     };
     assert_reported(&["--rule", "records-at-risk"], true);
@@ -493,5 +604,9 @@ fn problem_between_copies_can_be_selected() {
     assert_reported(&["--baseline", arg(&baseline)], false);
     // A new problem is not covered by the baseline.
     damage(&nodes.join("controller-1"), 2000);
-    assert_eq!(kraftlens(["audit", arg(&nodes), "--fail-on", "error", "--baseline", arg(&baseline)]).status, 1);
+    assert_eq!(
+        kraftlens(["audit", arg(&nodes), "--fail-on", "error", "--baseline", arg(&baseline)])
+            .status,
+        1
+    );
 }

@@ -1,5 +1,5 @@
-//! One fault at a time in the files of a real node. The expected results for settings, owners, leader epochs and links
-//! are those of Kafka 4.4.0.
+//! One fault at a time in the files of a real node. The expected results for settings, owners,
+//! leader epochs and links are those of Kafka 4.4.0.
 
 use crate::cli::{arg, codes, kraftlens, only_cluster, problems, steps};
 use crate::recover::Drill;
@@ -44,7 +44,9 @@ fn settings_are_refused_exactly_if_kafka_refuses_them() {
 fn invalid_value_is_not_quoted_and_stays_invalid_in_a_bundle() {
     let drill = Drill::healthy();
     let broker = drill.path("broker-4");
-    drill.edit(CONFIG, |text| text + "\nlog.cleaner.min.cleanable.ratio=0.5f\ncompression.type=${env:CODEC}\n");
+    drill.edit(CONFIG, |text| {
+        text + "\nlog.cleaner.min.cleanable.ratio=0.5f\ncompression.type=${env:CODEC}\n"
+    });
     drill.edit(CONFIG, |text| text + "ssl.client.auth=${file:/my dir/a:b}\n");
     assert!(codes_also_in_bundle(&broker).is_empty());
     drill.edit(CONFIG, |text| text + "sasl.enabled.mechanisms=hunter2,\n");
@@ -64,7 +66,8 @@ fn missing_broker_role_is_reported_beside_the_other_nodes() {
 #[test]
 fn cloned_broker_disk_is_reported_beside_its_original() {
     let drill = Drill::healthy();
-    let has_error = || audit(drill.root())["problems"].to_string().contains("node.id is 5 in the file");
+    let has_error =
+        || audit(drill.root())["problems"].to_string().contains("node.id is 5 in the file");
     // A backup of the whole node is harmless.
     copy_dir(&drill.path("broker-4"), &drill.path("backup-4"));
     assert!(!has_error());
@@ -80,7 +83,9 @@ fn typo_in_log_dirs_is_not_seen_and_hides_no_other_setting() {
     let broker = drill.path("broker-4");
     let is_not_seen = |key: &str| audit(&broker)["notSeen"].to_string().contains(key);
     assert!(!is_not_seen("log.dirs") && !is_not_seen("process.roles"));
-    drill.edit(CONFIG, |text| text.replace("/data", "/dta").replace("process.roles", "proces.roles"));
+    drill.edit(CONFIG, |text| {
+        text.replace("/data", "/dta").replace("process.roles", "proces.roles")
+    });
     assert!(is_not_seen("log.dirs") && is_not_seen("process.roles"));
     drill.edit(CONFIG, |text| text + "\nnum.io.threads=8x\n");
     assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
@@ -89,7 +94,8 @@ fn typo_in_log_dirs_is_not_seen_and_hides_no_other_setting() {
 #[test]
 fn malformed_leader_epochs_fail_the_log_directory() {
     let drill = Drill::healthy();
-    let (broker, file) = (drill.path("broker-4"), drill.path("broker-4/data/orders-0/leader-epoch-checkpoint"));
+    let (broker, file) =
+        (drill.path("broker-4"), drill.path("broker-4/data/orders-0/leader-epoch-checkpoint"));
     fs::write(&file, "").unwrap();
     assert!(codes_also_in_bundle(&broker).is_empty());
     for content in [&[0; 13][..], b"0\n1\n0 ", b"0\n3\n0 0\n"] {
@@ -102,7 +108,8 @@ fn malformed_leader_epochs_fail_the_log_directory() {
 #[test]
 fn broken_link_is_an_error_only_in_place_of_a_replica() {
     let drill = Drill::healthy();
-    let (broker, replica, moved) = (drill.path("broker-4"), drill.path("broker-4/data/orders-0"), drill.path("moved"));
+    let (broker, replica, moved) =
+        (drill.path("broker-4"), drill.path("broker-4/data/orders-0"), drill.path("moved"));
     fs::rename(&replica, &moved).unwrap();
     std::os::unix::fs::symlink(&moved, &replica).unwrap();
     assert!(audit(&broker)["notSeen"].to_string().contains("links"));
@@ -118,20 +125,27 @@ fn broken_link_is_an_error_only_in_place_of_a_replica() {
 fn duplicate_partition_keeps_the_copy_with_the_messages() {
     for empties_original in [true, false] {
         let drill = Drill::new("several-disks");
-        let mut segments =
-            walk(&drill.path("broker-6/data2")).into_iter().filter(|path| path.ends_with("00000000000000000000.log"));
+        let mut segments = walk(&drill.path("broker-6/data2"))
+            .into_iter()
+            .filter(|path| path.ends_with("00000000000000000000.log"));
         let segment = segments
-            .find(|path| path.metadata().unwrap().len() > 0 && !path.to_str().unwrap().contains("-delete"))
+            .find(|path| {
+                path.metadata().unwrap().len() > 0 && !path.to_str().unwrap().contains("-delete")
+            })
             .unwrap();
         let original = segment.parent().unwrap();
         let copy = drill.path("broker-6/data").join(original.file_name().unwrap());
         copy_dir(original, &copy);
-        let (emptied, complete) = if empties_original { (original, &*copy) } else { (&*copy, original) };
-        let logs = walk(emptied).into_iter().filter(|path| path.extension().is_some_and(|end| end == "log"));
+        let (emptied, complete) =
+            if empties_original { (original, &*copy) } else { (&*copy, original) };
+        let logs = walk(emptied)
+            .into_iter()
+            .filter(|path| path.extension().is_some_and(|end| end == "log"));
         logs.for_each(|path| fs::remove_file(path).unwrap());
         let plan = audit(&drill.path("broker-6"))["plan"].to_string();
         assert!(
-            plan.contains(&format!("keep {},", arg(complete))) && !plan.contains(&format!("keep {},", arg(emptied))),
+            plan.contains(&format!("keep {},", arg(complete)))
+                && !plan.contains(&format!("keep {},", arg(emptied))),
             "{plan}"
         );
     }
@@ -141,15 +155,30 @@ fn duplicate_partition_keeps_the_copy_with_the_messages() {
 fn each_duplicate_is_a_problem_also_if_root_owns_it() {
     let drill = Drill::new("several-disks");
     let (broker, tar_file) = (drill.path("broker-6"), drill.path("node.tar"));
-    let is_in_use = |dir: &std::path::PathBuf| dir.join("partition.metadata").exists() && !arg(dir).contains("-delete");
-    let dirs: Vec<_> = crate::support::subdirs(&broker.join("data2")).into_iter().filter(is_in_use).take(2).collect();
-    let copies: Vec<_> = dirs.iter().map(|dir| Path::new("data").join(dir.file_name().unwrap())).collect();
+    let is_in_use = |dir: &std::path::PathBuf| {
+        dir.join("partition.metadata").exists() && !arg(dir).contains("-delete")
+    };
+    let dirs: Vec<_> = crate::support::subdirs(&broker.join("data2"))
+        .into_iter()
+        .filter(is_in_use)
+        .take(2)
+        .collect();
+    let copies: Vec<_> =
+        dirs.iter().map(|dir| Path::new("data").join(dir.file_name().unwrap())).collect();
     dirs.iter().zip(&copies).for_each(|(dir, copy)| copy_dir(dir, &broker.join(copy)));
     pack_with_owners(&broker, &tar_file, arg(&copies[0]), (0, 0o755));
     let answer = audit(&tar_file);
-    let owner = answer["problems"].as_array().unwrap().iter().find(|cause| cause["problem"]["code"] == "wrong-owner");
+    let owner = answer["problems"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|cause| cause["problem"]["code"] == "wrong-owner");
     assert!(!owner.unwrap().to_string().contains("duplicate-directory"), "{answer}");
-    assert_eq!(codes(&answer).iter().filter(|code| **code == "duplicate-directory").count(), 2, "{answer}");
+    assert_eq!(
+        codes(&answer).iter().filter(|code| **code == "duplicate-directory").count(),
+        2,
+        "{answer}"
+    );
 }
 
 #[test]
@@ -158,23 +187,34 @@ fn blank_meta_properties_has_the_same_cause_in_a_bundle() {
     let (broker, bundle) = (drill.path("broker-4"), drill.path("b.tgz"));
     fs::write(broker.join("data/meta.properties"), "").unwrap();
     assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
-    assert!([broker, bundle].iter().all(|path| audit(path)["problems"].to_string().contains("0 bytes")));
+    assert!(
+        [broker, bundle].iter().all(|path| audit(path)["problems"].to_string().contains("0 bytes"))
+    );
 }
 
-/// Packs a node into a tar file. User 1000 owns all files except `foreign`, which root owns. `DIR/` means the contents
-/// of that directory.
+/// Packs a node into a tar file. User 1000 owns all files except `foreign`, which root owns. `DIR/`
+/// means the contents of that directory.
 fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u64, u32)) {
     let mut tar = tar::Builder::new(fs::File::create(tar_file).unwrap());
     let files = walk(node);
-    let mut paths: Vec<&Path> = files.iter().flat_map(|path| path.strip_prefix(node).unwrap().ancestors()).collect();
+    let mut paths: Vec<&Path> =
+        files.iter().flat_map(|path| path.strip_prefix(node).unwrap().ancestors()).collect();
     paths.sort();
     paths.dedup();
     assert!(paths.contains(&Path::new(foreign)), "{foreign}");
     for path in paths {
         let content = fs::read(node.join(path));
-        let is_foreign = if foreign.ends_with('/') { arg(path).starts_with(foreign) } else { arg(path) == foreign };
+        let is_foreign = if foreign.ends_with('/') {
+            arg(path).starts_with(foreign)
+        } else {
+            arg(path) == foreign
+        };
         let mut header = tar::Header::new_gnu();
-        header.set_entry_type(if content.is_ok() { tar::EntryType::Regular } else { tar::EntryType::Directory });
+        header.set_entry_type(if content.is_ok() {
+            tar::EntryType::Regular
+        } else {
+            tar::EntryType::Directory
+        });
         header.set_uid(if is_foreign { 0 } else { 1000 });
         header.set_gid(if is_foreign { gid } else { 1000 });
         header.set_mode(if is_foreign { mode } else { 0o755 });
@@ -223,17 +263,28 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
 #[test]
 fn steps_name_each_node_and_info_leaves_none_out() {
     let drill = Drill::new("topic-deleted");
-    fs::write(drill.path("controller-1/data/__cluster_metadata-0/leader-epoch-checkpoint"), [0; 13]).unwrap();
+    fs::write(
+        drill.path("controller-1/data/__cluster_metadata-0/leader-epoch-checkpoint"),
+        [0; 13],
+    )
+    .unwrap();
     drill.edit(CONFIG, |text| text + "\nlisteners=b:9104\n");
-    drill.edit("broker-5/server.properties", |text| text + "\nadvertised.listeners=PLAINTEXT://0.0.0.0:1\n");
+    drill.edit("broker-5/server.properties", |text| {
+        text + "\nadvertised.listeners=PLAINTEXT://0.0.0.0:1\n"
+    });
     let answer = audit(drill.root());
     let fixes = steps(&answer, "fix").into_iter().map(|step| &step["action"]);
-    let nodes =
-        fixes.filter(|action| action.to_string().contains("correct the listeners")).map(|action| &action["nodes"][0]);
-    let ids: Vec<_> = nodes.map(|index| &answer["nodes"][index.as_u64().unwrap() as usize]["nodeId"]).collect();
+    let nodes = fixes
+        .filter(|action| action.to_string().contains("correct the listeners"))
+        .map(|action| &action["nodes"][0]);
+    let ids: Vec<_> =
+        nodes.map(|index| &answer["nodes"][index.as_u64().unwrap() as usize]["nodeId"]).collect();
     assert_eq!(ids, [4, 5]);
     let info = kraftlens(["info", arg(drill.root())]).out;
-    assert!(info.contains("step 1") && info.contains("on node 4: ") && info.contains("on node 5: "), "{info}");
+    assert!(
+        info.contains("step 1") && info.contains("on node 4: ") && info.contains("on node 5: "),
+        "{info}"
+    );
 }
 
 #[test]

@@ -12,8 +12,11 @@ fn sample() -> String {
 #[test]
 fn exit_status_follows_diff_convention() {
     let dir = tempfile::tempdir().unwrap();
-    let level =
-        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap();
+    let level = record("FeatureLevelRecord", 0)
+        .set("Name", "metadata.version")
+        .set("FeatureLevel", 25i16)
+        .to_bytes()
+        .unwrap();
     let intact = dir.path().join("whole");
     write_raw_segment(&intact, std::slice::from_ref(&level));
     // The bytes after the first record are damaged, so the readable part equals the intact log.
@@ -39,7 +42,15 @@ fn exit_status_follows_diff_convention() {
         (vec![&path, "--from", "104", "--to", "107", "--only", "topic:pay*"], 1, ""),
         (vec![&path, "--from", "104", "--to", "107", "--ignore", "topic:pay*"], 0, ""),
         (
-            vec![&path, "--from", "104", "--to", "107", "--only", "topic:orders,topic:absent*,/image/delegationToken"],
+            vec![
+                &path,
+                "--from",
+                "104",
+                "--to",
+                "107",
+                "--only",
+                "topic:orders,topic:absent*,/image/delegationToken",
+            ],
             0,
             "",
         ),
@@ -80,7 +91,8 @@ fn verbose_text_marks_each_line() {
     ]);
     let text = ran.out.replace(&*project().to_string_lossy(), "");
     insta::assert_snapshot!("diff", text);
-    let all = kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "-vv"]);
+    let all =
+        kraftlens(["diff", &path, "--from", "100", "--only", "/image/cluster/brokers/1", "-vv"]);
     assert!(has_facts(&all.out, &["before", "offset 79", "epoch 1"]), "{}", all.out);
 }
 
@@ -100,8 +112,8 @@ fn changed_secrets_are_masked() {
     }
 }
 
-/// In the 4.4.0 sample `doomed` was created again, voter 3003 removed and all brokers shut down. `--at 100` is
-/// before all of it.
+/// In the 4.4.0 sample `doomed` was created again, voter 3003 removed and all brokers shut down.
+/// `--at 100` is before all of it.
 #[test]
 fn risks_have_levels_and_reasons() {
     let path = sample();
@@ -111,8 +123,11 @@ fn risks_have_levels_and_reasons() {
         kraftlens(&args)
     };
     let text = diff(&["-v"]).out;
-    let level =
-        |line: &str| ["  high  ", "  medium  ", "  low  ", ""].iter().position(|expected| line.contains(expected));
+    let level = |line: &str| {
+        ["  high  ", "  medium  ", "  low  ", ""]
+            .iter()
+            .position(|expected| line.contains(expected))
+    };
     let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
     let mut levels: Vec<usize> = rows.filter_map(level).collect();
     levels.sort_unstable();
@@ -126,19 +141,36 @@ fn risks_have_levels_and_reasons() {
         ("broker:1", &["broker-fenced"]),
         ("acl:w9P2GP9zSYOlUlZ1Nyc9Ig", &["acl-closed"]),
     ] {
-        let change =
-            answer["changes"].as_array().unwrap().iter().find(|change| change["object"] == object).expect(object);
-        assert_eq!(change["risks"].as_array().unwrap().iter().map(|risk| &risk["code"]).collect::<Vec<_>>(), codes);
+        let change = answer["changes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|change| change["object"] == object)
+            .expect(object);
+        assert_eq!(
+            change["risks"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|risk| &risk["code"])
+                .collect::<Vec<_>>(),
+            codes
+        );
         assert!(text.contains(codes[0]), "{text}");
     }
     // Every layout has the same count.
     for layout in [&[][..], &["-v"]] {
-        assert!(diff(layout).out.contains(&format!("\n{} changes ", answer["total"])), "{layout:?}");
+        assert!(
+            diff(layout).out.contains(&format!("\n{} changes ", answer["total"])),
+            "{layout:?}"
+        );
     }
     let fenced = serde_json::json!({"level": "medium", "code": "broker-fenced", "count": 3});
     assert!(answer["risks"].as_array().unwrap().contains(&fenced), "{}", answer["risks"]);
     let lines = diff(&["--format", "jsonl"]).out;
-    let level = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["level"].clone();
+    let level = |line| {
+        serde_json::from_str::<serde_json::Value>(line).unwrap()["risks"][0]["level"].clone()
+    };
     let mut levels: Vec<_> = lines.lines().map(level).collect();
     assert_eq!(answer["total"], levels.len());
     levels.sort_by_key(ToString::to_string);
@@ -162,8 +194,8 @@ fn script_for_two_clusters_is_guarded() {
     assert!(ran.out.contains("before the first data record"));
 }
 
-/// According to kafka-dump-log, in the 4.4.0 sample `doomed` is created again at 140, partitions are added to
-/// `payments`, and `orders` stays.
+/// According to kafka-dump-log, in the 4.4.0 sample `doomed` is created again at 140, partitions
+/// are added to `payments`, and `orders` stays.
 #[test]
 fn summary_groups_changes_by_object() {
     let path = sample();
@@ -193,11 +225,16 @@ fn reverse_order_needs_time_to_agree() {
 #[test]
 fn fail_on_sets_minimum_risk() {
     // Brokers were fenced, which is medium, and an ACL was removed, which is low.
-    for (only, statuses) in
-        [("topics", [1, 1, 1]), ("brokers", [0, 1, 1]), ("acls", [0, 0, 1]), ("producer-ids", [0, 0, 0])]
-    {
-        let status =
-            |risk| kraftlens(["diff", &sample(), "--from", "100", "--only", only, "--fail-on", risk, "-q"]).status;
+    for (only, statuses) in [
+        ("topics", [1, 1, 1]),
+        ("brokers", [0, 1, 1]),
+        ("acls", [0, 0, 1]),
+        ("producer-ids", [0, 0, 0]),
+    ] {
+        let status = |risk| {
+            kraftlens(["diff", &sample(), "--from", "100", "--only", only, "--fail-on", risk, "-q"])
+                .status
+        };
         assert_eq!(["high", "medium", "low"].map(status), statuses, "{only}");
         assert_eq!(["any", "never"].map(status), [1, 0], "{only}");
     }
@@ -207,9 +244,16 @@ fn fail_on_sets_minimum_risk() {
 #[test]
 fn gate_does_not_pass_by_mistake() {
     let (path, static_quorum) = (sample(), samples().join("kafka-3.9.2-static/controller-3001"));
-    let (snapshot, other) =
-        (format!("{path}/{:020}-0000000001.checkpoint", 158), samples().join("demo/controller-3001"));
-    let paths = [("LOG", &*path), ("STATIC", arg(&static_quorum)), ("SNAPSHOT", &snapshot), ("OTHER", arg(&other))];
+    let (snapshot, other) = (
+        format!("{path}/{:020}-0000000001.checkpoint", 158),
+        samples().join("demo/controller-3001"),
+    );
+    let paths = [
+        ("LOG", &*path),
+        ("STATIC", arg(&static_quorum)),
+        ("SNAPSHOT", &snapshot),
+        ("OTHER", arg(&other)),
+    ];
     for (line, status) in [
         ("LOG --from 103 --to 104 --only replicas --fail-on high", 1),
         ("LOG --from 103 --to 104 --only partitions --fail-on high", 1),
@@ -237,9 +281,16 @@ fn gate_does_not_pass_by_mistake() {
         ("LOG STATIC --by-name --only isr", 2),
         ("LOG STATIC --by-name --only replicas", 1),
     ] {
-        let args = line.split(' ').map(|arg| paths.iter().find(|(name, _)| *name == arg).map_or(arg, |(_, path)| path));
+        let args = line
+            .split(' ')
+            .map(|arg| paths.iter().find(|(name, _)| *name == arg).map_or(arg, |(_, path)| path));
         let ran = kraftlens(["diff", "-q"].into_iter().chain(args));
-        assert_eq!((ran.status, ran.err.is_empty() || status == 1), (status, status < 2), "{line}: {}", ran.err);
+        assert_eq!(
+            (ran.status, ran.err.is_empty() || status == 1),
+            (status, status < 2),
+            "{line}: {}",
+            ran.err
+        );
     }
     let answer = run_json(&["diff", &path, "--from", "2027-01-01"]);
     assert!(answer["differs"].is_null() && answer["gaps"][0].is_string(), "{answer}");
@@ -251,12 +302,22 @@ fn truncated_snapshot_is_damage_not_deletion() {
     let snapshot = |end: i64| format!("{}/{end:020}-0000000001.checkpoint", sample());
     let (old, truncated) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
     std::fs::write(&truncated, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
-    for (first, second, side) in [(&*old, arg(&truncated), "after"), (arg(&truncated), &*old, "before")] {
+    for (first, second, side) in
+        [(&*old, arg(&truncated), "after"), (arg(&truncated), &*old, "before")]
+    {
         let answer = run_json(&["diff", first, second]);
-        assert_eq!((&answer["damage"][0]["state"], &answer["damage"][0]["code"]), (&side.into(), &"no-footer".into()));
-        assert!(answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0, "{answer}");
+        assert_eq!(
+            (&answer["damage"][0]["state"], &answer["damage"][0]["code"]),
+            (&side.into(), &"no-footer".into())
+        );
+        assert!(
+            answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0,
+            "{answer}"
+        );
         assert_ne!(run_json(&["diff", first, second, "--untrusted"])["total"], 0);
-        for more in [&[][..], &["--untrusted"], &["--fail-on", "never"], &["--only", "topic:orders", "-q"]] {
+        for more in
+            [&[][..], &["--untrusted"], &["--fail-on", "never"], &["--only", "topic:orders", "-q"]]
+        {
             assert_eq!(kraftlens([&["diff", first, second], more].concat()).status, 2, "{more:?}");
         }
     }
@@ -277,8 +338,11 @@ fn lost_record_is_not_reported_as_change() {
     let temp = tempfile::tempdir().unwrap();
     let [intact, damaged] = ["intact", "damaged"].map(|name| temp.path().join(name));
     let set = |key, value| config(2, "t", key, Some(value));
-    let records =
-        [cluster(), vec![set("flush.ms", "1"), set("retention.ms", "424242"), set("segment.ms", "2")]].concat();
+    let records = [
+        cluster(),
+        vec![set("flush.ms", "1"), set("retention.ms", "424242"), set("segment.ms", "2")],
+    ]
+    .concat();
     write(&intact, &records);
     write(&damaged, &records);
     let segment = damaged.join("00000000000000000000.log");
@@ -291,7 +355,9 @@ fn lost_record_is_not_reported_as_change() {
     // Changes before and after the lost record are still reported.
     let answer = run_json(&["diff", arg(&damaged), "--from", &(cluster().len() - 1).to_string()]);
     assert!(
-        answer["total"] == 2 && answer["withheld"] == 0 && answer["damage"][0]["code"] == "crc-mismatch",
+        answer["total"] == 2
+            && answer["withheld"] == 0
+            && answer["damage"][0]["code"] == "crc-mismatch",
         "{answer}"
     );
 }
@@ -304,16 +370,27 @@ fn csv_matches_jsonl_rows() {
         &["growth", &path],
         &["diff", &path, "--from", "79", "--only", "configs"],
     ] {
-        let [csv, jsonl] = ["csv", "jsonl"].map(|format| kraftlens([args, &["-o", format]].concat()).out);
-        assert!(!jsonl.is_empty() && csv.lines().count() == jsonl.lines().count() + 1, "{csv}{jsonl}");
+        let [csv, jsonl] =
+            ["csv", "jsonl"].map(|format| kraftlens([args, &["-o", format]].concat()).out);
+        assert!(
+            !jsonl.is_empty() && csv.lines().count() == jsonl.lines().count() + 1,
+            "{csv}{jsonl}"
+        );
     }
-    let csv = kraftlens(["diff", &path, "--from", "9", "--to", "11", "--only", "configs", "-o", "csv"]).out;
+    let csv =
+        kraftlens(["diff", &path, "--from", "9", "--to", "11", "--only", "configs", "-o", "csv"])
+            .out;
     assert_eq!(
         csv.lines().nth(1),
-        Some("added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,min.insync.replicas,value,,1")
+        Some(
+            "added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,min.insync.replicas,value,,1"
+        )
     );
     let csv = kraftlens(["records", &path, "--from", "104", "--to", "104", "-o", "csv"]).out;
-    assert!(csv.lines().nth(1).unwrap().starts_with("104,1,") && csv.contains(",topic:doomed,"), "{csv}");
+    assert!(
+        csv.lines().nth(1).unwrap().starts_with("104,1,") && csv.contains(",topic:doomed,"),
+        "{csv}"
+    );
 }
 
 #[test]
@@ -323,7 +400,9 @@ fn two_clusters_are_compared_by_name() {
         let dir = tempfile::tempdir().unwrap();
         let records = [
             feature("metadata.version", 25),
-            broker(1, 3, 25, "a", &[]).set("IncarnationId", directory).set("LogDirs", vec![directory]),
+            broker(1, 3, 25, "a", &[])
+                .set("IncarnationId", directory)
+                .set("LogDirs", vec![directory]),
             topic("orders", topic_id),
             partition(topic_id, 0, &[1]),
             config(2, "orders", "retention.ms", Some(retention)),
@@ -352,9 +431,12 @@ fn two_clusters_are_compared_by_name() {
 /// Broker 2 goes down at offset 6 with the only replica of a partition.
 #[test]
 fn last_healthy_state_is_found() {
-    use crate::support::builder::{T, U, broker, config, feature, partition, partition_change, topic, write};
+    use crate::support::builder::{
+        T, U, broker, config, feature, partition, partition_change, topic, write,
+    };
     let dir = tempfile::tempdir().unwrap();
-    let fence = record("BrokerRegistrationChangeRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 10i64);
+    let fence =
+        record("BrokerRegistrationChangeRecord", 0).set("BrokerId", 2).set("BrokerEpoch", 10i64);
     let mut records = vec![
         feature("metadata.version", 25),
         broker(1, 3, 25, "a", &[]),
@@ -369,9 +451,11 @@ fn last_healthy_state_is_found() {
     records.extend((0..20).map(|n| config(2, "orders", "retention.ms", Some(&n.to_string()))));
     write(dir.path(), &records);
     let ran = kraftlens(["diff", arg(dir.path()), "--from", "last-healthy", "--format", "json"]);
-    let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
+    let answer: serde_json::Value =
+        serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 5);
-    let ran = kraftlens(["history", arg(dir.path()), "--from", "last-healthy", "--format", "jsonl"]);
+    let ran =
+        kraftlens(["history", arg(dir.path()), "--from", "last-healthy", "--format", "jsonl"]);
     let first: serde_json::Value = serde_json::from_str(ran.out.lines().next().unwrap()).unwrap();
     assert_eq!((&first["event"], &first["object"]), (&"broker-down".into(), &"broker:2".into()));
 }
@@ -384,7 +468,8 @@ fn last_healthy_precedes_warnings_too() {
         kraftlens(["diff", arg(&path), "--from", "last-healthy", "--format", "json"])
     };
     let ran = build("tests/cases/brokers/gone-but-registered");
-    let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
+    let answer: serde_json::Value =
+        serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 11);
 }
 
@@ -395,7 +480,12 @@ fn first_report_of_static_configs_is_one_row() {
     let text = |from| kraftlens(["diff", arg(&demo), "--from", from, "--only", "static-configs"]);
     let (since_morning, since_noon) = (text("09:00"), text("12:00"));
     assert_eq!((since_morning.status, since_noon.status), (1, 1));
-    assert_eq!(since_morning.out.lines().filter(|line| line.starts_with('+')).count(), 1, "{}", since_morning.out);
+    assert_eq!(
+        since_morning.out.lines().filter(|line| line.starts_with('+')).count(),
+        1,
+        "{}",
+        since_morning.out
+    );
     assert!(has_facts(&since_noon.out, &["num.io.threads", "8 -> 2"]), "{}", since_noon.out);
 }
 

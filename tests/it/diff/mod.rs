@@ -1,5 +1,5 @@
-//! Compares the diff of two states with Kafka's trees of both: every node that differs is reported, and nothing else
-//! is.
+//! Compares the diff of two states with Kafka's trees of both: every node that differs is reported,
+//! and nothing else is.
 
 pub(crate) mod command;
 mod properties;
@@ -30,7 +30,11 @@ fn sample_diffs_match_kafka_trees() {
     let mut nodes = 0;
     for (before, a, kafka_a) in &all {
         for (after, b, kafka_b) in &all {
-            nodes += assert_diff_matches_trees((a, b), (kafka_a, kafka_b), &format!("{before} to {after}"));
+            nodes += assert_diff_matches_trees(
+                (a, b),
+                (kafka_a, kafka_b),
+                &format!("{before} to {after}"),
+            );
         }
     }
     assert!(nodes > 10_000, "{nodes} nodes differ");
@@ -45,8 +49,13 @@ fn random_history_diffs_match_trees() {
         let history = History::new(seed);
         history.write(&path);
         // Take pairs of consecutive batch ends, so that both near and distant offsets are compared.
-        let offsets: Vec<i64> =
-            history.ends.iter().enumerate().filter(|(n, _)| n % 12 < 2).map(|(_, end)| end - 1).collect();
+        let offsets: Vec<i64> = history
+            .ends
+            .iter()
+            .enumerate()
+            .filter(|(n, _)| n % 12 < 2)
+            .map(|(_, end)| end - 1)
+            .collect();
         let states: Vec<(State, TreeNodes)> = offsets
             .iter()
             .map(|offset| open(&path, Some(*offset)))
@@ -102,9 +111,11 @@ fn recreated_topic_is_reported_as_recreated() {
             ("weird_name-1.2", Action::Added),
         ]
     );
-    // Partition 1 is gone and partition 0 was recreated. They are reported under the topic name, because the ids
-    // differ.
-    let doomed = all.iter().filter(|d| d.kind() == Kind::Partition && d.topic_name.as_deref() == Some("doomed"));
+    // Partition 1 is gone and partition 0 was recreated. They are reported under the topic name,
+    // because the ids differ.
+    let doomed = all
+        .iter()
+        .filter(|d| d.kind() == Kind::Partition && d.topic_name.as_deref() == Some("doomed"));
     let doomed: Vec<_> = doomed.map(|d| (d.path(), d.action)).collect();
     let path = |n: i32| format!("/image/topics/byName/doomed/{n}");
     assert_eq!(doomed, [(path(0), Action::Recreated), (path(1), Action::Removed)]);
@@ -147,7 +158,9 @@ fn volatile_fields_are_hidden_by_default() {
         ..Selection::default()
     };
     let all = differences(&before, &after, &ignoring);
-    assert!(all.iter().all(|d| d.kind() != Kind::Topic && d.fields.iter().all(|f| f.name != "isr")));
+    assert!(
+        all.iter().all(|d| d.kind() != Kind::Topic && d.fields.iter().all(|f| f.name != "isr"))
+    );
 }
 
 #[test]
@@ -162,7 +175,10 @@ fn terms_select_kinds_objects_paths_and_fields() {
     let orders = paths(&["/image/topics/byName/ord*"]);
     assert!(orders.len() == 6 && orders.iter().all(|p| p.contains("/orders/")));
     // Terms are combined with OR: a field term does not narrow an object term.
-    assert_eq!(paths(&["acls", "replicas"]).len(), paths(&["acls"]).len() + paths(&["replicas"]).len());
+    assert_eq!(
+        paths(&["acls", "replicas"]).len(),
+        paths(&["acls"]).len() + paths(&["replicas"]).len()
+    );
     assert_eq!(paths(&["topic:ord*"]), paths(&["topic:orders"]));
     assert_eq!(paths(&["partition:orders-*"]), orders);
     assert_eq!(paths(&["topic:*"]), paths(&["topics"]));
@@ -190,11 +206,16 @@ fn mirror_change_alone_is_found() {
     let before = crate::support::builder::state(&records);
     let mirror = record("MirrorTopicStateChangeRecord", 0).set("TopicName", "t");
     records.push(mirror.set("MirrorName", Some("m")).set("DesiredState", 3i8));
-    let all = differences(&before, &crate::support::builder::state(&records), &Selection::default());
+    let all =
+        differences(&before, &crate::support::builder::state(&records), &Selection::default());
     let [difference] = all.as_slice() else { panic!("{all:?}") };
-    let fields: Vec<_> = difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().to_line())).collect();
+    let fields: Vec<_> =
+        difference.fields.iter().map(|f| (&*f.name, f.after.as_ref().unwrap().to_line())).collect();
     assert_eq!(difference.selector_text(), "topic:t");
-    assert_eq!(fields, [("mirrorName", "m".to_owned()), ("mirrorDesiredState", "MIRRORING".to_owned())]);
+    assert_eq!(
+        fields,
+        [("mirrorName", "m".to_owned()), ("mirrorDesiredState", "MIRRORING".to_owned())]
+    );
 }
 
 /// The selectors and paths that `diff` prints are accepted as input.
@@ -230,9 +251,11 @@ fn routine_changes_do_not_hide_high_risks() {
         ]);
         let after = state(&records);
         let selection = Selection::default();
-        let (rows, _) =
-            kraftlens::internal::diff::Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
-        let first: Vec<_> = rows.iter().take(2).map(|row| row.sample_changes[0].difference.id.clone()).collect();
+        let (rows, _) = kraftlens::internal::diff::Comparison::new(&before, &after, &selection)
+            .summary(false, &|| true)
+            .unwrap();
+        let first: Vec<_> =
+            rows.iter().take(2).map(|row| row.sample_changes[0].difference.id.clone()).collect();
         assert_eq!(first, [last + 2, last + 1].map(|n| Id::Partition(T, n)));
         assert_eq!(rows.iter().map(|row| row.count).sum::<u64>(), last as u64 + 3);
         assert!(rows.len() < 30, "{}", rows.len());

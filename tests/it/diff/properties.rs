@@ -23,16 +23,22 @@ fn for_each_history(mut check: impl FnMut(&Path, Vec<i64>)) {
     }
 }
 
-/// A change's path and one of its fields. The field is empty for an object that was added or removed.
+/// A change's path and one of its fields. The field is empty for an object that was added or
+/// removed.
 type Fact = (String, String);
 
 fn facts_of(change: &Value) -> Vec<Fact> {
     let fact = |field: &str| (change["path"].as_str().unwrap().to_owned(), field.to_owned());
-    let fields = change["fields"].as_array().unwrap().iter().map(|field| fact(field["name"].as_str().unwrap()));
+    let fields = change["fields"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|field| fact(field["name"].as_str().unwrap()));
     if change["action"] == "changed" { fields.collect() } else { vec![fact("")] }
 }
 
-/// The expected selection comes from the keys in the unfiltered JSON, not from the code that selects.
+/// The expected selection comes from the keys in the unfiltered JSON, not from the code that
+/// selects.
 #[test]
 fn only_and_ignore_partition_changes_and_set_status() {
     type Covers = fn(&Value, &str) -> bool;
@@ -42,25 +48,39 @@ fn only_and_ignore_partition_changes_and_set_status() {
         ("partition:*-0", |change, _| change["partition"] == 0),
         ("config:broker:*", |change, _| change["resourceType"] == "BROKER"),
         ("acls,scram", |change, _| change["kind"] == "acl" || change["kind"] == "scram"),
-        ("/image/cluster", |change, _| change["kind"] == "broker" || change["kind"] == "controller"),
+        ("/image/cluster", |change, _| {
+            change["kind"] == "broker" || change["kind"] == "controller"
+        }),
         ("broker:*", |change, _| {
             ["broker", "static-config"].iter().any(|kind| change["kind"] == *kind)
-                || change["resourceType"].as_str().is_some_and(|resource_type| resource_type.starts_with("BROKER"))
+                || change["resourceType"]
+                    .as_str()
+                    .is_some_and(|resource_type| resource_type.starts_with("BROKER"))
         }),
         ("quotas,isr", |change, field| change["kind"] == "quota" || field == "isr"),
         ("settings", |change, field| match change["kind"].as_str().unwrap() {
             "partition" => ["", "replicas", "addingReplicas", "removingReplicas"].contains(&field),
-            kind => ["feature", "topic", "config", "static-config", "quota", "acl", "scram"].contains(&kind),
+            kind => ["feature", "topic", "config", "static-config", "quota", "acl", "scram"]
+                .contains(&kind),
         }),
     ];
     let (mut statuses, mut turn) = (BTreeSet::new(), 0);
     for_each_history(|path, ends| {
         for from in [ends[ends.len() / 3], ends[ends.len().saturating_sub(3)]] {
             let diff = |more: &[&str]| {
-                let ran = kraftlens([&["diff", arg(path), "--from", &from.to_string(), "-o", "json"], more].concat());
-                let mut answer: Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
+                let ran = kraftlens(
+                    [&["diff", arg(path), "--from", &from.to_string(), "-o", "json"], more]
+                        .concat(),
+                );
+                let mut answer: Value =
+                    serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
                 let changes: Vec<Value> = serde_json::from_value(answer["changes"].take()).unwrap();
-                assert_eq!(ran.status, i32::from(!changes.is_empty()), "{path:?} {from} {more:?}: {}", ran.err);
+                assert_eq!(
+                    ran.status,
+                    i32::from(!changes.is_empty()),
+                    "{path:?} {from} {more:?}: {}",
+                    ran.err
+                );
                 (changes.len() as u64 + answer["unselected"].as_u64().unwrap(), changes)
             };
             let (total, all) = diff(&[]);
@@ -68,7 +88,11 @@ fn only_and_ignore_partition_changes_and_set_status() {
                 for (flag, is_covered) in [("--only", true), ("--ignore", false)] {
                     let expected = all.iter().flat_map(|change| {
                         // An added or removed partition is selected by `isr` if its ISR differs.
-                        let has_isr = change["fields"].as_array().unwrap().iter().any(|field| field["name"] == "isr");
+                        let has_isr = change["fields"]
+                            .as_array()
+                            .unwrap()
+                            .iter()
+                            .any(|field| field["name"] == "isr");
                         let is_named = is_covered && term.ends_with("isr") && has_isr;
                         let keeps = move |(_, field): &Fact| {
                             covers(change, field) == is_covered || (is_named && field.is_empty())
@@ -77,14 +101,21 @@ fn only_and_ignore_partition_changes_and_set_status() {
                     });
                     let (counted, found) = diff(&[flag, term]);
                     let found: BTreeSet<Fact> = found.iter().flat_map(facts_of).collect();
-                    assert_eq!((&found, counted), (&expected.collect(), total), "{path:?} {from} {flag} {term}");
+                    assert_eq!(
+                        (&found, counted),
+                        (&expected.collect(), total),
+                        "{path:?} {from} {flag} {term}"
+                    );
                     statuses.insert((*term, flag, found.is_empty()));
                 }
             }
             turn += 4;
         }
     });
-    assert!(terms.iter().all(|(term, _)| statuses.contains(&(term, "--only", false))), "{statuses:?}");
+    assert!(
+        terms.iter().all(|(term, _)| statuses.contains(&(term, "--only", false))),
+        "{statuses:?}"
+    );
     assert!(statuses.iter().filter(|(.., is_empty)| *is_empty).count() > 4, "{statuses:?}");
 }
 
@@ -101,16 +132,31 @@ fn lines(state: &State, selection: &Selection) -> String {
 #[test]
 fn lines_are_equal_exactly_when_diff_finds_no_change() {
     let terms = |text: &str| text.split_whitespace().map(|term| term.parse().unwrap()).collect();
-    let selections = [("", ""), ("settings", ""), ("topic:*1* acls", "isr"), ("", "topics"), ("leader fenced", "")]
-        .map(|(only, ignore)| Selection { only: terms(only), ignore: terms(ignore), ..Selection::default() });
+    let selections = [
+        ("", ""),
+        ("settings", ""),
+        ("topic:*1* acls", "isr"),
+        ("", "topics"),
+        ("leader fenced", ""),
+    ]
+    .map(|(only, ignore)| Selection {
+        only: terms(only),
+        ignore: terms(ignore),
+        ..Selection::default()
+    });
     let mut outcomes = BTreeSet::new();
     for_each_history(|path, ends| {
-        let states: Vec<State> = ends.iter().rev().take(16).map(|end| open(path, Some(*end))).collect();
+        let states: Vec<State> =
+            ends.iter().rev().take(16).map(|end| open(path, Some(*end))).collect();
         for (index, selection) in selections.iter().enumerate() {
             let texts: Vec<String> = states.iter().map(|state| lines(state, selection)).collect();
             for (a, b) in (1..states.len()).flat_map(|n| [(n, n - 1), (n, n.saturating_sub(3))]) {
                 let found = differences(&states[a], &states[b], selection);
-                assert_eq!(texts[a] == texts[b], found.is_empty(), "{path:?} {a} {b} {selection:?}: {found:?}");
+                assert_eq!(
+                    texts[a] == texts[b],
+                    found.is_empty(),
+                    "{path:?} {a} {b} {selection:?}: {found:?}"
+                );
                 outcomes.insert((index, found.is_empty()));
             }
         }
@@ -121,17 +167,29 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
 /// Real Kafka wrote these snapshots and logs.
 #[test]
 fn snapshot_and_log_give_equal_lines() {
-    let children = |path: &Path| std::fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());
+    let children = |path: &Path| {
+        std::fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path())
+    };
     let mut compared = 0;
     for cluster in ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"] {
-        let nodes: Vec<_> = children(&samples().join(cluster)).filter(|node| node.is_dir()).collect();
+        let nodes: Vec<_> =
+            children(&samples().join(cluster)).filter(|node| node.is_dir()).collect();
         let files = nodes.iter().flat_map(|node| children(&node.join("__cluster_metadata-0")));
-        for file in files.filter(|file| file.extension().is_some_and(|extension| extension == "checkpoint")) {
+        for file in
+            files.filter(|file| file.extension().is_some_and(|extension| extension == "checkpoint"))
+        {
             let snapshot = open(&file, None);
             let end = snapshot.image().provenance().offset;
-            let options =
-                LogOptions { at: Some(Moment::Offset(end)), base: BaseSnapshot::Earliest, ..LogOptions::default() };
-            for log in nodes.iter().filter(|_| end > Offset(0)).filter_map(|node| Log::open(node, &options).ok()) {
+            let options = LogOptions {
+                at: Some(Moment::Offset(end)),
+                base: BaseSnapshot::Earliest,
+                ..LogOptions::default()
+            };
+            for log in nodes
+                .iter()
+                .filter(|_| end > Offset(0))
+                .filter_map(|node| Log::open(node, &options).ok())
+            {
                 let replayed = State::read(log.into());
                 if replayed.image().provenance().offset == end {
                     assert_eq!(
@@ -153,18 +211,25 @@ fn summary_has_every_high_risk() {
     for_each_history(|path, ends| {
         let (before, after) = (open(path, Some(ends[ends.len() / 2])), open(path, None));
         let selection = Selection::default();
-        for comparison in [Comparison::new(&before, &after, &selection), Comparison::new(&after, &before, &selection)] {
+        for comparison in [
+            Comparison::new(&before, &after, &selection),
+            Comparison::new(&after, &before, &selection),
+        ] {
             let (rows, totals) = comparison.summary(false, &|| true).unwrap();
             let Ok(_) = comparison.run(&mut |change| {
                 if change.worst_risk_level() == Some(RiskLevel::High) {
                     let (id, risk) = (&change.difference.id, change.risks[0].code);
-                    let mut named =
-                        rows.iter().filter(|row| row.risk == Some(risk)).flat_map(|row| &row.sample_changes);
+                    let mut named = rows
+                        .iter()
+                        .filter(|row| row.risk == Some(risk))
+                        .flat_map(|row| &row.sample_changes);
                     let is_same_object = |other: &kraftlens::internal::model::Id| {
                         other == id || (id.topic().is_some() && other.topic() == id.topic())
                     };
                     // The old partitions of a recreated topic share only its name.
-                    let has_name = |name: &Option<String>| name.is_some() && *name == change.difference.topic_name;
+                    let has_name = |name: &Option<String>| {
+                        name.is_some() && *name == change.difference.topic_name
+                    };
                     let is_shown = named.any(|other| {
                         is_same_object(&other.difference.id)
                             || (id.topic().is_some() && has_name(&other.difference.topic_name))
@@ -190,9 +255,13 @@ fn partitions_share_risk_of_their_topic() {
         for topic in topics.filter(|topic| after.image().topics().by_id(topic.id()).is_none()) {
             let term = format!("partition:{}-{}", topic.id(), topic.partitions()[0].id());
             let selection = Selection { only: vec![term.parse().unwrap()], ..Selection::default() };
-            let (rows, totals) = Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
+            let (rows, totals) =
+                Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
             assert_eq!(totals.by_risk_level.get(&RiskLevel::High), Some(&1), "{path:?} {term}");
-            assert!(rows.iter().any(|row| row.risk.is_some_and(|risk| risk.level() == RiskLevel::High)), "{rows:?}");
+            assert!(
+                rows.iter().any(|row| row.risk.is_some_and(|risk| risk.level() == RiskLevel::High)),
+                "{rows:?}"
+            );
             lost += 1;
         }
     });

@@ -1,13 +1,16 @@
 //! Runs the recipes in `docs/scripts.md` with bash, as written there.
 
 use crate::cli::{arg, kraftlens};
-use crate::support::builder::{T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write};
+use crate::support::builder::{
+    T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write,
+};
 use crate::support::{project, samples};
 use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;
 use std::process::Command;
 
-/// Runs the `index`th shell block under a heading in `directory`. Returns the status, and stdout with stderr.
+/// Runs the `index`th shell block under a heading in `directory`. Returns the status, and stdout
+/// with stderr.
 fn run(heading: &str, index: usize, directory: &Path) -> (i32, String) {
     let page = std::fs::read_to_string(project().join("docs/scripts.md")).unwrap();
     let section = page.split("\n### ").find(|section| section.starts_with(heading)).expect(heading);
@@ -20,7 +23,10 @@ fn run(heading: &str, index: usize, directory: &Path) -> (i32, String) {
         .current_dir(directory)
         .output()
         .unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    (
+        output.status.code().unwrap(),
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+    )
 }
 
 fn write_cluster(directory: &Path, changes: Vec<RecordBuilder>) {
@@ -43,7 +49,8 @@ fn nightly_check_reports_drift_without_flapping() {
         producer_ids(10_000),
     ];
     write_cluster(&node, routine);
-    let segment = std::fs::File::options().write(true).open(node.join("00000000000000000000.log")).unwrap();
+    let segment =
+        std::fs::File::options().write(true).open(node.join("00000000000000000000.log")).unwrap();
     segment.set_len(segment.metadata().unwrap().len() - 5).unwrap();
     assert_eq!(run("A nightly", 1, temp.path()), (0, String::new()));
 
@@ -54,9 +61,15 @@ fn nightly_check_reports_drift_without_flapping() {
 
 #[test]
 fn nightly_audit_ignores_half_written_batch() {
-    for (case, status) in [("segments/half-written-last-batch/a", 0), ("brokers/cluster-stopped/one-broker-down", 1)] {
+    for (case, status) in
+        [("segments/half-written-last-batch/a", 0), ("brokers/cluster-stopped/one-broker-down", 1)]
+    {
         let temp = tempfile::tempdir().unwrap();
-        std::os::unix::fs::symlink(project().join("tests/cases").join(case), temp.path().join("kafka")).unwrap();
+        std::os::unix::fs::symlink(
+            project().join("tests/cases").join(case),
+            temp.path().join("kafka"),
+        )
+        .unwrap();
         assert_eq!(run("A nightly", 2, temp.path()).0, status, "{case}");
     }
 }
@@ -66,7 +79,13 @@ fn gate_fails_on_high_risks_only() {
     let temp = tempfile::tempdir().unwrap();
     write_cluster(&temp.path().join("before"), Vec::new());
     for (changes, status) in [
-        (vec![config(2, "t", "retention.ms", Some("1000")), partition_change(0).set("Leader", -1)], 0),
+        (
+            vec![
+                config(2, "t", "retention.ms", Some("1000")),
+                partition_change(0).set("Leader", -1),
+            ],
+            0,
+        ),
         (vec![config(2, "t", "min.insync.replicas", Some("1"))], 1),
         (vec![partition_change(0).set("RemovingReplicas", vec![3])], 1),
     ] {
@@ -82,12 +101,19 @@ fn production_is_compared_with_its_standby_by_name() {
     let temp = tempfile::tempdir().unwrap();
     let write = |name: &str, id, partitions: &[&[i32]], more: Vec<RecordBuilder>| {
         let mut records = vec![feature("metadata.version", 25), topic("orders", id)];
-        records.extend((0..).zip(partitions).map(|(number, replicas)| partition(id, number, replicas)));
+        records.extend(
+            (0..).zip(partitions).map(|(number, replicas)| partition(id, number, replicas)),
+        );
         records.push(acl(id, ("orders", 3), ("User:alice", "*"), 3, 3));
         write(&temp.path().join(name), &[records, more].concat());
     };
     let internal = kraftlens::internal::base::ids::Uuid([77; 16]);
-    write("prod", T, &[&[1, 2], &[2, 3]], vec![topic("__consumer_offsets", internal), partition(internal, 0, &[1])]);
+    write(
+        "prod",
+        T,
+        &[&[1, 2], &[2, 3]],
+        vec![topic("__consumer_offsets", internal), partition(internal, 0, &[1])],
+    );
     for (partitions, more, status) in [
         (&[&[7, 8][..], &[9, 7]][..], vec![], 0),
         (&[&[7, 8], &[9]], vec![], 1),
@@ -97,13 +123,23 @@ fn production_is_compared_with_its_standby_by_name() {
         write("standby", U, partitions, more);
         let (found, text) = run("Production", 0, temp.path());
         assert!(
-            found == status && text.contains("orders") == (status == 1) && text.is_empty() == (status == 0),
+            found == status
+                && text.contains("orders") == (status == 1)
+                && text.is_empty() == (status == 0),
             "{text}"
         );
         // Fewer partitions or replicas are a high risk.
         let [prod, standby] = ["prod", "standby"].map(|name| temp.path().join(name));
-        let gate =
-            kraftlens(["diff", arg(&prod), arg(&standby), "--by-name", "--only", "topic:orders", "--fail-on", "high"]);
+        let gate = kraftlens([
+            "diff",
+            arg(&prod),
+            arg(&standby),
+            "--by-name",
+            "--only",
+            "topic:orders",
+            "--fail-on",
+            "high",
+        ]);
         assert_eq!(gate.status, i32::from(partitions.concat().len() < 4), "{}", gate.out);
     }
 }
@@ -111,10 +147,15 @@ fn production_is_compared_with_its_standby_by_name() {
 #[test]
 fn git_shows_snapshots_as_text() {
     let temp = tempfile::tempdir().unwrap();
-    let git =
-        |args: &[&str]| assert!(Command::new("git").args(args).current_dir(&temp).output().unwrap().status.success());
+    let git = |args: &[&str]| {
+        assert!(
+            Command::new("git").args(args).current_dir(&temp).output().unwrap().status.success()
+        )
+    };
     let copy = |end: i64| {
-        let name = format!("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/{end:020}-0000000001.checkpoint");
+        let name = format!(
+            "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/{end:020}-0000000001.checkpoint"
+        );
         let bytes = std::fs::read(samples().join(name)).unwrap();
         std::fs::write(temp.path().join("cluster.checkpoint"), bytes).unwrap();
     };
@@ -123,7 +164,12 @@ fn git_shows_snapshots_as_text() {
     git(&["add", "cluster.checkpoint"]);
     copy(158);
     let (status, text) = run("The state in git", 1, temp.path());
-    assert!(status == 0 && text.contains("\n+partition:payments-4 replicas=") && !text.contains(" leader="), "{text}");
+    assert!(
+        status == 0
+            && text.contains("\n+partition:payments-4 replicas=")
+            && !text.contains(" leader="),
+        "{text}"
+    );
 
     write_cluster(&temp.path().join("kafka"), Vec::new());
     assert_eq!(run("The state in git", 0, temp.path()), (0, String::new()));

@@ -16,13 +16,16 @@ fn compare(before: &State, after: &State, selection: &Selection) -> Vec<Assessed
     all
 }
 
-/// The records of each change, and the risks of all resulting differences, worst first within a difference.
+/// The records of each change, and the risks of all resulting differences, worst first within a
+/// difference.
 fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
     let remove_topic = || record("RemoveTopicRecord", 0).set("TopicId", T);
     let set = |key: &str, value: &str| config(2, "t", key, Some(value));
-    let broker_config = |broker_id: &str, key: &str, value: &str| config(4, broker_id, key, Some(value));
-    let registered =
-        |protocol, level, rack, configs: &[(&str, Option<&str>)]| vec![broker(1, protocol, level, rack, configs)];
+    let broker_config =
+        |broker_id: &str, key: &str, value: &str| config(4, broker_id, key, Some(value));
+    let registered = |protocol, level, rack, configs: &[(&str, Option<&str>)]| {
+        vec![broker(1, protocol, level, rack, configs)]
+    };
     let reports = |key: &str, value: Option<&'static str>| {
         let change = |(name, old)| (name, if name == key { value } else { old });
         registered(3, 33, "a", &STATIC_CONFIGS.map(change))
@@ -57,19 +60,31 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             ],
         ),
         (vec![topic("t", T), partition(T, 0, &[1, 2, 3])], &[R::PartitionRemoved]),
-        (vec![partition_change(0).set("Leader", -1).set("Isr", vec![1])], &[R::PartitionOffline, R::IsrShrunk]),
         (
-            vec![partition_change(0).set("Leader", 3).set("Isr", vec![3]).set("LeaderRecoveryState", 1i8)],
+            vec![partition_change(0).set("Leader", -1).set("Isr", vec![1])],
+            &[R::PartitionOffline, R::IsrShrunk],
+        ),
+        (
+            vec![
+                partition_change(0)
+                    .set("Leader", 3)
+                    .set("Isr", vec![3])
+                    .set("LeaderRecoveryState", 1i8),
+            ],
             &[R::UncleanElection, R::UnderMinIsr, R::IsrShrunk],
         ),
         (vec![partition_change(0).set("Isr", vec![1, 2])], &[R::IsrShrunk]),
         (
             vec![
-                partition_change(0).set("Replicas", vec![1, 2]).set("Isr", vec![1, 2]).set("Directories", vec![D1, D1]),
+                partition_change(0)
+                    .set("Replicas", vec![1, 2])
+                    .set("Isr", vec![1, 2])
+                    .set("Directories", vec![D1, D1]),
             ],
             &[R::ReplicasReduced, R::IsrShrunk],
         ),
-        // A replica that is being removed does not count, but there is no risk if as many are being added.
+        // A replica that is being removed does not count, but there is no risk if as many are being
+        // added.
         (vec![partition_change(0).set("RemovingReplicas", vec![3])], &[R::ReplicasReduced]),
         (
             vec![
@@ -91,7 +106,10 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             ],
             &[R::AllReplicasReplaced],
         ),
-        (vec![partition_change(0).set("Directories", vec![D1, Uuid::LOST, D1])], &[R::ReplicaDirectoryLost]),
+        (
+            vec![partition_change(0).set("Directories", vec![D1, Uuid::LOST, D1])],
+            &[R::ReplicaDirectoryLost],
+        ),
         (vec![set("min.insync.replicas", "1")], &[R::MinIsrLowered]),
         (vec![set("min.insync.replicas", "3")], &[]),
         // Without the topic's own setting, Kafka's default applies.
@@ -103,7 +121,10 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (reports("super.users", Some("User:eve")), &[R::AuthorizationChanged]),
         // A broker that reports no static configs may have any values, so there is no risk.
         (registered(3, 33, "a", &[]), &[]),
-        (vec![broker_config("", "unclean.leader.election.enable", "TRUE")], &[R::UncleanElectionEnabled]),
+        (
+            vec![broker_config("", "unclean.leader.election.enable", "TRUE")],
+            &[R::UncleanElectionEnabled],
+        ),
         (vec![set("unclean.leader.election.enable", "true")], &[R::UncleanElectionEnabled]),
         (vec![set("retention.ms", "1000")], &[R::RetentionShortened]),
         (vec![set("retention.ms", "-1")], &[]),
@@ -123,7 +144,10 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![broker_config("1", "ssl.client.auth", "none")], &[R::ListenerWeakened]),
         (vec![broker_config("1", "ssl.keystore.password", "other")], &[R::SecretChanged]),
         (vec![broker_config("1", "sasl.enabled.mechanisms", "PLAIN")], &[R::SecurityConfigChanged]),
-        (vec![broker_config("", "listener.name.ext.sasl.enabled.mechanisms", "PLAIN")], &[R::SecurityConfigChanged]),
+        (
+            vec![broker_config("", "listener.name.ext.sasl.enabled.mechanisms", "PLAIN")],
+            &[R::SecurityConfigChanged],
+        ),
         (vec![remove_acl(DENY)], &[R::DenyRemoved]),
         (vec![remove_acl(ALLOW)], &[R::AclNarrowed]),
         (vec![acl(U, ("t", 3), ("User:eve", "*"), 4, 3)], &[R::AclWidened]),
@@ -143,8 +167,14 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![controller(3000, 0, false)], &[R::ListenerWeakened]),
         (vec![controller(3000, 3, true)], &[R::Decommissioned]),
         (vec![controller(3001, 3, false)], &[R::Recommissioned]),
-        (vec![record("UnregisterControllerRecord", 0).set("ControllerId", 3000)], &[R::ControllerRemoved]),
-        (vec![record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64)], &[R::BrokerRemoved]),
+        (
+            vec![record("UnregisterControllerRecord", 0).set("ControllerId", 3000)],
+            &[R::ControllerRemoved],
+        ),
+        (
+            vec![record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64)],
+            &[R::BrokerRemoved],
+        ),
         (
             vec![
                 record("BrokerRegistrationChangeRecord", 2)
@@ -157,7 +187,12 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         ),
         (vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1")])], &[R::VoterRemoved]),
         (
-            vec![voters(&[(3000, 1, "c0"), (3001, 9, "c1"), (3002, 3, "elsewhere"), (3003, 4, "c3")])],
+            vec![voters(&[
+                (3000, 1, "c0"),
+                (3001, 9, "c1"),
+                (3002, 3, "elsewhere"),
+                (3003, 4, "c3"),
+            ])],
             &[R::VoterReplaced, R::VoterEndpointChanged, R::VoterAdded],
         ),
         (vec![feature("metadata.version", 23)], &[R::FeatureLowered]),
@@ -168,8 +203,14 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16)], &[R::FeatureRaised]),
         (vec![producer_ids(4000)], &[R::ProducerIdsWentBack]),
         (vec![producer_ids(6000)], &[]),
-        (vec![record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 1i8)], &[R::MigrationChanged]),
-        (vec![quota(&[("user", Some("alice"))], "producer_byte_rate", Some(10.0))], &[R::QuotaTightened]),
+        (
+            vec![record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 1i8)],
+            &[R::MigrationChanged],
+        ),
+        (
+            vec![quota(&[("user", Some("alice"))], "producer_byte_rate", Some(10.0))],
+            &[R::QuotaTightened],
+        ),
         (vec![quota(&[("user", Some("alice"))], "producer_byte_rate", None)], &[R::QuotaLoosened]),
         (vec![quota(&[("user", None)], "producer_byte_rate", Some(1.0))], &[R::QuotaTightened]),
     ]
@@ -220,8 +261,9 @@ fn docs_list_every_risk_code() {
         .take_while(|line| line.starts_with("| "))
         .map(str::to_owned)
         .collect();
-    let expected =
-        R::ALL.iter().map(|code| format!("| {} | `{}` | {} |", code.level().name(), code.name(), code.reason()));
+    let expected = R::ALL
+        .iter()
+        .map(|code| format!("| {} | `{}` | {} |", code.level().name(), code.name(), code.reason()));
     assert_eq!(rows, expected.collect::<Vec<_>>());
 }
 
@@ -231,7 +273,8 @@ fn renumbered_acl_has_no_risk() {
     let mut records = cluster();
     records.extend([remove_acl(ALLOW), acl(U, ("t", 3), ("User:alice", "*"), 3, 3)]);
     let after = state(&records);
-    let selection = Selection { include_volatile: true, ..crate::support::tree_diff::only(&["acl"]) };
+    let selection =
+        Selection { include_volatile: true, ..crate::support::tree_diff::only(&["acl"]) };
     let all = compare(&before, &after, &selection);
     assert_eq!(all.len(), 1);
     assert_eq!(all[0].risks, []);
@@ -244,8 +287,10 @@ fn ignored_fields_raise_no_risk() {
     records.push(partition_change(0).set("Isr", vec![1]).set("LeaderRecoveryState", 1i8));
     let after = state(&records);
     let codes = |ignore: &[&str]| -> Vec<R> {
-        let selection =
-            Selection { ignore: ignore.iter().map(|word| word.parse().unwrap()).collect(), ..Selection::default() };
+        let selection = Selection {
+            ignore: ignore.iter().map(|word| word.parse().unwrap()).collect(),
+            ..Selection::default()
+        };
 
         let all = compare(&before, &after, &selection);
         let all = all.iter().flat_map(|change| &change.risks);

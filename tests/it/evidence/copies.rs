@@ -1,8 +1,9 @@
-//! Copies of one metadata log: samples from real nodes, the split quorum in tests/cases, and generated logs that each
-//! diverge in one way.
+//! Copies of one metadata log: samples from real nodes, the split quorum in tests/cases, and
+//! generated logs that each diverge in one way.
 
 use crate::assessed::{
-    alarms, assess_all, assess_changed, assess_paths, codes, describe, edits, evidence, find, ids, starts,
+    alarms, assess_all, assess_changed, assess_paths, codes, describe, edits, evidence, find, ids,
+    starts,
 };
 use crate::support::{all_cases, case, has_facts, samples, walk};
 use kraftlens::internal::base::ids::{Epoch, NodeId, Offset, Timestamp};
@@ -11,7 +12,9 @@ use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::{
     Cluster, ClusterRelation, CommitProof, Evidence, ForkKind, compare_snapshots, overlap,
 };
-use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name};
+use kraftlens::internal::log::writer::{
+    BatchWriter, SnapshotWriter, control_key, segment_name, snapshot_name,
+};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::internal::predict::QuorumElection;
 use std::path::{Path, PathBuf};
@@ -57,7 +60,8 @@ fn committed(cluster: &Cluster) -> (i64, Option<CommitProof>) {
 
 /// The last offset and epoch that each other log of the newest history shares with the newest one.
 fn last_common(cluster: &Cluster) -> Vec<(i64, i32)> {
-    let logs: Vec<_> = cluster.lineages[0].nodes.iter().map(|&node| &cluster.nodes[node].log).collect();
+    let logs: Vec<_> =
+        cluster.lineages[0].nodes.iter().map(|&node| &cluster.nodes[node].log).collect();
     let last = logs[1..].iter().map(|log| overlap(logs[0], log).last_common.unwrap());
     last.map(|(offset, epoch)| (offset.0, epoch.0)).collect()
 }
@@ -70,7 +74,8 @@ fn offsets_at_risk(answer: &Assessment) -> Option<(i64, i64)> {
 
 /// The voters whose files the plan asks for before it starts a node.
 fn requested_voters(answer: &Assessment) -> Option<Vec<i32>> {
-    let mut steps = answer.plan.steps.iter().take_while(|step| !matches!(step.action, Action::Start { .. }));
+    let mut steps =
+        answer.plan.steps.iter().take_while(|step| !matches!(step.action, Action::Start { .. }));
     steps.find_map(|step| match &step.action {
         Action::AuditWithVoters { voters } => Some(voters.iter().map(|id| id.0).collect()),
         _ => None,
@@ -120,7 +125,8 @@ impl NodeBuilder {
         self
     }
 
-    /// Appends `count` batches of one NoOpRecord each: frame version 1, apiKey 20, version 0, no tags.
+    /// Appends `count` batches of one NoOpRecord each: frame version 1, apiKey 20, version 0, no
+    /// tags.
     fn noops(mut self, epoch: i32, count: usize) -> Self {
         for _ in 0..count {
             let batch = self.batch(epoch).record(None, Some(&[1, 20, 0, 0]));
@@ -185,7 +191,8 @@ fn long(id: i32, voters: &[i32]) -> NodeBuilder {
     short(id, voters).level(1, 21)
 }
 
-// According to Kafka, the four logs end at 232, 235, 233 and 186. The newest voters record lists 3001 and 3002.
+// According to Kafka, the four logs end at 232, 235, 233 and 186. The newest voters record lists
+// 3001 and 3002.
 #[test]
 fn dynamic_sample_is_one_history_with_tails() {
     let cluster = assess_paths(&[samples().join("kafka-4.4.0-dynamic")]).cluster;
@@ -194,14 +201,16 @@ fn dynamic_sample_is_one_history_with_tails() {
     assert_eq!((committed(&cluster), best(&cluster)), ((234, Some(CommitProof::Majority)), 3001));
 }
 
-// According to Kafka, the logs end at 164 (before the upgrade), 278, 279 and 278, in epochs 1, 2, 3 and 2.
+// According to Kafka, the logs end at 164 (before the upgrade), 278, 279 and 278, in epochs 1, 2, 3
+// and 2.
 #[test]
 fn static_sample_is_one_history_with_duplicate_disk() {
     let cluster = assess_paths(&[samples().join("kafka-3.9.2-static")]).cluster;
     assert_eq!(histories(&cluster), [[3001, 1, 3002, 3001]]);
     assert_eq!(last_common(&cluster), [(278, 2), (278, 2), (164, 1)]);
     assert!(!cluster.one_copy_per_node().contains(&cluster.lineages[0].nodes[3]));
-    // Offset 279 is the only record of epoch 3, and only one of two voters has it. Both have all earlier records.
+    // Offset 279 is the only record of epoch 3, and only one of two voters has it. Both have all
+    // earlier records.
     assert_eq!(committed(&cluster).0, 279);
 }
 
@@ -213,7 +222,11 @@ fn disjoint_votes_prove_split_brain() {
     assert_eq!(ids(&answer.cluster, &fork.newest_per_side), [2, 1]);
     assert_eq!((fork.last_common, fork.offset), (Some(Offset(39)), Offset(40)));
     // The leader, its epoch, and its only vote.
-    assert!(has_facts(&fork.reasons[0], &["leader 2", "epoch 4", "only from 2"]), "{:?}", fork.reasons);
+    assert!(
+        has_facts(&fork.reasons[0], &["leader 2", "epoch 4", "only from 2"]),
+        "{:?}",
+        fork.reasons
+    );
 }
 
 #[test]
@@ -221,25 +234,43 @@ fn uncommitted_tail_is_no_split_brain() {
     let new = |id, count| shared(id).leader(2, 2, &VOTERS, &[2, 3]).noops(2, count);
     let answer = assess([shared(1).level(1, 20).noops(1, 1), new(2, 5), new(3, 4)]);
     let cluster = &answer.cluster;
-    assert_eq!((forks(cluster), cluster.forks[0].last_common), (vec![ForkKind::UncommittedTail], Some(Offset(3))));
+    assert_eq!(
+        (forks(cluster), cluster.forks[0].last_common),
+        (vec![ForkKind::UncommittedTail], Some(Offset(3)))
+    );
     assert_eq!((histories(cluster), best(cluster)), (vec![vec![2, 3], vec![1]], 2));
     // Offsets 0 to 8 are on 2 and 3, which are two of three voters.
     assert_eq!(committed(cluster).0, 9);
-    assert!(answer.plan.safety == Safety::Safe && edits(&answer).is_empty(), "{}", describe(&answer));
+    assert!(
+        answer.plan.safety == Safety::Safe && edits(&answer).is_empty(),
+        "{}",
+        describe(&answer)
+    );
 }
 
 #[test]
 fn different_records_in_one_epoch_are_split_brain() {
-    assert_eq!(forks(&assess([shared(1).level(1, 20), shared(2).level(1, 21)]).cluster), [ForkKind::SplitBrain]);
+    assert_eq!(
+        forks(&assess([shared(1).level(1, 20), shared(2).level(1, 21)]).cluster),
+        [ForkKind::SplitBrain]
+    );
 }
 
-// Three controllers of 4.4.0 were started on such copies. The one with the longest log truncated it to the length of
-// the others, but kept records that they do not have.
+// Three controllers of 4.4.0 were started on such copies. The one with the longest log truncated it
+// to the length of the others, but kept records that they do not have.
 #[test]
 fn majority_history_wins_within_one_epoch() {
-    let answer = assess([shared(1).level(1, 20).noops(1, 5), shared(2).level(1, 21), shared(3).level(1, 21)]);
+    let answer = assess([
+        shared(1).level(1, 20).noops(1, 5),
+        shared(2).level(1, 21),
+        shared(3).level(1, 21),
+    ]);
     assert_eq!(best(&answer.cluster), 2);
-    assert!(matches!(edits(&answer)[..], [(1, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
+    assert!(
+        matches!(edits(&answer)[..], [(1, FileEdit::MoveAway { .. })]),
+        "{}",
+        describe(&answer)
+    );
 }
 
 #[test]
@@ -265,7 +296,8 @@ fn order_of_records_in_a_snapshot_does_not_matter() {
         let mut writer = SnapshotWriter::new(Epoch(1), time, time, &[]);
         writer.push(&feature("metadata.version", 25).to_bytes().unwrap());
         names.iter().for_each(|name| writer.push(&feature(name, 1).to_bytes().unwrap()));
-        let path = node.dir.path().join("__cluster_metadata-0").join(snapshot_name(Offset(4), Epoch(1)));
+        let path =
+            node.dir.path().join("__cluster_metadata-0").join(snapshot_name(Offset(4), Epoch(1)));
         std::fs::write(path, writer.finish()).unwrap();
         node
     };
@@ -273,7 +305,8 @@ fn order_of_records_in_a_snapshot_does_not_matter() {
     for (third, mismatch_count) in [([transaction, group], 0), ([group, "share.version"], 1)] {
         let nodes = [node(1, [group, transaction]), node(2, [group, transaction]), node(3, third)];
         assert_eq!(
-            compare_snapshots(&assess_paths(&nodes.each_ref().map(NodeBuilder::write)).cluster).len(),
+            compare_snapshots(&assess_paths(&nodes.each_ref().map(NodeBuilder::write)).cluster)
+                .len(),
             mismatch_count
         );
     }
@@ -287,7 +320,11 @@ fn snapshots_with_same_id_must_match() {
         let time = Timestamp(1_767_225_600_000);
         let mut writer = SnapshotWriter::new(Epoch(epoch), time, time, &[]);
         writer.push(&[&[1, 12, 0, 17][..], b"metadata.version", &[0, level, 0]].concat());
-        let path = node.dir.path().join("__cluster_metadata-0").join(snapshot_name(Offset(4), Epoch(epoch)));
+        let path = node
+            .dir
+            .path()
+            .join("__cluster_metadata-0")
+            .join(snapshot_name(Offset(4), Epoch(epoch)));
         std::fs::write(path, writer.finish()).unwrap();
         node
     };
@@ -295,9 +332,15 @@ fn snapshots_with_same_id_must_match() {
         let answer = assess_paths(&[one.write(), other.write()]);
         let found = compare_snapshots(&answer.cluster);
         assert_eq!(find(&answer, "snapshots-disagree").is_some(), !found.is_empty());
-        found.into_iter().map(|found| (found.differing_object_count, found.first_object_paths)).collect::<Vec<_>>()
+        found
+            .into_iter()
+            .map(|found| (found.differing_object_count, found.first_object_paths))
+            .collect::<Vec<_>>()
     };
-    assert_eq!(differing(node(1, 20, 1), node(2, 21, 1)), [(1, vec!["/image/features/metadataVersion".to_owned()])]);
+    assert_eq!(
+        differing(node(1, 20, 1), node(2, 21, 1)),
+        [(1, vec!["/image/features/metadataVersion".to_owned()])]
+    );
     assert_eq!(differing(node(1, 20, 1), node(2, 20, 1)), []);
     // Snapshots with different epochs have different ids, and are not compared.
     assert_eq!(differing(node(1, 20, 1), node(2, 21, 0)), []);
@@ -314,7 +357,9 @@ fn damage_is_no_fork() {
 
 #[test]
 fn copy_ending_before_fork_joins_newest_history() {
-    let cluster = assess([shared(3), shared(1).level(1, 20), shared(2).leader(2, 2, &VOTERS, &[2, 3])]).cluster;
+    let cluster =
+        assess([shared(3), shared(1).level(1, 20), shared(2).leader(2, 2, &VOTERS, &[2, 3])])
+            .cluster;
     assert_eq!(histories(&cluster), [vec![2, 3], vec![1]]);
     // Node 1 also has offsets 0 to 3 of the newest history, so all three voters have them.
     assert_eq!(committed(&cluster).0, 4);
@@ -336,13 +381,20 @@ fn single_voter_needs_no_other() {
     assert_eq!(committed(&assess([node(4), node(2)]).cluster), (5, Some(CommitProof::Majority)));
 }
 
-// KAFKA-14205: node 1 has a new disk; with node 2 it could elect a leader that lacks what 1 and 3 had.
+// KAFKA-14205: node 1 has a new disk; with node 2 it could elect a leader that lacks what 1 and 3
+// had.
 #[test]
 fn empty_voter_must_not_start_first() {
     let answer = assess([NodeBuilder::new(1), short(2, &VOTERS), long(3, &VOTERS)]);
-    assert_eq!((offsets_at_risk(&answer), starts(&answer)), (Some((1, 1)), vec![vec![2, 3], vec![1]]));
+    assert_eq!(
+        (offsets_at_risk(&answer), starts(&answer)),
+        (Some((1, 1)), vec![vec![2, 3], vec![1]])
+    );
     // No risk if node 2 has the same records as node 3.
-    assert_eq!(offsets_at_risk(&assess([NodeBuilder::new(1), long(2, &VOTERS), long(3, &VOTERS)])), None);
+    assert_eq!(
+        offsets_at_risk(&assess([NodeBuilder::new(1), long(2, &VOTERS), long(3, &VOTERS)])),
+        None
+    );
 }
 
 /// Nodes 2 and 3 committed offsets 3 and 4 in epoch 2, while node 1 kept writing alone in epoch 1.
@@ -357,14 +409,19 @@ fn long_tail_of_older_epoch_lacks_newer_records() {
 #[test]
 fn records_only_on_observer_are_at_risk() {
     let from = |other| {
-        let nodes = [long(1, &VOTERS).noops(1, 1), short(2, &VOTERS), short(3, &VOTERS), long(other, &VOTERS)];
+        let nodes = [
+            long(1, &VOTERS).noops(1, 1),
+            short(2, &VOTERS),
+            short(3, &VOTERS),
+            long(other, &VOTERS),
+        ];
         offsets_at_risk(&assess(nodes)).map(|(first, _)| first)
     };
     assert_eq!([7, 2].map(from), [Some(1), None]);
 }
 
-/// The three-voter cases were tried with Kafka 4.4.0: nodes 1 and 3 elect no leader in the first, and nodes 1 and 2
-/// lose a record in the second.
+/// The three-voter cases were tried with Kafka 4.4.0: nodes 1 and 3 elect no leader in the first,
+/// and nodes 1 and 2 lose a record in the second.
 #[test]
 fn first_started_voters_are_majority_with_records() {
     let five = |third: NodeBuilder| {
@@ -382,12 +439,25 @@ fn first_started_voters_are_majority_with_records() {
         (five(long(3, &FIVE_VOTERS)), None),
     ] {
         let answer = assess(nodes);
-        assert_eq!(offsets_at_risk(&answer).map(|_| starts(&answer).remove(0)), first, "{}", describe(&answer));
+        assert_eq!(
+            offsets_at_risk(&answer).map(|_| starts(&answer).remove(0)),
+            first,
+            "{}",
+            describe(&answer)
+        );
         // An empty voter starts in the first group only after it gets a copy of the log.
-        let is_empty = |id: &i32| !answer.cluster.nodes[usize::try_from(*id).unwrap() - 1].has_records();
-        let gets_copy =
-            |id: &i32| edits(&answer).iter().any(|edit| matches!(edit, (own, FileEdit::CopyLog { .. }) if own == id));
-        assert!(first.iter().flatten().all(|id| !is_empty(id) || gets_copy(id)), "{}", describe(&answer));
+        let is_empty =
+            |id: &i32| !answer.cluster.nodes[usize::try_from(*id).unwrap() - 1].has_records();
+        let gets_copy = |id: &i32| {
+            edits(&answer)
+                .iter()
+                .any(|edit| matches!(edit, (own, FileEdit::CopyLog { .. }) if own == id))
+        };
+        assert!(
+            first.iter().flatten().all(|id| !is_empty(id) || gets_copy(id)),
+            "{}",
+            describe(&answer)
+        );
     }
 }
 
@@ -406,8 +476,8 @@ fn longer_damaged_history_is_not_best() {
     assert_eq!(best(&assess([led_by(1).noops(1, 5).damaged(380), led_by(2)]).cluster), 2);
 }
 
-/// A node that was started alone with a different voter list elected itself, and has the later epoch. The earlier voter
-/// set, which all nodes share, shows that no majority elected it.
+/// A node that was started alone with a different voter list elected itself, and has the later
+/// epoch. The earlier voter set, which all nodes share, shows that no majority elected it.
 #[test]
 fn minority_leader_history_is_not_best() {
     let continued = |id| shared(id).level(1, 7).noops(1, 9);
@@ -415,10 +485,14 @@ fn minority_leader_history_is_not_best() {
     for others in [&[1, 2][..], &[1]] {
         let alone = shared(3).leader(2, 3, &[3], &[3]).noops(2, 1);
         let cluster = assess(others.iter().copied().map(continued).chain([alone])).cluster;
-        assert_eq!((forks(&cluster), rejected(&cluster), best(&cluster)), (vec![ForkKind::SplitBrain], vec![3], 1));
+        assert_eq!(
+            (forks(&cluster), rejected(&cluster), best(&cluster)),
+            (vec![ForkKind::SplitBrain], vec![3], 1)
+        );
     }
     // A leader elected by two of three voters wins over a tail that only one voter has.
-    let cluster = assess([continued(1), shared(3).leader(2, 3, &VOTERS, &[2, 3]).noops(2, 1)]).cluster;
+    let cluster =
+        assess([continued(1), shared(3).leader(2, 3, &VOTERS, &[2, 3]).noops(2, 1)]).cluster;
     assert_eq!((rejected(&cluster), best(&cluster)), (vec![], 3));
 }
 
@@ -426,9 +500,17 @@ fn minority_leader_history_is_not_best() {
 #[test]
 fn records_distinguish_clusters() {
     for (name, dirs, relation) in [
-        ("copies/old-cluster-beside-its-successor", &["old", "n1", "n2", "n3"][..], ClusterRelation::Replaced),
+        (
+            "copies/old-cluster-beside-its-successor",
+            &["old", "n1", "n2", "n3"][..],
+            ClusterRelation::Replaced,
+        ),
         ("copies/unrelated-with-one-cluster-id", &["shop", "office"], ClusterRelation::Unrelated),
-        ("copies/node-reformatted", &["january", "february", "march"], ClusterRelation::Reformatted),
+        (
+            "copies/node-reformatted",
+            &["january", "february", "march"],
+            ClusterRelation::Reformatted,
+        ),
     ] {
         let found = collect_case(name, dirs);
         let [collision] = found.cluster_id_collisions.as_slice() else {
@@ -439,12 +521,14 @@ fn records_distinguish_clusters() {
         let paths: Vec<_> = newer.nodes.iter().map(|node| node.path().to_owned()).collect();
         assert_eq!((paths, forks(newer)), (paths_below(&case(name), &dirs[1..]), vec![]), "{name}");
     }
-    let split = assess_case("copies/unrelated-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
+    let split =
+        assess_case("copies/unrelated-with-one-cluster-id/one-quorum-torn", &NODES[..2]).cluster;
     // Nothing on the disks says which side is right.
     assert_eq!((forks(&split), split.forks[0].node_to_discard), (vec![ForkKind::SplitBrain], None));
 }
 
-/// Node 1 continues in both histories with the same disk, so these are clones and not a split quorum.
+/// Node 1 continues in both histories with the same disk, so these are clones and not a split
+/// quorum.
 #[test]
 fn node_in_two_histories_is_a_clone() {
     for (name, dirs) in [
@@ -456,7 +540,8 @@ fn node_in_two_histories_is_a_clone() {
         ("quorum/static-or-dynamic", ["dynamic/data", "static/data"]),
     ] {
         let found = collect_case(name, &dirs);
-        let relations: Vec<_> = found.cluster_id_collisions.iter().map(|pair| pair.relation).collect();
+        let relations: Vec<_> =
+            found.cluster_id_collisions.iter().map(|pair| pair.relation).collect();
         assert_eq!((found.clusters.len(), relations), (2, vec![ClusterRelation::Cloned]), "{name}");
     }
 }
@@ -466,8 +551,9 @@ fn node_in_two_histories_is_a_clone() {
 fn answer_is_independent_of_path_order() {
     let mut compared = 0;
     for case in all_cases() {
-        let logs =
-            walk(&case).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log" || e == "checkpoint"));
+        let logs = walk(&case)
+            .into_iter()
+            .filter(|path| path.extension().is_some_and(|e| e == "log" || e == "checkpoint"));
         let mut dirs: Vec<_> = logs.filter_map(|path| Some(path.parent()?.to_owned())).collect();
         dirs.dedup();
         dirs.retain(|dir| dir.ends_with("__cluster_metadata-0"));
@@ -478,7 +564,11 @@ fn answer_is_independent_of_path_order() {
         let answers = |dirs: &[PathBuf]| -> Vec<_> {
             let found = kraftlens::internal::evidence::collect(dirs, &[], &Default::default());
             let answers = assess_all(found, &DiagnoseOptions::default()).into_iter();
-            answers.map(|answer| (answer.cluster.best_node().path().to_owned(), alarms(&answer), answer.plan)).collect()
+            answers
+                .map(|answer| {
+                    (answer.cluster.best_node().path().to_owned(), alarms(&answer), answer.plan)
+                })
+                .collect()
         };
         let expected = answers(&dirs);
         dirs.reverse();
@@ -500,9 +590,16 @@ fn one_cluster_may_have_two_ids() {
 #[test]
 fn records_that_all_voters_hold_are_safe() {
     let in_turn = assess_case(STOPPED_IN_TURN, &NODES);
-    assert_eq!((committed(&in_turn.cluster), offsets_at_risk(&in_turn)), ((400, Some(CommitProof::AllVoters)), None));
+    assert_eq!(
+        (committed(&in_turn.cluster), offsets_at_risk(&in_turn)),
+        ((400, Some(CommitProof::AllVoters)), None)
+    );
     let more = assess_case("elections/last-election-on-one-node/one-has-more", &NODES);
-    assert!(committed(&more.cluster).0 == 400 && offsets_at_risk(&more).is_some(), "{}", describe(&more));
+    assert!(
+        committed(&more.cluster).0 == 400 && offsets_at_risk(&more).is_some(),
+        "{}",
+        describe(&more)
+    );
     let lagging = assess_case(EMPTY_AND_LAGGING, &CONTROLLERS);
     assert_eq!((best(&lagging.cluster), offsets_at_risk(&lagging)), (1, Some((640, 899))));
     // In a static quorum, a node with a new disk is still a voter.
@@ -527,7 +624,8 @@ fn damaged_log_counts_up_to_damage() {
     assert_eq!(offsets_at_risk(&damaged(&["n1"])), None);
 }
 
-/// A wiped voter may have been part of the majority that committed a record, together with the absent ones.
+/// A wiped voter may have been part of the majority that committed a record, together with the
+/// absent ones.
 #[test]
 fn absent_voters_are_inspected_before_wiped_voter_starts() {
     let [long, short] = [long, short].map(|node| move |id| node(id, &FIVE_VOTERS));
@@ -535,7 +633,10 @@ fn absent_voters_are_inspected_before_wiped_voter_starts() {
         // Voter 1 has what the others lack.
         (assess_case(EMPTY_AND_LAGGING, &CONTROLLERS[1..]), Some(vec![1])),
         (assess_case(STOPPED_IN_TURN, &NODES[..2]), None),
-        (assess([long(1), NodeBuilder::new(2), NodeBuilder::new(3), NodeBuilder::new(4)]), Some(vec![5])),
+        (
+            assess([long(1), NodeBuilder::new(2), NodeBuilder::new(3), NodeBuilder::new(4)]),
+            Some(vec![5]),
+        ),
         (assess([long(1), NodeBuilder::new(2)]), Some(vec![3, 4, 5])),
         (assess([long(1), short(2), short(3), short(4)]), None),
     ] {
@@ -547,17 +648,27 @@ fn absent_voters_are_inspected_before_wiped_voter_starts() {
 /// In a dynamic quorum, a voter is identified by its node id and its directory id.
 #[test]
 fn votes_are_counted_by_disks() {
-    let one_left = assess_case("quorum/one-voter-left-of-three", &["controller-1", "controller-4", "controller-5"]);
+    let one_left = assess_case(
+        "quorum/one-voter-left-of-three",
+        &["controller-1", "controller-4", "controller-5"],
+    );
     let replaced = assess_case("quorum/two-of-three-run-and-none-leads", &["node-0", "node-2"]);
     for (answer, voter) in [(&one_left, 1), (&replaced, 2)] {
         let election = QuorumElection::new(&answer.cluster);
-        assert_eq!((ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()), (vec![voter], 2));
-        assert_eq!(find(answer, "too-few-voters").map(|problem| problem.severity), Some(Severity::Error));
+        assert_eq!(
+            (ids(&answer.cluster, &election.voting_nodes()), election.voters.majority()),
+            (vec![voter], 2)
+        );
+        assert_eq!(
+            find(answer, "too-few-voters").map(|problem| problem.severity),
+            Some(Severity::Error)
+        );
     }
     assert_eq!(committed(&replaced.cluster).1, None);
 }
 
-/// Node 0 lists three voters and node 3 lists five. In the near miss all nodes list the same voters.
+/// Node 0 lists three voters and node 3 lists five. In the near miss all nodes list the same
+/// voters.
 #[test]
 fn static_voter_lists_may_differ() {
     let scaled = assess_case("quorum/static-quorum-scaled-out", &["node-0", "node-3"]);
@@ -566,7 +677,8 @@ fn static_voter_lists_may_differ() {
     assert_eq!(codes(&assess_case(STOPPED_IN_TURN, &NODES)), [""; 0]);
 }
 
-/// Without meta.properties the owners of these disks are unknown, and so is whether they can elect a leader.
+/// Without meta.properties the owners of these disks are unknown, and so is whether they can elect
+/// a leader.
 #[test]
 fn copy_without_identity_may_be_any_voter() {
     let copies = ["n1", "n2"].map(|node| {
@@ -576,7 +688,11 @@ fn copy_without_identity_may_be_any_voter() {
         bare
     });
     let answer = assess_paths(&copies.each_ref().map(|copy| copy.path().to_owned()));
-    assert!(codes(&answer).is_empty() && find(&answer, "too-few-voters").is_none(), "{}", describe(&answer));
+    assert!(
+        codes(&answer).is_empty() && find(&answer, "too-few-voters").is_none(),
+        "{}",
+        describe(&answer)
+    );
 }
 
 /// The next fetch of node 3 would begin inside one of the leader's batches.
@@ -584,7 +700,11 @@ fn copy_without_identity_may_be_any_voter() {
 fn copy_ending_inside_batch_cannot_follow() {
     let answer = assess_case("copies/same-records-other-batches", &NODES);
     assert_eq!(codes(&answer), ["log-ends-inside-batch"], "{}", describe(&answer));
-    assert!(matches!(edits(&answer)[..], [(3, FileEdit::MoveAway { .. })]), "{}", describe(&answer));
+    assert!(
+        matches!(edits(&answer)[..], [(3, FileEdit::MoveAway { .. })]),
+        "{}",
+        describe(&answer)
+    );
 }
 
 /// Two metadata directories of one node are not two voters, and starting the node loses nothing.
@@ -605,18 +725,35 @@ fn newest_of_two_metadata_dirs_is_best() {
 fn needed_damaged_voter_is_not_emptied() {
     let node = |id| long(id, &[1, 2]).level(1, 22).noops(1, 2);
     let answer = assess([node(1), node(2).damaged(160)]);
-    assert_eq!((answer.plan.safety, starts(&answer)), (Safety::Safe, vec![vec![1, 2]]), "{}", describe(&answer));
+    assert_eq!(
+        (answer.plan.safety, starts(&answer)),
+        (Safety::Safe, vec![vec![1, 2]]),
+        "{}",
+        describe(&answer)
+    );
     assert!(edits(&answer).is_empty(), "{}", describe(&answer));
 }
 
-/// Three logs, each damaged at a different place. Kafka keeps the longest intact prefix, but the copies contain more.
+/// Three logs, each damaged at a different place. Kafka keeps the longest intact prefix, but the
+/// copies contain more.
 #[test]
 fn all_damaged_copies_are_backed_up_before_start() {
     let node = |id| long(id, &VOTERS).level(1, 22).level(1, 23).level(1, 24);
     let all = assess([node(1).damaged(20), node(2).damaged(110), node(3).damaged(200)]);
-    assert_eq!((all.plan.safety, &all.plan.loss.offsets[..]), (Safety::DoNotStart, &[(Offset(4), Offset(4))][..]));
-    assert!(all.plan.steps.iter().any(|step| matches!(&step.action, Action::Backup { paths } if paths.len() == 3)));
+    assert_eq!(
+        (all.plan.safety, &all.plan.loss.offsets[..]),
+        (Safety::DoNotStart, &[(Offset(4), Offset(4))][..])
+    );
+    assert!(
+        all.plan
+            .steps
+            .iter()
+            .any(|step| matches!(&step.action, Action::Backup { paths } if paths.len() == 3))
+    );
     let one = assess([node(1).damaged(20), node(2), node(3)]);
-    assert_eq!((alarms(&one), one.plan.safety), (vec![(Severity::Error, "crc-mismatch")], Safety::Safe));
+    assert_eq!(
+        (alarms(&one), one.plan.safety),
+        (vec![(Severity::Error, "crc-mismatch")], Safety::Safe)
+    );
     assert_eq!(alarms(&assess(VOTERS.map(node))), []);
 }

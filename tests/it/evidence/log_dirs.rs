@@ -1,8 +1,12 @@
-//! Log directories of the cases, the samples, and a small broker with one fault at a time. The expected startup
-//! behavior was observed by starting Kafka 4.4.0 on disks with the same faults.
+//! Log directories of the cases, the samples, and a small broker with one fault at a time. The
+//! expected startup behavior was observed by starting Kafka 4.4.0 on disks with the same faults.
 
-use crate::assessed::{assess_changed, assess_only, assess_path, assess_paths, describe, evidence, find};
-use crate::support::builder::{D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write};
+use crate::assessed::{
+    assess_changed, assess_only, assess_path, assess_paths, describe, evidence, find,
+};
+use crate::support::builder::{
+    D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write,
+};
 use crate::support::{case, copy_dir, has_facts, samples};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
@@ -10,7 +14,9 @@ use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::plan::Assessment;
-use kraftlens::internal::predict::partition_dirs::{DirClassification, ElectionRisk, ReplicaRecovery};
+use kraftlens::internal::predict::partition_dirs::{
+    DirClassification, ElectionRisk, ReplicaRecovery,
+};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 
@@ -24,12 +30,19 @@ fn classifications(answer: &Assessment) -> Vec<(&str, DirClassification)> {
 
 /// The name and class of each partition directory, and what Kafka does with it.
 fn dirs(answer: &Assessment) -> Vec<[&str; 3]> {
-    classifications(answer).into_iter().map(|(name, own)| [name, own.class.name(), own.action.name()]).collect()
+    classifications(answer)
+        .into_iter()
+        .map(|(name, own)| [name, own.class.name(), own.action.name()])
+        .collect()
 }
 
 /// The problems of node and quorum scope, with their symptoms.
 fn problems(answer: &Assessment) -> impl Iterator<Item = &Problem> {
-    let causes = answer.diagnosis.causes.iter().filter(|cause| matches!(cause.scope, Scope::Node | Scope::Quorum));
+    let causes = answer
+        .diagnosis
+        .causes
+        .iter()
+        .filter(|cause| matches!(cause.scope, Scope::Node | Scope::Quorum));
     causes.flat_map(|cause| cause.problems())
 }
 
@@ -50,9 +63,15 @@ fn can_start(answer: &Assessment) -> bool {
 fn dir_without_topic_id_is_only_problem() {
     let answer = assess_path(&case("disks/partition-without-topic-id/data"));
     assert_eq!(codes(&answer), ["warning no-topic-id"]);
-    assert_eq!(dirs(&answer), [["orders-0", "expected", "opens"], ["orders-1", "no-topic-id", "renames-to-stray"]]);
+    assert_eq!(
+        dirs(&answer),
+        [["orders-0", "expected", "opens"], ["orders-1", "no-topic-id", "renames-to-stray"]]
+    );
     // The topic id is guessed from the directory name, and reported as a guess.
-    assert_eq!(classifications(&answer)[1].1.expected_topic_or_dir_id.unwrap().to_string(), "SLv6ZqGcT4a0qgAT-nhGQQ");
+    assert_eq!(
+        classifications(&answer)[1].1.expected_topic_or_dir_id.unwrap().to_string(),
+        "SLv6ZqGcT4a0qgAT-nhGQQ"
+    );
     let summary = &find(&answer, "no-topic-id").unwrap().summary;
     assert!(summary.contains("probably"), "{summary}");
 }
@@ -73,8 +92,12 @@ fn seven_dirs_get_seven_classes() {
         ]
     );
     let missing = answer.diagnosis.inventories[0].missing.iter();
-    let missing: Vec<String> = missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
-    assert_eq!(missing.join(" "), "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3");
+    let missing: Vec<String> =
+        missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
+    assert_eq!(
+        missing.join(" "),
+        "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3"
+    );
     let message = &find(&answer, "recreated-topic").unwrap().summary;
     assert!(
         has_facts(message, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
@@ -83,25 +106,29 @@ fn seven_dirs_get_seven_classes() {
     );
 }
 
-/// Node 1001 has a disk of another cluster, node 1003 one directory.id twice, and 1389 is not registered.
+/// Node 1001 has a disk of another cluster, node 1003 one directory.id twice, and 1389 is not
+/// registered.
 #[test]
 fn wrong_identities_are_reported_per_node() {
     let answer = assess_path(&case("disks/identity-mismatch"));
     let nodes_with = |code: &str| -> Vec<i32> {
-        let causes = answer.diagnosis.causes.iter().filter(|cause| cause.problem.code.as_str() == code);
+        let causes =
+            answer.diagnosis.causes.iter().filter(|cause| cause.problem.code.as_str() == code);
         causes.flat_map(|cause| crate::assessed::ids(&answer.cluster, &cause.nodes)).collect()
     };
     assert_eq!(nodes_with("identity-mismatch"), [1001, 1003], "{}", describe(&answer));
     assert_eq!(nodes_with("unregistered-node"), [1389], "{}", describe(&answer));
     assert_eq!(nodes_with("no-directory-id"), [1002, 1389], "{}", describe(&answer));
-    // Only the two disks that agree. The registration lists a third, but this copy has no partitions at all.
+    // Only the two disks that agree. The registration lists a third, but this copy has no
+    // partitions at all.
     let two = assess_changed(&case("disks/identity-mismatch/node-1001"), |node| {
         fs::remove_dir_all(node.join("disk-c")).unwrap();
     });
     assert!(codes(&two).is_empty() && can_start(&two), "{}", describe(&two));
 }
 
-/// A reserved id does not refer to a real directory, so the replica is missing whichever disks are given.
+/// A reserved id does not refer to a real directory, so the replica is missing whichever disks are
+/// given.
 #[test]
 fn missing_replicas_keep_reserved_directory_id() {
     // The replica of node 1 is in a registered directory that is not part of this copy.
@@ -110,25 +137,39 @@ fn missing_replicas_keep_reserved_directory_id() {
             let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
             fs::write(dir.join("meta.properties"), text).unwrap();
         });
-        assert_eq!(answer.diagnosis.inventories[0].missing.first().map(|replica| replica.directory), directory);
+        assert_eq!(
+            answer.diagnosis.inventories[0].missing.first().map(|replica| replica.directory),
+            directory
+        );
     }
 }
 
 /// Includes a broker of 3.3, whose log directories have no ids.
 #[test]
 fn healthy_broker_has_no_problem() {
-    for (sample, expected, delete) in
-        [("kafka-4.4.0-dynamic/broker-1", 15, 0), ("kafka-3.9.2-static/broker-1", 17, 1), ("kafka-3.3.2-static", 16, 1)]
-    {
+    for (sample, expected, delete) in [
+        ("kafka-4.4.0-dynamic/broker-1", 15, 0),
+        ("kafka-3.9.2-static/broker-1", 17, 1),
+        ("kafka-3.3.2-static", 16, 1),
+    ] {
         let answer = assess_path(&samples().join(sample));
-        assert!(problems(&answer).all(|problem| problem.severity == Severity::Info), "{}", describe(&answer));
+        assert!(
+            problems(&answer).all(|problem| problem.severity == Severity::Info),
+            "{}",
+            describe(&answer)
+        );
         let all = dirs(&answer);
         let count = |class: &str| all.iter().filter(|[_, actual, _]| *actual == class).count();
-        assert_eq!((count("expected"), count("delete"), all.len()), (expected, delete, expected + delete), "{sample}");
+        assert_eq!(
+            (count("expected"), count("delete"), all.len()),
+            (expected, delete, expected + delete),
+            "{sample}"
+        );
     }
 }
 
-/// A broker with two disks. Partitions 0 and 1 of `t` are on the first disk, and partition 2 is on broker 2.
+/// A broker with two disks. Partitions 0 and 1 of `t` are on the first disk, and partition 2 is on
+/// broker 2.
 struct TestBroker(tempfile::TempDir);
 
 impl TestBroker {
@@ -174,12 +215,14 @@ impl TestBroker {
         assess_path(self.0.path())
     }
 
-    /// The problem codes, the class and Kafka's action for the directory `name`, and whether the broker starts.
+    /// The problem codes, the class and Kafka's action for the directory `name`, and whether the
+    /// broker starts.
     #[track_caller]
     fn outcome(&self, name: &str) -> (Vec<String>, String, bool) {
         let answer = self.assess();
         let of_name = dirs(&answer).into_iter().find(|[own, ..]| *own == name);
-        let dir = of_name.map_or_else(String::new, |[_, class, action]| format!("{class} {action}"));
+        let dir =
+            of_name.map_or_else(String::new, |[_, class, action]| format!("{class} {action}"));
         (codes(&answer), dir, can_start(&answer))
     }
 }
@@ -208,18 +251,30 @@ fn dirs_are_checked_against_assignments() {
     // A partition of another broker, then one that does not exist.
     disks.partition("d1/t-2", T);
     let code = ["warning not-a-replica"];
-    assert_eq!(disks.outcome("t-2"), expected_outcome(&code, "not-a-replica renames-to-stray", true));
+    assert_eq!(
+        disks.outcome("t-2"),
+        expected_outcome(&code, "not-a-replica renames-to-stray", true)
+    );
     fs::rename(disks.path("d1/t-2"), disks.path("d1/t-9")).unwrap();
     let code = ["warning orphan-directory"];
-    assert_eq!(disks.outcome("t-9"), expected_outcome(&code, "unknown-partition renames-to-stray", true));
+    assert_eq!(
+        disks.outcome("t-9"),
+        expected_outcome(&code, "unknown-partition renames-to-stray", true)
+    );
     // Kafka ignores a directory that is already renamed to `-stray`.
     fs::rename(disks.path("d1/t-9"), disks.path("d1/t-9.ab-stray")).unwrap();
-    assert_eq!(disks.outcome("t-9.ab-stray"), expected_outcome(&["info stray-directory"], "stray leaves", true));
+    assert_eq!(
+        disks.outcome("t-9.ab-stray"),
+        expected_outcome(&["info stray-directory"], "stray leaves", true)
+    );
     fs::remove_dir_all(disks.path("d1/t-9.ab-stray")).unwrap();
 
     // A future replica for a move to the other disk, which the controller does not know about yet.
     disks.partition("d2/t-1.ab-future", T);
-    assert_eq!(disks.outcome("t-1.ab-future"), expected_outcome(&[], "future continues-copying", true));
+    assert_eq!(
+        disks.outcome("t-1.ab-future"),
+        expected_outcome(&[], "future continues-copying", true)
+    );
 }
 
 #[test]
@@ -240,8 +295,9 @@ fn missing_last_in_sync_replica_is_error() {
     assert_eq!(disks.outcome(""), expected_outcome(&["error missing-replica"], "", true));
 }
 
-/// For an offline partition, the broker's last shutdown decides whether the controller elects the empty replica. Each
-/// result was confirmed with Kafka's own controller (`tests/oracle/run elections`).
+/// For an offline partition, the broker's last shutdown decides whether the controller elects the
+/// empty replica. Each result was confirmed with Kafka's own controller
+/// (`tests/oracle/run elections`).
 #[test]
 fn empty_replica_may_win_election() {
     const ENABLE: &str = "unclean.leader.election.enable";
@@ -262,12 +318,14 @@ fn empty_replica_may_win_election() {
         let answer = disks.assess();
         (codes(&answer).join(", "), answer.diagnosis.inventories[0].missing[0].recovery.clone())
     };
-    let [error, warning] = ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
+    let [error, warning] =
+        ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
     let raced = |cause| (error.clone(), ReplicaRecovery::DependsOnStartOrder(vec![2], cause));
     let waits = (warning.clone(), ReplicaRecovery::WaitsForBrokers(vec![2]));
     let lost = (error.clone(), ReplicaRecovery::Lost);
     assert_eq!(actual_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
-    // Killed, or shut down cleanly in an earlier broker epoch: the broker leaves the ELR when it registers.
+    // Killed, or shut down cleanly in an earlier broker epoch: the broker leaves the ELR when it
+    // registers.
     assert_eq!(actual_outcome(&both, None), waits);
     assert_eq!(actual_outcome(&both, Some(9)), waits);
     let alone = [elr, offline(vec![], vec![1])];
@@ -277,19 +335,26 @@ fn empty_replica_may_win_election() {
     assert_eq!(actual_outcome(&[offline(vec![1], vec![])], Some(10)), lost);
     assert_eq!(actual_outcome(&[offline(vec![2], vec![])], Some(10)), waits);
     let unclean = config(2, "t", ENABLE, Some("true"));
-    assert_eq!(actual_outcome(&[offline(vec![2], vec![]), unclean], None), raced(ElectionRisk::UncleanElection));
+    assert_eq!(
+        actual_outcome(&[offline(vec![2], vec![]), unclean], None),
+        raced(ElectionRisk::UncleanElection)
+    );
     // Another broker is the leader.
     let led = partition_change(1).set("Leader", 2).set("Isr", vec![2]);
     assert_eq!(actual_outcome(&[led], Some(10)), (warning, ReplicaRecovery::Copied));
 }
 
-/// Only the metadata shows whether two log directories with different node ids belong to one broker.
+/// Only the metadata shows whether two log directories with different node ids belong to one
+/// broker.
 #[test]
 fn other_brokers_directory_is_reported() {
     let disks = TestBroker::new(&[broker(2, 3, 25, "a", &[]).set("LogDirs", vec![U])]);
     disks.identity("d2", 2, D2);
     let codes = codes(&disks.assess()).join(", ");
-    assert!(codes.contains("error foreign-log-directory") && !codes.contains("unregistered-directory"), "{codes}");
+    assert!(
+        codes.contains("error foreign-log-directory") && !codes.contains("unregistered-directory"),
+        "{codes}"
+    );
 }
 
 #[test]
@@ -317,7 +382,11 @@ fn broker_startup_blockers_are_reported() {
     fs::create_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
     let mismatch = ["error identity-mismatch"];
     let answer = disks.assess();
-    assert!(find(&answer, "two-metadata-logs").is_some() && !can_start(&answer), "{}", describe(&answer));
+    assert!(
+        find(&answer, "two-metadata-logs").is_some() && !can_start(&answer),
+        "{}",
+        describe(&answer)
+    );
     fs::remove_dir(disks.path("d2/__cluster_metadata-0")).unwrap();
 
     // A reserved directory id, then one that the broker has not registered.
@@ -334,7 +403,8 @@ fn broker_startup_blockers_are_reported() {
     assert!(codes(&answer) == unmounted && !can_start(&answer), "{}", describe(&answer));
 }
 
-/// A damaged partition.metadata fails its whole log directory. A symlink is reported and not followed.
+/// A damaged partition.metadata fails its whole log directory. A symlink is reported and not
+/// followed.
 #[test]
 fn unreadable_topic_ids_are_reported() {
     let disks = TestBroker::new(&[]);
@@ -356,12 +426,16 @@ fn unreadable_topic_ids_are_reported() {
 fn voter_with_other_directory_id_cannot_vote() {
     const OWN: &str = "directory.id=JEXGHDFPRpeXXXnFhSEUpA";
     // Without a directory.id, Kafka would generate one, which matches no voter.
-    for (line, is_voter) in [(OWN.to_owned(), true), (format!("directory.id={U}"), false), (String::new(), false)] {
-        let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
-            let file = node.join("meta.properties");
-            fs::write(&file, fs::read_to_string(&file).unwrap().replace(OWN, &line)).unwrap();
-        });
-        let expected = Vec::from_iter((!is_voter).then_some((Severity::Error, "replaced-voter-directory")));
+    for (line, is_voter) in
+        [(OWN.to_owned(), true), (format!("directory.id={U}"), false), (String::new(), false)]
+    {
+        let answer =
+            assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+                let file = node.join("meta.properties");
+                fs::write(&file, fs::read_to_string(&file).unwrap().replace(OWN, &line)).unwrap();
+            });
+        let expected =
+            Vec::from_iter((!is_voter).then_some((Severity::Error, "replaced-voter-directory")));
         assert_eq!(crate::assessed::alarms(&answer), expected, "{line}");
     }
 }
@@ -394,7 +468,10 @@ fn config_supplies_node_id() {
     let with = |id: i32| {
         let file = elsewhere.path().join("server.properties");
         fs::write(&file, format!("node.id={id}\n")).unwrap();
-        let found = evidence(&[disks.0.path().to_owned()], &[ServerProperties::read_from_disk(&file).unwrap()]);
+        let found = evidence(
+            &[disks.0.path().to_owned()],
+            &[ServerProperties::read_from_disk(&file).unwrap()],
+        );
         codes(&assess_only(found, &DiagnoseOptions::default()))
     };
     assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
@@ -417,9 +494,11 @@ fn last_copy_is_found_in_renamed_dir() {
             let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/broker-1"), |node| {
                 fs::rename(node.join(disk).join(name), node.join(disk).join(&renamed_dir)).unwrap();
             });
-            let missing = problems(&answer).filter(|problem| problem.code.as_str() == "missing-replica");
-            let in_renamed_dir = missing
-                .filter(|problem| problem.location.file.as_ref().is_some_and(|file| file.ends_with(&renamed_dir)));
+            let missing =
+                problems(&answer).filter(|problem| problem.code.as_str() == "missing-replica");
+            let in_renamed_dir = missing.filter(|problem| {
+                problem.location.file.as_ref().is_some_and(|file| file.ends_with(&renamed_dir))
+            });
             let in_renamed_dir: Vec<_> = in_renamed_dir.map(|problem| problem.severity).collect();
             assert_eq!(
                 in_renamed_dir,
@@ -437,23 +516,37 @@ fn replaced_disk_loses_only_last_copies() {
         let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic"), |all| {
             let dir = all.join("broker-1").join(disk);
             let identity = fs::read_to_string(dir.join("meta.properties")).unwrap();
-            let retained: Vec<&str> = identity.lines().filter(|line| !line.starts_with("directory.id")).collect();
+            let retained: Vec<&str> =
+                identity.lines().filter(|line| !line.starts_with("directory.id")).collect();
             fs::remove_dir_all(&dir).unwrap();
             fs::create_dir(&dir).unwrap();
-            fs::write(dir.join("meta.properties"), format!("{}\ndirectory.id={U}\n", retained.join("\n"))).unwrap();
+            fs::write(
+                dir.join("meta.properties"),
+                format!("{}\ndirectory.id={U}\n", retained.join("\n")),
+            )
+            .unwrap();
         });
-        let absent = problems(&answer).filter(|problem| problem.code.as_str() == "absent-directory");
-        assert_eq!(absent.map(|problem| problem.severity).max(), Some(severity), "{disk}{}", describe(&answer));
+        let absent =
+            problems(&answer).filter(|problem| problem.code.as_str() == "absent-directory");
+        assert_eq!(
+            absent.map(|problem| problem.severity).max(),
+            Some(severity),
+            "{disk}{}",
+            describe(&answer)
+        );
     }
 }
 
-/// With such a directory, Kafka 4.4.0 does not start as a broker, and begins an empty log as a controller.
+/// With such a directory, Kafka 4.4.0 does not start as a broker, and begins an empty log as a
+/// controller.
 #[test]
 fn renamed_metadata_dir_is_reported() {
     let node = case("quorum/single-voter-commits-everything/one-voter");
-    let names =
-        |node: &std::path::Path| ["__cluster_metadata-0", "__cluster_metadata-0.bak"].map(|name| node.join(name));
-    let renamed = assess_changed(&node, |node| fs::rename(&names(node)[0], &names(node)[1]).unwrap());
+    let names = |node: &std::path::Path| {
+        ["__cluster_metadata-0", "__cluster_metadata-0.bak"].map(|name| node.join(name))
+    };
+    let renamed =
+        assess_changed(&node, |node| fs::rename(&names(node)[0], &names(node)[1]).unwrap());
     assert!(find(&renamed, "misnamed-file").is_some(), "{}", describe(&renamed));
     let copied = assess_changed(&node, |node| copy_dir(&names(node)[0], &names(node)[1]));
     assert!(find(&copied, "misnamed-file").is_none(), "{}", describe(&copied));
@@ -464,27 +557,39 @@ const SEGMENT: &str = "00000000000000000000.log";
 /// A segment that ends at offset 70.
 fn full_segment() -> Vec<u8> {
     let mut bytes = Vec::new();
-    BatchWriter::new(Offset(69), Epoch(0), Timestamp(1)).record(None, Some(b"message")).write(&mut bytes);
+    BatchWriter::new(Offset(69), Epoch(0), Timestamp(1))
+        .record(None, Some(b"message"))
+        .write(&mut bytes);
     bytes
 }
 
-/// Kafka 4.4.0 starts on such a replica without an error, and serves nothing if the other replicas are empty too.
+/// Kafka 4.4.0 starts on such a replica without an error, and serves nothing if the other replicas
+/// are empty too.
 #[test]
 fn segments_that_end_before_checkpoint_are_missing_replica() {
     let disks = TestBroker::new(&[]);
-    let write = |name: &str, content: &str| fs::write(disks.path("d1").join(name), content).unwrap();
+    let write =
+        |name: &str, content: &str| fs::write(disks.path("d1").join(name), content).unwrap();
     write("replication-offset-checkpoint", "0\n2\nt 0 70\nt 1 70\n");
     let answer = disks.assess();
     assert!(codes(&answer).is_empty(), "a copy of only the small files: {}", describe(&answer));
     assert!(answer.cluster.nodes[0].log_dirs[0].is_copy_without_segments);
 
     fs::write(disks.path("d1/t-0").join(SEGMENT), full_segment()).unwrap();
-    assert_eq!(codes(&disks.assess()), ["warning missing-replica"], "t-1 has no segment, and broker 2 is in sync");
+    assert_eq!(
+        codes(&disks.assess()),
+        ["warning missing-replica"],
+        "t-1 has no segment, and broker 2 is in sync"
+    );
     // Retention leaves an empty segment that begins at the checkpoint.
     write("t-1/00000000000000000070.log", "");
     assert!(codes(&disks.assess()).is_empty());
     write("t-0/00000000000000000050.index", "");
-    assert_eq!(codes(&disks.assess()), ["error missing-replica"], "the newest segment of the only replica is gone");
+    assert_eq!(
+        codes(&disks.assess()),
+        ["error missing-replica"],
+        "the newest segment of the only replica is gone"
+    );
     fs::remove_file(disks.path("d1/t-0/00000000000000000050.index")).unwrap();
     for content in ["", "no batch"] {
         write(&format!("t-0/{SEGMENT}"), content);
@@ -497,7 +602,11 @@ fn replica_emptied_on_all_brokers_is_lost() {
     let recoveries = |emptied: &[&str]| {
         let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
             for broker in ["broker-0", "broker-1"] {
-                fs::write(root.join(broker).join("replication-offset-checkpoint"), "0\n1\norders 0 70\n").unwrap();
+                fs::write(
+                    root.join(broker).join("replication-offset-checkpoint"),
+                    "0\n1\norders 0 70\n",
+                )
+                .unwrap();
                 let content = if emptied.contains(&broker) { Vec::new() } else { full_segment() };
                 fs::write(root.join(broker).join("orders-0").join(SEGMENT), content).unwrap();
             }
@@ -506,7 +615,10 @@ fn replica_emptied_on_all_brokers_is_lost() {
         missing.map(|replica| replica.recovery.clone()).collect::<Vec<_>>()
     };
     assert_eq!(recoveries(&["broker-1"]), [ReplicaRecovery::Copied]);
-    assert_eq!(recoveries(&["broker-0", "broker-1"]), [ReplicaRecovery::Lost, ReplicaRecovery::Lost]);
+    assert_eq!(
+        recoveries(&["broker-0", "broker-1"]),
+        [ReplicaRecovery::Lost, ReplicaRecovery::Lost]
+    );
 }
 
 #[test]
@@ -525,7 +637,8 @@ fn unformatted_entry_of_log_dirs_prevents_start() {
     let disks = TestBroker::new(&[]);
     fs::create_dir(disks.path("d3")).unwrap();
     for (log_dirs, starts) in [("/data/d1,/data/d2", true), ("/data/d1,/data/d2,/data/d3", false)] {
-        fs::write(disks.path("server.properties"), format!("node.id=1\nlog.dirs={log_dirs}\n")).unwrap();
+        fs::write(disks.path("server.properties"), format!("node.id=1\nlog.dirs={log_dirs}\n"))
+            .unwrap();
         assert_eq!(can_start(&disks.assess()), starts, "{log_dirs}");
     }
 }
@@ -541,11 +654,14 @@ fn wrong_voter_port_is_reported() {
         ("ctl-9.example:9093", Some(9094), &["error server-properties"]),
     ] {
         let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
-            let config = format!("node.id=1\nprocess.roles=broker\ncontroller.quorum.voters=9@{address}\n");
+            let config =
+                format!("node.id=1\nprocess.roles=broker\ncontroller.quorum.voters=9@{address}\n");
             fs::write(root.join("broker-1/server.properties"), config).unwrap();
             if let Some(port) = controller_port {
-                let config =
-                    format!("node.id=9\nprocess.roles=controller\ncontroller.quorum.voters=9@ctl-9.example:{port}\n");
+                let config = format!(
+                    "node.id=9\nprocess.roles=controller\n\
+                     controller.quorum.voters=9@ctl-9.example:{port}\n"
+                );
                 fs::write(root.join("controller-9/server.properties"), config).unwrap();
             }
         });
@@ -556,13 +672,22 @@ fn wrong_voter_port_is_reported() {
 #[test]
 fn controller_that_listens_beside_its_voter_entry_is_reported() {
     // A wildcard listener may be in a container whose port is forwarded.
-    for (listener, is_reported) in [("ctl-9.example:9094", true), ("ctl-9.example:9093", false), (":9094", false)] {
+    for (listener, is_reported) in
+        [("ctl-9.example:9094", true), ("ctl-9.example:9093", false), (":9094", false)]
+    {
         let answer = assess_changed(&case("quorum/only-controller-lost-its-disk/kept"), |root| {
-            let common = "controller.quorum.voters=9@ctl-9.example:9093\ncontroller.listener.names=CONTROLLER\n";
-            let own = format!("node.id=9\nprocess.roles=controller\nlisteners=CONTROLLER://{listener}\n{common}");
+            let common = "controller.quorum.voters=9@ctl-9.example:9093\n\
+                 controller.listener.names=CONTROLLER\n";
+            let own = format!(
+                "node.id=9\nprocess.roles=controller\nlisteners=CONTROLLER://{listener}\n{common}"
+            );
             fs::write(root.join("controller-9/server.properties"), own).unwrap();
         });
-        assert_eq!(codes(&answer), ["error server-properties"][..usize::from(is_reported)], "{listener}");
+        assert_eq!(
+            codes(&answer),
+            ["error server-properties"][..usize::from(is_reported)],
+            "{listener}"
+        );
     }
 }
 
@@ -576,7 +701,10 @@ fn messages_of_deleted_topic_are_warning_unless_broker_runs() {
     };
     for (messages, expected) in [("", &[][..]), ("messages", &["warning deleted-topic-data"])] {
         let nodes = case("quorum/only-controller-lost-its-disk/kept");
-        assert_eq!(codes(&assess_changed(&nodes, |root| deleted(&root.join("broker-1"), messages))), expected);
+        assert_eq!(
+            codes(&assess_changed(&nodes, |root| deleted(&root.join("broker-1"), messages))),
+            expected
+        );
     }
     let running = TestBroker::new(&[]);
     deleted(&running.path("d1"), "messages");
@@ -585,7 +713,8 @@ fn messages_of_deleted_topic_are_warning_unless_broker_runs() {
     assert!(answer.diagnosis.no_problem_caveat().is_some());
 }
 
-/// Broker 1 is stopped first in this copy, and has the only replica of a partition. The others follow seconds later.
+/// Broker 1 is stopped first in this copy, and has the only replica of a partition. The others
+/// follow seconds later.
 #[test]
 fn partition_waiting_a_minute_for_stopped_broker_is_warning() {
     let node = case("brokers/healthy-restarts/kafka-4.4.0/k1");
@@ -594,7 +723,12 @@ fn partition_waiting_a_minute_for_stopped_broker_is_warning() {
         let mut options = DiagnoseOptions::default();
         options.audit_options.now = Some(Timestamp(end.0 + seconds * 1000));
         let answer = assess_only(evidence(std::slice::from_ref(&node), &[]), &options);
-        assert_eq!(find(&answer, "broker-down").unwrap().severity, expected, "{}", describe(&answer));
+        assert_eq!(
+            find(&answer, "broker-down").unwrap().severity,
+            expected,
+            "{}",
+            describe(&answer)
+        );
     }
 }
 
@@ -617,10 +751,15 @@ fn unformatted_disks_do_not_hide_each_other() {
         let disks = TestBroker(tempfile::tempdir().unwrap());
         disks.partition("a/k/t-0", T);
         disks.partition("b/k/t-1", T);
-        let config = format!("{node_id}\nlog.dirs={},{}", disks.path("a/k").display(), disks.path("b/k").display());
+        let config = format!(
+            "{node_id}\nlog.dirs={},{}",
+            disks.path("a/k").display(),
+            disks.path("b/k").display()
+        );
         fs::write(disks.path("k.conf"), config).unwrap();
         let configs = [ServerProperties::read_from_disk(&disks.path("k.conf")).unwrap()];
-        let found = kraftlens::collect(&[disks.path("")], &configs, &kraftlens::LogOptions::default());
+        let found =
+            kraftlens::collect(&[disks.path("")], &configs, &kraftlens::LogOptions::default());
         let nodes = found.clusters.iter().flat_map(|cluster| &cluster.nodes);
         assert_eq!(nodes.flat_map(|node| &node.log_dirs).count(), 2, "{node_id}");
     }

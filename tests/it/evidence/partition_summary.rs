@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 const BATCH_BYTES: usize = 5070;
 
-/// Writes batches of one message each, with an index entry for all but the first, as Kafka does at this size. A batch
-/// has the epoch `offset / 10` and the producer id `1000 + offset`.
+/// Writes batches of one message each, with an index entry for all but the first, as Kafka does at
+/// this size. A batch has the epoch `offset / 10` and the producer id `1000 + offset`.
 pub(crate) fn write_segment(dir: &Path, offsets: std::ops::Range<i64>) -> PathBuf {
     let (mut log, mut index) = (Vec::new(), Vec::new());
     for offset in offsets.clone() {
@@ -65,7 +65,10 @@ fn deleted_emptied_and_cut_segments_leave_gaps() {
     fs::write(&paths[3], "").unwrap();
     fs::write(&paths[5], &fs::read(&paths[5]).unwrap()[..BATCH_BYTES * 4 + 100]).unwrap();
     let summary = read(dir.path());
-    assert_eq!(summary.gaps, [Offset(54)..Offset(60), Offset(30)..Offset(40), Offset(10)..Offset(20)]);
+    assert_eq!(
+        summary.gaps,
+        [Offset(54)..Offset(60), Offset(30)..Offset(40), Offset(10)..Offset(20)]
+    );
     assert_eq!((summary.start_offset, summary.end_offset), (Offset(0), Offset(70)));
 }
 
@@ -87,7 +90,10 @@ fn log_ends_at_the_last_valid_batch() {
         damage(&mut log);
         fs::write(&path, log).unwrap();
         let summary = read(dir.path());
-        assert_eq!((summary.end_offset, summary.last_epoch), (Offset(end), Some(Epoch((end as i32 - 1) / 10))));
+        assert_eq!(
+            (summary.end_offset, summary.last_epoch),
+            (Offset(end), Some(Epoch((end as i32 - 1) / 10)))
+        );
     }
 }
 
@@ -119,6 +125,7 @@ fn newest_intact_producer_snapshot_counts() {
         [&[0, 1][..], &crc32c::crc32c(&body).to_be_bytes(), &body].concat()
     };
     fs::write(dir.path().join("00000000000000000002.snapshot"), snapshot([4, 5000])).unwrap();
-    fs::write(dir.path().join("00000000000000000003.snapshot"), &snapshot([9000, 4])[..60]).unwrap();
+    fs::write(dir.path().join("00000000000000000003.snapshot"), &snapshot([9000, 4])[..60])
+        .unwrap();
     assert_eq!(read(dir.path()).max_producer_id, Some(5000));
 }

@@ -41,6 +41,9 @@ fn file_with_secrets_is_private() {
     use std::os::unix::fs::PermissionsExt as _;
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("out");
-    OutputFile::create(&path, OutputOptions { has_secrets: true, overwrite: false }).unwrap().commit().unwrap();
+    OutputFile::create(&path, OutputOptions { has_secrets: true, overwrite: false })
+        .unwrap()
+        .commit()
+        .unwrap();
     assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
 }

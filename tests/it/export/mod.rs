@@ -14,9 +14,10 @@ use kraftlens::internal::log::{Log, LogOptions};
 use std::fs;
 use tempfile::{TempDir, tempdir};
 
-/// Secrets in an unknown record type, an unknown version, an unknown tag, a batch with a bad CRC, bytes that are not a
-/// batch, and server.properties (as a password, in a URL, in lines that are not settings, and for a config provider).
-/// The last three are in damaged leader-epoch-checkpoint, partition.metadata and quorum-state files.
+/// Secrets in an unknown record type, an unknown version, an unknown tag, a batch with a bad CRC,
+/// bytes that are not a batch, and server.properties (as a password, in a URL, in lines that are
+/// not settings, and for a config provider). The last three are in damaged leader-epoch-checkpoint,
+/// partition.metadata and quorum-state files.
 const MORE_CANARIES: [&str; 13] = [
     "canary-type",
     "canary-version",
@@ -48,7 +49,21 @@ fn write_secret_cluster() -> TempDir {
     let metadata = dir.path().join("data/__cluster_metadata-0");
     write_secrets(&metadata);
     let end = Log::open(&metadata, &LogOptions::default()).unwrap().end_offset().unwrap();
-    let [kind, version, tag, crc, garbage, password, url, line, pem, vault, epochs, topic_id, voted] = MORE_CANARIES;
+    let [
+        kind,
+        version,
+        tag,
+        crc,
+        garbage,
+        password,
+        url,
+        line,
+        pem,
+        vault,
+        epochs,
+        topic_id,
+        voted,
+    ] = MORE_CANARIES;
     let values = [
         [&[1, 99, 0], kind.as_bytes()].concat(),
         [&[1, 2, 9], version.as_bytes()].concat(),
@@ -66,13 +81,25 @@ fn write_secret_cluster() -> TempDir {
     }
     bytes.extend(garbage.repeat(8).bytes());
     fs::write(path, bytes).unwrap();
-    fs::write(dir.path().join("data/meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n").unwrap();
+    fs::write(dir.path().join("data/meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n")
+        .unwrap();
     fs::write(metadata.join("leader-epoch-checkpoint"), format!("0\n1\n{epochs}\n")).unwrap();
-    fs::write(metadata.join("partition.metadata"), format!("version: 0\ntopic_id: {topic_id}")).unwrap();
-    fs::write(metadata.join("quorum-state"), format!(r#"{{"data_version":1,"votedDirectoryId":"{voted}"}}"#)).unwrap();
+    fs::write(metadata.join("partition.metadata"), format!("version: 0\ntopic_id: {topic_id}"))
+        .unwrap();
+    fs::write(
+        metadata.join("quorum-state"),
+        format!(r#"{{"data_version":1,"votedDirectoryId":"{voted}"}}"#),
+    )
+    .unwrap();
     let config = format!(
-        "node.id=1\nprocess.roles=broker\nssl.truststore.password={password}\nplugin.url=https://u:{url}@host\n\
-         sasl.jaas.config=Module required\npassword=\"{line}\";\nssl.keystore.key=-----BEGIN\n{pem}==\n\
+        "node.id=1\n\
+         process.roles=broker\n\
+         ssl.truststore.password={password}\n\
+         plugin.url=https://u:{url}@host\n\
+         sasl.jaas.config=Module required\n\
+         password=\"{line}\";\n\
+         ssl.keystore.key=-----BEGIN\n\
+         {pem}==\n\
          config.providers.vault.param.x={vault}\n"
     );
     fs::write(dir.path().join("server.properties"), config).unwrap();
@@ -96,7 +123,13 @@ fn write_hostile_cluster() -> TempDir {
     for (id, name) in (1u8..).zip(HOSTILE_NAMES) {
         let (uuid, broker) = (Uuid([id; 16]), i32::from(id));
         all.extend([
-            builder::broker(broker, 3, 33, name, &[("num.io.threads", Some(name)), (name, Some("1"))]),
+            builder::broker(
+                broker,
+                3,
+                33,
+                name,
+                &[("num.io.threads", Some(name)), (name, Some("1"))],
+            ),
             builder::topic(name, uuid),
             builder::partition(uuid, 0, &[broker]).set("Leader", -1),
             builder::config(2, name, name, Some(name)),
@@ -107,15 +140,27 @@ fn write_hostile_cluster() -> TempDir {
         ]);
     }
     builder::write(&dir.path().join("__cluster_metadata-0"), &all);
-    fs::write(dir.path().join("meta.properties"), "version=1\nnode.id=1\ncluster.id=../../<b>\\u001b\n").unwrap();
+    fs::write(
+        dir.path().join("meta.properties"),
+        "version=1\nnode.id=1\ncluster.id=../../<b>\\u001b\n",
+    )
+    .unwrap();
     dir
 }
 
-/// Runs a command that cannot write more than a few KiB to a file. It is killed at that point, or its write fails.
+/// Runs a command that cannot write more than a few KiB to a file. It is killed at that point, or
+/// its write fails.
 fn run_with_size_limit(args: &[&str], is_killed: bool) {
-    let script = format!("{} ulimit -c 0; ulimit -f 16; exec \"$@\"", if is_killed { "" } else { "trap '' XFSZ;" });
+    let script = format!(
+        "{} ulimit -c 0; ulimit -f 16; exec \"$@\"",
+        if is_killed { "" } else { "trap '' XFSZ;" }
+    );
     let mut shell = std::process::Command::new("sh");
-    let output = shell.args(["-c", &script, "sh", env!("CARGO_BIN_EXE_kraftlens")]).args(args).output().unwrap();
+    let output = shell
+        .args(["-c", &script, "sh", env!("CARGO_BIN_EXE_kraftlens")])
+        .args(args)
+        .output()
+        .unwrap();
     let err = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), (!is_killed).then_some(2), "{err}");
     assert!(is_killed || err.contains("too large"), "{err}");

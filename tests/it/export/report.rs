@@ -30,7 +30,10 @@ fn section(page: &str, number: usize) -> String {
 }
 
 fn access_offsets(page: &str) -> Vec<i64> {
-    captures(r#"<td class="number">(\d+)<"#, &section(page, 5)).iter().map(|offset| offset.parse().unwrap()).collect()
+    captures(r#"<td class="number">(\d+)<"#, &section(page, 5))
+        .iter()
+        .map(|offset| offset.parse().unwrap())
+        .collect()
 }
 
 fn verdict(page: &str) -> String {
@@ -44,7 +47,10 @@ fn demo_report_is_current() {
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         fs::write(&path, &page).unwrap();
     }
-    assert!(fs::read_to_string(path).unwrap() == page, "KRAFTLENS_REWRITE=1 updates docs/demo-report.html");
+    assert!(
+        fs::read_to_string(path).unwrap() == page,
+        "KRAFTLENS_REWRITE=1 updates docs/demo-report.html"
+    );
 }
 
 #[test]
@@ -53,12 +59,20 @@ fn page_agrees_with_audit_and_history() {
     let audit = crate::cli::only_cluster(&["audit", DEMO]);
     assert_eq!(captures(r"<code>([a-z-]+)</code></h4>", &page), crate::cli::codes(&audit));
     let is_access = |kind: &str| ["acl", "scram", "token", "quota"].contains(&kind);
-    let changes = items(&history["events"]).iter().filter(|event| event["kind"].as_str().is_some_and(is_access));
-    assert_eq!(access_offsets(&page), changes.map(|event| event["offset"].as_i64().unwrap()).collect::<Vec<_>>());
+    let changes = items(&history["events"])
+        .iter()
+        .filter(|event| event["kind"].as_str().is_some_and(is_access));
+    assert_eq!(
+        access_offsets(&page),
+        changes.map(|event| event["offset"].as_i64().unwrap()).collect::<Vec<_>>()
+    );
     // The time without a leader, audit-0 during the restart of broker 2, and the outage at the end.
     let labels = captures(r#"<text class="label[^>]*>([^<]*)"#, &page);
     for length in ["23s", "6m 12s", "≥ 48m"] {
-        assert!(labels.iter().any(|label| label == length) && section(&page, 2).contains(length), "{labels:?}");
+        assert!(
+            labels.iter().any(|label| label == length) && section(&page, 2).contains(length),
+            "{labels:?}"
+        );
     }
 }
 
@@ -96,9 +110,14 @@ fn only_a_cluster_without_doubt_is_green() {
 
 #[test]
 fn snapshot_has_no_timeline_and_no_count_of_changes() {
-    let page =
-        report(&[&format!("{DEMO}/controller-3001/__cluster_metadata-0/00000000000000484119-0000000007.checkpoint")]);
-    assert!(!page.contains("<svg") && !page.contains("0 changes") && section(&page, 5).contains("User:billing"));
+    let page = report(&[&format!(
+        "{DEMO}/controller-3001/__cluster_metadata-0/00000000000000484119-0000000007.checkpoint"
+    )]);
+    assert!(
+        !page.contains("<svg")
+            && !page.contains("0 changes")
+            && section(&page, 5).contains("User:billing")
+    );
 }
 
 fn acl(id: u16, user: &str) -> kraftlens::internal::record::RecordBuilder {
@@ -108,7 +127,10 @@ fn acl(id: u16, user: &str) -> kraftlens::internal::record::RecordBuilder {
 #[test]
 fn changes_of_access_are_never_cut() {
     let dir = tempdir().unwrap();
-    builder::write(dir.path(), &(0..450).map(|id| acl(id, &format!("User:{id}"))).collect::<Vec<_>>());
+    builder::write(
+        dir.path(),
+        &(0..450).map(|id| acl(id, &format!("User:{id}"))).collect::<Vec<_>>(),
+    );
     assert_eq!(access_offsets(&report(&[arg(dir.path())])), (0..450).collect::<Vec<_>>());
 }
 
@@ -118,13 +140,19 @@ fn each_side_of_a_split_brain_has_its_changes() {
     for (node, user) in [(1, "User:east"), (2, "User:west")] {
         let records = [builder::feature("metadata.version", 29), acl(0, "User:both"), acl(1, user)];
         let path = dir.path().join(node.to_string());
-        LogBuilder::from_timed((1..).map(Timestamp).zip(&records)).write(&path.join("__cluster_metadata-0"));
-        fs::write(path.join("meta.properties"), format!("version=1\nnode.id={node}\ncluster.id=c\n")).unwrap();
+        LogBuilder::from_timed((1..).map(Timestamp).zip(&records))
+            .write(&path.join("__cluster_metadata-0"));
+        fs::write(
+            path.join("meta.properties"),
+            format!("version=1\nnode.id={node}\ncluster.id=c\n"),
+        )
+        .unwrap();
     }
     let page = report(&[arg(dir.path())]);
     assert_eq!(page.matches("<svg").count(), 2);
     let changes = captures(r"ACL added: User:(\w+ .*?<td>[^<]*)", &section(&page, 5));
-    let changes: Vec<_> = changes.iter().map(|row| (&row[..4], crate::support::numbers(row))).collect();
+    let changes: Vec<_> =
+        changes.iter().map(|row| (&row[..4], crate::support::numbers(row))).collect();
     assert_eq!(changes, [("both", vec![1, 2]), ("east", vec![1]), ("west", vec![2])]);
 }
 
@@ -132,10 +160,14 @@ fn each_side_of_a_split_brain_has_its_changes() {
 fn checksums_are_added_only_on_request() {
     let dir = tempdir().unwrap();
     copy_dir(&samples().join("demo/controller-3001"), dir.path());
-    fs::write(dir.path().join("meta.properties"), "version=1\nnode.id=3001\ncluster.id=c\n").unwrap();
-    let hashes = |args: &[&str]| captures(r"\b([0-9a-f]{64})\b", &report(&[&[arg(dir.path())], args].concat()));
+    fs::write(dir.path().join("meta.properties"), "version=1\nnode.id=3001\ncluster.id=c\n")
+        .unwrap();
+    let hashes = |args: &[&str]| {
+        captures(r"\b([0-9a-f]{64})\b", &report(&[&[arg(dir.path())], args].concat()))
+    };
     assert_eq!(hashes(&[]), [] as [String; 0]);
-    let mut expected: Vec<String> = crate::support::walk(dir.path()).iter().map(|path| sha256(path)).collect();
+    let mut expected: Vec<String> =
+        crate::support::walk(dir.path()).iter().map(|path| sha256(path)).collect();
     let mut found = hashes(&["--checksums"]);
     expected.sort();
     found.sort();
@@ -165,7 +197,12 @@ fn hostile_names_stay_text() {
     assert!(page.matches("&lt;script&gt;alert(1)").count() > 5);
     assert!(!page.contains(['\x1b', '\u{202e}']));
     let tags = captures(r"<([^<>]*)>", &page).join("\n");
-    assert!(!Regex::new(r"(?i)script|^img|\nimg|evil|onerror|!--|src=|href=.[^#]").unwrap().is_match(&tags), "{tags}");
+    assert!(
+        !Regex::new(r"(?i)script|^img|\nimg|evil|onerror|!--|src=|href=.[^#]")
+            .unwrap()
+            .is_match(&tags),
+        "{tags}"
+    );
     assert_eq!((page.matches("</style>").count(), page.matches("</svg>").count()), (1, 1));
     assert!(!page.contains("url(") && !page.contains("@import"));
 }
@@ -185,5 +222,9 @@ fn file_is_complete_or_absent_and_replaces_nothing() {
     assert_eq!(fs::read(&out).unwrap(), b"mine");
     assert_eq!(kraftlens([&args[..], &["--force"]].concat()).status, 0);
     assert_eq!(fs::read_to_string(&out).unwrap(), report(&[arg(&node)]));
-    assert_eq!(kraftlens(["report", arg(&node), "--force", "--out", arg(&node.join("meta.properties"))]).status, 2);
+    assert_eq!(
+        kraftlens(["report", arg(&node), "--force", "--out", arg(&node.join("meta.properties"))])
+            .status,
+        2
+    );
 }

@@ -55,23 +55,37 @@ fn to_json(field: &Field) -> Value {
 
 /// The rows of a table's only file, converted to JSON.
 fn rows(out: &TempDir, table: &str) -> Vec<Value> {
-    let [path] = &walk(&out.path().join(table.replace('-', "_")))[..] else { panic!("{table} is not one file") };
+    let [path] = &walk(&out.path().join(table.replace('-', "_")))[..] else {
+        panic!("{table} is not one file")
+    };
     if path.ends_with("data.jsonl") {
-        return fs::read_to_string(path).unwrap().lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        return fs::read_to_string(path)
+            .unwrap()
+            .lines()
+            .map(|line| serde_json::from_str(line).unwrap())
+            .collect();
     }
     let reader = SerializedFileReader::new(fs::File::open(path).unwrap()).unwrap();
     let columns = reader.metadata().file_metadata().schema().get_fields().to_vec();
-    let cell = |((name, field), column): ((&String, &Field), &parquet::schema::types::TypePtr)| match field {
-        Field::Str(text) if column.get_basic_info().converted_type() == ConvertedType::JSON => {
-            (name.clone(), serde_json::from_str(text).unwrap())
+    let cell = |((name, field), column): ((&String, &Field), &parquet::schema::types::TypePtr)| {
+        match field {
+            Field::Str(text) if column.get_basic_info().converted_type() == ConvertedType::JSON => {
+                (name.clone(), serde_json::from_str(text).unwrap())
+            }
+            field => (name.clone(), to_json(field)),
         }
-        field => (name.clone(), to_json(field)),
     };
-    reader.into_iter().map(|row| row.unwrap().get_column_iter().zip(&columns).map(cell).collect()).collect()
+    reader
+        .into_iter()
+        .map(|row| row.unwrap().get_column_iter().zip(&columns).map(cell).collect())
+        .collect()
 }
 
 fn table_names(out: &TempDir) -> Vec<String> {
-    subdirs(out.path()).iter().map(|dir| dir.file_name().unwrap().to_str().unwrap().to_owned()).collect()
+    subdirs(out.path())
+        .iter()
+        .map(|dir| dir.file_name().unwrap().to_str().unwrap().to_owned())
+        .collect()
 }
 
 /// A value as Java prints it.
@@ -86,7 +100,9 @@ fn text(value: &Value) -> String {
 /// Replaces each `<column>` in a template.
 fn fill(template: &str, row: &Value) -> String {
     let cells = row.as_object().unwrap();
-    cells.iter().fold(template.to_owned(), |filled, (name, value)| filled.replace(&format!("<{name}>"), &text(value)))
+    cells.iter().fold(template.to_owned(), |filled, (name, value)| {
+        filled.replace(&format!("<{name}>"), &text(value))
+    })
 }
 
 /// Rebuilds the files of Kafka's tree from the exported rows alone.
@@ -103,10 +119,11 @@ fn tree_from_rows(out: &TempDir) -> BTreeMap<String, String> {
     }
     for mut row in rows(out, "partitions") {
         row["leader"] = json!(row["leader"].as_i64().unwrap_or(-1));
-        let content = "PartitionRegistration(replicas=<replicas>, directories=<directories>, isr=<isr>, \
-            removingReplicas=<removingReplicas>, addingReplicas=<addingReplicas>, elr=<elr>, \
-            lastKnownElr=<lastKnownElr>, leader=<leader>, leaderRecoveryState=<leaderRecoveryState>, \
-            leaderEpoch=<leaderEpoch>, partitionEpoch=<partitionEpoch>)";
+        let content = "PartitionRegistration(replicas=<replicas>, directories=<directories>, \
+             isr=<isr>, removingReplicas=<removingReplicas>, \
+             addingReplicas=<addingReplicas>, elr=<elr>, lastKnownElr=<lastKnownElr>, \
+             leader=<leader>, leaderRecoveryState=<leaderRecoveryState>, \
+             leaderEpoch=<leaderEpoch>, partitionEpoch=<partitionEpoch>)";
         add(&row, "/topics/byName/<topic>/<partition>", content);
         add(&row, "/topics/byId/<topicId>/<partition>", content);
     }
@@ -117,12 +134,16 @@ fn tree_from_rows(out: &TempDir) -> BTreeMap<String, String> {
         add(&row, "/acls/byId/<id>", content);
     }
     for row in rows(out, "configs") {
-        let path = if row["resource"] == "" { "/configs/<type>/<name>" } else { "/configs/<type>:<resource>/<name>" };
+        let path = if row["resource"] == "" {
+            "/configs/<type>/<name>"
+        } else {
+            "/configs/<type>:<resource>/<name>"
+        };
         add(&row, path, "<value>");
     }
     for row in rows(out, "scram") {
-        let content =
-            "ScramCredentialData(salt=<salt>, storedKey=<storedKey>, serverKey=<serverKey>, iterations=<iterations>)";
+        let content = "ScramCredentialData(salt=<salt>, storedKey=<storedKey>, \
+             serverKey=<serverKey>, iterations=<iterations>)";
         add(&row, "/scram/<mechanism>/<user>", content);
     }
     // Kafka's shell cannot list the other kinds of entities.
@@ -136,20 +157,24 @@ fn tree_from_rows(out: &TempDir) -> BTreeMap<String, String> {
             _ => add(&row, "/features/finalized_<name>", "<level>"),
         }
     }
-    rows(out, "producer-ids").iter().for_each(|row| add(row, "/producerIds/nextProducerId", "<nextProducerId>"));
+    rows(out, "producer-ids")
+        .iter()
+        .for_each(|row| add(row, "/producerIds/nextProducerId", "<nextProducerId>"));
     for row in rows(out, "brokers").into_iter().map(with_java_maps) {
         let rack = if row["rack"].is_null() { "Optional.empty" } else { "Optional[<rack>]" };
         let content = format!(
-            "BrokerRegistration(id=<id>, epoch=<epoch>, incarnationId=<incarnationId>, listeners=[<endpoints>], \
-             supportedFeatures={{<features>}}, rack={rack}, fenced=<fenced>, \
-             inControlledShutdown=<inControlledShutdown>, isMigratingZkBroker=<isMigratingZkBroker>, \
-             directories=<logDirs>, cordonedDirectories=<cordonedLogDirs>)"
+            "BrokerRegistration(id=<id>, epoch=<epoch>, incarnationId=<incarnationId>, \
+             listeners=[<endpoints>], supportedFeatures={{<features>}}, rack={rack}, \
+             fenced=<fenced>, inControlledShutdown=<inControlledShutdown>, \
+             isMigratingZkBroker=<isMigratingZkBroker>, directories=<logDirs>, \
+             cordonedDirectories=<cordonedLogDirs>)"
         );
         add(&row, "/cluster/brokers/<id>", &content);
     }
     for row in rows(out, "controllers").into_iter().map(with_java_maps) {
         let content = "ControllerRegistration(id=<id>, incarnationId=<incarnationId>, \
-            zkMigrationReady=<zkMigrationReady>, listeners=[<endpoints>], supportedFeatures={<features>})";
+             zkMigrationReady=<zkMigrationReady>, listeners=[<endpoints>], \
+             supportedFeatures={<features>})";
         add(&row, "/cluster/controllers/<id>", content);
     }
     tree
@@ -161,25 +186,35 @@ fn with_java_maps(mut row: Value) -> Value {
         format!("Endpoint(listenerName='{name}', {rest})")
     };
     let feature = |(name, range): (&String, &Value)| {
-        format!("{name}: {}", fill(if range["min"] == range["max"] { "<min>" } else { "<min>-<max>" }, range))
+        format!(
+            "{name}: {}",
+            fill(if range["min"] == range["max"] { "<min>" } else { "<min>-<max>" }, range)
+        )
     };
-    row["endpoints"] = json!(row["endpoints"].as_object().unwrap().iter().map(endpoint).sorted().join(", "));
-    row["features"] = json!(row["features"].as_object().unwrap().iter().map(feature).sorted().join(", "));
+    row["endpoints"] =
+        json!(row["endpoints"].as_object().unwrap().iter().map(endpoint).sorted().join(", "));
+    row["features"] =
+        json!(row["features"].as_object().unwrap().iter().map(feature).sorted().join(", "));
     row
 }
 
 #[test]
 fn rows_equal_kafka_tree() {
-    let goldens: Vec<_> = trees().into_iter().filter(|golden| golden.name().starts_with("kafka-")).collect();
+    let goldens: Vec<_> =
+        trees().into_iter().filter(|golden| golden.name().starts_with("kafka-")).collect();
     assert!(goldens.len() > 10);
     for golden in goldens {
         let out = export(&golden.sample, &["--reveal"]);
-        let files = parse_kafka_tree(&golden.text()).into_iter().filter_map(|(path, text)| Some((path, text?)));
+        let files = parse_kafka_tree(&golden.text())
+            .into_iter()
+            .filter_map(|(path, text)| Some((path, text?)));
         let mut kafka: BTreeMap<String, String> = files.collect();
         let provenance = fill("offset <offset>, epoch <epoch>, ", &rows(&out, "provenance")[0]);
         assert!(kafka.remove("/provenance").unwrap().starts_with(&provenance), "{}", golden.name());
         // Kafka prints this when there is no record.
-        kafka.retain(|path, text| (path.as_str(), text.as_str()) != ("/producerIds/nextProducerId", "-1\n"));
+        kafka.retain(|path, text| {
+            (path.as_str(), text.as_str()) != ("/producerIds/nextProducerId", "-1\n")
+        });
         let ours = tree_from_rows(&out);
         for path in kafka.keys().chain(ours.keys()) {
             assert_eq!(ours.get(path), kafka.get(path), "{}: {path}", golden.name());
@@ -217,7 +252,8 @@ fn events_and_intervals_are_those_of_history() {
     let (parquet, jsonl) = (export(&demo(), &[]), export(&demo(), &["-o", "jsonl"]));
     let without_nulls = |rows: &[Value]| {
         let mut rows = rows.to_vec();
-        rows.iter_mut().for_each(|row| row.as_object_mut().unwrap().retain(|_, value| !value.is_null()));
+        rows.iter_mut()
+            .for_each(|row| row.as_object_mut().unwrap().retain(|_, value| !value.is_null()));
         rows
     };
     let mut events = without_nulls(items(&history["events"]));
@@ -229,9 +265,13 @@ fn events_and_intervals_are_those_of_history() {
         .flat_map(|row| row.as_object_mut().unwrap())
         .filter(|(name, _)| matches!(name.as_str(), "before" | "after"))
     {
-        *value = value.as_f64().filter(|_| value.is_f64()).map_or_else(|| json!(text(value)), |number| json!(number));
+        *value = value
+            .as_f64()
+            .filter(|_| value.is_f64())
+            .map_or_else(|| json!(text(value)), |number| json!(number));
     }
-    for (mut exported, event) in without_nulls(&rows(&parquet, "events")).into_iter().zip_eq(events) {
+    for (mut exported, event) in without_nulls(&rows(&parquet, "events")).into_iter().zip_eq(events)
+    {
         for name in ["before", "after"].into_iter().filter(|name| event[name].is_f64()) {
             exported[name] = json!(text(&exported[name]).parse::<f64>().unwrap());
         }
@@ -244,12 +284,19 @@ fn events_and_intervals_are_those_of_history() {
 fn rows_stay_in_order_across_row_groups() {
     let dir = tempdir().unwrap();
     let out = export(&large::write_snapshot(dir.path(), 3, 22_000), &[]);
-    let reader = SerializedFileReader::new(fs::File::open(&walk(&out.path().join("partitions"))[0]).unwrap()).unwrap();
+    let reader = SerializedFileReader::new(
+        fs::File::open(&walk(&out.path().join("partitions"))[0]).unwrap(),
+    )
+    .unwrap();
     assert_eq!(reader.num_row_groups(), 2);
-    let schema = "message kraftlens { optional binary topicId (STRING); optional int64 partition; }";
-    let read = reader.get_row_iter(Some(parquet::schema::parser::parse_message_type(schema).unwrap())).unwrap();
+    let schema =
+        "message kraftlens { optional binary topicId (STRING); optional int64 partition; }";
+    let read = reader
+        .get_row_iter(Some(parquet::schema::parser::parse_message_type(schema).unwrap()))
+        .unwrap();
     for (row, (topic, partition)) in read.zip_eq((0..3).cartesian_product(0..22_000)) {
-        let cells: Vec<Field> = row.unwrap().into_columns().into_iter().map(|(_, field)| field).collect();
+        let cells: Vec<Field> =
+            row.unwrap().into_columns().into_iter().map(|(_, field)| field).collect();
         assert_eq!(cells, [Field::Str(large::topic_id(topic).to_string()), Field::Long(partition)]);
     }
 }
@@ -257,22 +304,29 @@ fn rows_stay_in_order_across_row_groups() {
 #[test]
 fn clusters_and_moments_share_a_directory() {
     let (out, other) = (tempdir().unwrap(), case("brokers/cluster-stopped/one-broker-down"));
-    let start = |args: &[&str]| command().args(["export", "-q", "--out", arg(out.path())]).args(args).spawn().unwrap();
+    let start = |args: &[&str]| {
+        command().args(["export", "-q", "--out", arg(out.path())]).args(args).spawn().unwrap()
+    };
     for mut child in [start(&[arg(&demo()), arg(&other)]), start(&[arg(&other), "--at", "40"])] {
         assert!(child.wait().unwrap().success());
     }
     let dir = out.path().join("clusters");
-    let expected = ["XuKV9HAAQNGKQ3zEPwcnPw/log_offset=102", "XuKV9HAAQNGKQ3zEPwcnPw/log_offset=40"];
+    let expected =
+        ["XuKV9HAAQNGKQ3zEPwcnPw/log_offset=102", "XuKV9HAAQNGKQ3zEPwcnPw/log_offset=40"];
     let expected = expected.into_iter().chain(["q1Sh-9_ISia_zwGINzRvyQ/log_offset=484208"]);
-    assert_eq!(walk(&dir), expected.map(|part| dir.join(format!("cluster_id={part}/data.parquet"))).collect_vec());
+    assert_eq!(
+        walk(&dir),
+        expected.map(|part| dir.join(format!("cluster_id={part}/data.parquet"))).collect_vec()
+    );
     assert_eq!(rows(&export(&other, &[]), "clusters")[0]["severity"], "error");
     assert_eq!(rows(&export(&other, &["--at", "40"]), "clusters")[0]["severity"], Value::Null);
 }
 
 #[test]
 fn clusters_table_flags_damaged_and_incomplete_states() {
-    let flags =
-        |path: &Path| ["damaged", "incomplete"].map(|name| rows(&export(path, &[]), "clusters")[0][name].clone());
+    let flags = |path: &Path| {
+        ["damaged", "incomplete"].map(|name| rows(&export(path, &[]), "clusters")[0][name].clone())
+    };
     assert_eq!(flags(&demo()), [false, false]);
     assert_eq!(flags(write_secret_cluster().path()), [true, true]);
 }
@@ -322,7 +376,10 @@ fn nothing_is_written_into_a_log_directory() {
 fn full_disk_or_kill_leaves_no_table() {
     for (format, is_killed) in ["parquet", "csv"].into_iter().cartesian_product([false, true]) {
         let out = tempdir().unwrap();
-        super::run_with_size_limit(&["export", arg(&demo()), "-o", format, "--out", arg(out.path())], is_killed);
+        super::run_with_size_limit(
+            &["export", arg(&demo()), "-o", format, "--out", arg(out.path())],
+            is_killed,
+        );
         let left = walk(out.path());
         assert!(left.iter().all(|path| path.extension().unwrap() == "partial"), "{left:?}");
         assert_eq!(left.len() > 1, is_killed);
@@ -360,7 +417,10 @@ fn no_table_has_secrets_without_reveal() {
         assert_no_secret(&all_text(&["-o", format]));
         assert_no_secret(&all_text(&["-o", format, "--untrusted"]));
         let revealed = all_text(&["-o", format, "--reveal"]);
-        assert!(revealed.contains("canary-bare-04") && revealed.contains("canary-file"), "{format}");
+        assert!(
+            revealed.contains("canary-bare-04") && revealed.contains("canary-file"),
+            "{format}"
+        );
     }
     for path in walk(export(dir.path(), &["--reveal"]).path()) {
         assert_eq!(std::os::unix::fs::MetadataExt::mode(&path.metadata().unwrap()) & 0o777, 0o600);
@@ -376,8 +436,15 @@ fn hostile_names_stay_data() {
     assert!(arg(&files[0]).contains("/cluster_id=..%2F..%2F%3Cb%3E%1B/log_offset="), "{files:?}");
     let csv = fs::read_to_string(&files[0]).unwrap();
     assert_eq!(csv.lines().count(), HOSTILE_NAMES.len() + 1);
-    assert!(!csv.contains(['\x1b', '\u{202e}']) && !csv.contains("\n=") && !csv.contains("\n\"="), "{csv}");
-    let names = rows(&export(dir.path(), &[]), "topics").iter().map(|row| text(&row["name"])).sorted().collect_vec();
+    assert!(
+        !csv.contains(['\x1b', '\u{202e}']) && !csv.contains("\n=") && !csv.contains("\n\"="),
+        "{csv}"
+    );
+    let names = rows(&export(dir.path(), &[]), "topics")
+        .iter()
+        .map(|row| text(&row["name"]))
+        .sorted()
+        .collect_vec();
     assert_eq!(names, HOSTILE_NAMES.into_iter().sorted().collect_vec());
 }
 
@@ -395,20 +462,36 @@ fn far_future_is_a_time_that_engines_can_read() {
     use crate::support::builder::{self, token};
     let dir = tempdir().unwrap();
     builder::write(dir.path(), &[token("t", "User:a").set("MaxTimestamp", i64::MAX)]);
-    assert_eq!(rows(&export(dir.path(), &[]), "tokens")[0]["expiresAtLatest"], "9999-12-31T23:59:59.999Z");
+    assert_eq!(
+        rows(&export(dir.path(), &[]), "tokens")[0]["expiresAtLatest"],
+        "9999-12-31T23:59:59.999Z"
+    );
 }
 
 #[test]
 fn masked_settings_still_differ() {
     let drill = crate::recover::Drill::healthy();
     for (last, differs) in [("canary-a", false), ("canary-b", true)] {
-        drill.edit("broker-4/server.properties", |text| text + "\nsasl.kerberos.service.name=canary-a\n");
-        for node in crate::support::subdirs(drill.root()).iter().filter(|node| !node.ends_with("broker-4")) {
+        drill.edit("broker-4/server.properties", |text| {
+            text + "\nsasl.kerberos.service.name=canary-a\n"
+        });
+        for node in
+            crate::support::subdirs(drill.root()).iter().filter(|node| !node.ends_with("broker-4"))
+        {
             let path = node.join("server.properties");
-            fs::write(&path, format!("{}\nsasl.kerberos.service.name={last}\n", fs::read_to_string(&path).unwrap()))
-                .unwrap();
+            fs::write(
+                &path,
+                format!(
+                    "{}\nsasl.kerberos.service.name={last}\n",
+                    fs::read_to_string(&path).unwrap()
+                ),
+            )
+            .unwrap();
         }
         let found = Value::from(rows(&export(drill.root(), &[]), "config_differences")).to_string();
-        assert_eq!((found.contains("sasl.kerberos.service.name"), found.contains("canary")), (differs, false));
+        assert_eq!(
+            (found.contains("sasl.kerberos.service.name"), found.contains("canary")),
+            (differs, false)
+        );
     }
 }

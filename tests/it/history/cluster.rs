@@ -16,8 +16,8 @@ use std::path::Path;
 use std::sync::Arc;
 use tempfile::TempDir;
 
-/// Builds a log batch by batch. Offsets 0 to 6 set up unfenced brokers 1 to 3, `t-0` on all of them, and `t-1` on
-/// broker 3 alone.
+/// Builds a log batch by batch. Offsets 0 to 6 set up unfenced brokers 1 to 3, `t-0` on all of
+/// them, and `t-1` on broker 3 alone.
 struct LogScript {
     log: LogBuilder,
 }
@@ -39,11 +39,20 @@ impl LogScript {
     fn elect(mut self, seconds: i64, leader: i32, voters: &[i32]) -> Self {
         self.log.epoch.0 += 1;
         let voters: Vec<_> = voters.iter().map(|id| fields().set("VoterId", *id)).collect();
-        self.batch_at(seconds, &[record("LeaderChangeMessage", 0).set("LeaderId", leader).set("Voters", voters)])
+        self.batch_at(
+            seconds,
+            &[record("LeaderChangeMessage", 0).set("LeaderId", leader).set("Voters", voters)],
+        )
     }
 
     /// A controlled restart that takes a minute.
-    fn restart(self, seconds: i64, id: i32, effects: &[RecordBuilder], recovery: &[RecordBuilder]) -> Self {
+    fn restart(
+        self,
+        seconds: i64,
+        id: i32,
+        effects: &[RecordBuilder],
+        recovery: &[RecordBuilder],
+    ) -> Self {
         self.batch_at(seconds, &[&[flag(id, "InControlledShutdown", 1)], effects].concat())
             .batch_at(seconds + 5, &[flag(id, "Fenced", 1)])
             .batch_at(seconds + 55, &[registration(id, 2, &[])])
@@ -64,7 +73,10 @@ fn registration(id: i32, process: u8, configs: &[(&str, Option<&str>)]) -> Recor
 }
 
 fn flag(id: i32, name: &str, value: i8) -> RecordBuilder {
-    record("BrokerRegistrationChangeRecord", 1).set("BrokerId", id).set("BrokerEpoch", 10i64).set(name, value)
+    record("BrokerRegistrationChangeRecord", 1)
+        .set("BrokerId", id)
+        .set("BrokerEpoch", 10i64)
+        .set(name, value)
 }
 
 fn leader(partition: i32, leader: i32) -> RecordBuilder {
@@ -76,7 +88,13 @@ fn no_op() -> RecordBuilder {
 }
 
 fn open(path: &Path) -> Arc<Log> {
-    Arc::new(Log::open(path, &LogOptions { base: BaseSnapshot::EarliestWithDeleted, ..LogOptions::default() }).unwrap())
+    Arc::new(
+        Log::open(
+            path,
+            &LogOptions { base: BaseSnapshot::EarliestWithDeleted, ..LogOptions::default() },
+        )
+        .unwrap(),
+    )
 }
 
 fn read(path: &Path) -> ClusterHistory {
@@ -88,7 +106,11 @@ fn lines(script: LogScript) -> Vec<String> {
     let history = read(script.write().path());
     let events = history.events.iter().filter(|event| event.start.offset.0 > 6);
     events
-        .map(|event| format!("{} {}", event.kind_name(), event.selector_text().unwrap_or_default()).trim().to_owned())
+        .map(|event| {
+            format!("{} {}", event.kind_name(), event.selector_text().unwrap_or_default())
+                .trim()
+                .to_owned()
+        })
         .collect()
 }
 
@@ -101,7 +123,8 @@ fn rows(path: &Path, args: &[&str], columns: &[&str]) -> Value {
 }
 
 fn last_healthy(script: LogScript) -> Option<i64> {
-    kraftlens::internal::history::find_last_healthy(&open(script.write().path()), &()).map(|offset| offset.0)
+    kraftlens::internal::history::find_last_healthy(&open(script.write().path()), &())
+        .map(|offset| offset.0)
 }
 
 #[test]
@@ -120,19 +143,24 @@ fn real_shutdown_has_events_and_effects() {
             [232, "broker-stopped", "broker:2", 0, 0],
         ])
     );
-    assert_eq!(kraftlens::internal::history::find_last_healthy(&open(&path), &()), Some(Offset(158)));
+    assert_eq!(
+        kraftlens::internal::history::find_last_healthy(&open(&path), &()),
+        Some(Offset(158))
+    );
 }
 
 #[test]
 fn effects_within_one_second_go_to_right_broker() {
-    // Kafka writes the partition changes before the fencing record, and large sets of them in separate batches.
+    // Kafka writes the partition changes before the fencing record, and large sets of them in
+    // separate batches.
     let script = LogScript::new()
         .batch_at(10, &[leader(0, 2), flag(1, "Fenced", 1)])
         .batch_at(10, &[leader(1, -1)])
         .batch_at(10, &[flag(3, "Fenced", 1)])
         .batch_at(70, &[leader(1, 3), flag(3, "Fenced", -1)])
         .batch_at(100, &[no_op()]);
-    let columns = ["offset", "object", "moved", "offline", "online", "offlineMs", "durationMs", "ongoing"];
+    let columns =
+        ["offset", "object", "moved", "offline", "online", "offlineMs", "durationMs", "ongoing"];
     assert_eq!(
         rows(script.write().path(), &["--from", "7"], &columns),
         json!([
@@ -145,21 +173,21 @@ fn effects_within_one_second_go_to_right_broker() {
 
 #[test]
 fn unexplained_election_is_separate_event() {
-    let unrelated = LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(10, &[flag(3, "Fenced", 1)]);
+    let unrelated =
+        LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(10, &[flag(3, "Fenced", 1)]);
     assert_eq!(lines(unrelated), ["partitions-changed", "broker-down broker:3"]);
-    let too_early = LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(20, &[flag(1, "Fenced", 1)]);
+    let too_early =
+        LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(20, &[flag(1, "Fenced", 1)]);
     assert_eq!(lines(too_early), ["partitions-changed", "broker-down broker:1"]);
 }
 
 #[test]
 fn rolling_restart_folds_into_one_event() {
     let script = || {
-        LogScript::new().restart(100, 1, &[leader(0, 2)], &[]).batch_at(400, &[leader(0, 1)]).restart(
-            500,
-            3,
-            &[leader(1, -1)],
-            &[leader(1, 3)],
-        )
+        LogScript::new()
+            .restart(100, 1, &[leader(0, 2)], &[])
+            .batch_at(400, &[leader(0, 1)])
+            .restart(500, 3, &[leader(1, -1)], &[leader(1, 3)])
     };
     assert_eq!(lines(script()), ["rolling-restart"]);
     let history = read(script().write().path());
@@ -167,7 +195,10 @@ fn rolling_restart_folds_into_one_event() {
     assert_eq!(rolling.duration.unwrap().ms, 460_000);
     assert_eq!(rolling.effects.first_offline_names, ["t-1"]);
     assert_eq!(rolling.effects.offline_duration.unwrap().ms, 60_000);
-    assert_eq!(Vec::from_iter(rolling.children.iter().map(|child| child.children.len())), [4, 0, 4]);
+    assert_eq!(
+        Vec::from_iter(rolling.children.iter().map(|child| child.children.len())),
+        [4, 0, 4]
+    );
 
     let crash = script()
         .batch_at(600, &[flag(2, "Fenced", 1)])
@@ -181,17 +212,27 @@ fn rolling_restart_folds_into_one_event() {
 fn node_events_keep_order_within_one_second() {
     let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
     let flapping = LogScript::new().batch_at(10, &[down(2), up(2), down(2)]);
-    assert_eq!(lines(flapping), ["broker-down broker:2", "broker-up-again broker:2", "broker-down broker:2"]);
-    assert_eq!(lines(LogScript::new().batch_at(10, &[down(1), down(2), up(1), up(2)])), ["group", "group"]);
+    assert_eq!(
+        lines(flapping),
+        ["broker-down broker:2", "broker-up-again broker:2", "broker-down broker:2"]
+    );
+    assert_eq!(
+        lines(LogScript::new().batch_at(10, &[down(1), down(2), up(1), up(2)])),
+        ["group", "group"]
+    );
     let history = read(&samples().join("marked-controllers/static-quorum-log"));
     let last: Vec<_> = history.events.iter().rev().take(3).map(|event| event.kind_name()).collect();
-    assert_eq!(last, ["controller-decommissioned", "controller-returned", "controller-decommissioned"]);
+    assert_eq!(
+        last,
+        ["controller-decommissioned", "controller-returned", "controller-decommissioned"]
+    );
 }
 
 /// A broker that leads no partition stops with a single record, like one that crashes.
 #[test]
 fn clean_shutdown_file_distinguishes_stop_from_crash() {
-    let case = crate::support::project().join("tests/cases/brokers/unfinished-shutdown/clean-without-topics");
+    let case = crate::support::project()
+        .join("tests/cases/brokers/unfinished-shutdown/clean-without-topics");
     assert_eq!(read(&case).events.last().unwrap().kind_name(), "broker-stopped");
 }
 
@@ -203,7 +244,15 @@ fn controller_lifecycle_has_every_event() {
         .batch_at(10, &[controller(8, 0, false)])
         .elect(100, 7, &[7, 8])
         .elect(200, 7, &[7])
-        .batch_at(300, &[controller(8, 0, true), controller(8, 0, true), controller(8, 0, false), unregister(8)])
+        .batch_at(
+            300,
+            &[
+                controller(8, 0, true),
+                controller(8, 0, true),
+                controller(8, 0, false),
+                unregister(8),
+            ],
+        )
         .batch_at(400, &[unregister(8), controller(8, 0, true)]);
     let mut events = lines(script);
     events.retain(|line| line.ends_with(":8"));
@@ -222,7 +271,9 @@ fn controller_lifecycle_has_every_event() {
 
 #[test]
 fn restart_shows_changed_static_configs() {
-    let configs = |threads, password| [("num.io.threads", Some(threads)), ("ssl.key.password", Some(password))];
+    let configs = |threads, password| {
+        [("num.io.threads", Some(threads)), ("ssl.key.password", Some(password))]
+    };
     let script = LogScript::new()
         .batch_at(10, &[registration(1, 2, &configs("8", "hush-1"))])
         .batch_at(20, &[registration(1, 3, &configs("8", "hush-1"))])
@@ -239,7 +290,8 @@ fn restart_shows_changed_static_configs() {
             [9, "static-config:1/ssl.key.password", "[redacted]", "[redacted]"],
         ])
     );
-    // In the demo the brokers start reporting static configs at 11:05, which is neither a restart nor a change.
+    // In the demo the brokers start reporting static configs at 11:05, which is neither a restart
+    // nor a change.
     let demo = samples().join("demo/controller-3001");
     assert_eq!(rows(&demo, &["--to", "12:00", "--only", "brokers"], &["event"]), json!([]));
 }
@@ -247,12 +299,17 @@ fn restart_shows_changed_static_configs() {
 #[test]
 fn selection_keeps_causes_of_selected_objects() {
     let script = LogScript::new()
-        .batch_at(5, &[topic("u", U), config(2, "u", "retention.ms", Some("1")), partition(U, 0, &[2])])
+        .batch_at(
+            5,
+            &[topic("u", U), config(2, "u", "retention.ms", Some("1")), partition(U, 0, &[2])],
+        )
         .batch_at(10, &[leader(1, -1), flag(3, "Fenced", 1)])
         .batch_at(20, &[leader(0, -1).set("TopicId", U), flag(2, "Fenced", 1)])
         .batch_at(30, &[record("RemoveTopicRecord", 0).set("TopicId", U)])
         .write();
-    let select = |args: &[&str]| rows(script.path(), &[&["--from", "7"], args].concat(), &["event", "offline"]);
+    let select = |args: &[&str]| {
+        rows(script.path(), &[&["--from", "7"], args].concat(), &["event", "offline"])
+    };
     let topic_u_events = json!([
         ["topic-created", 0],
         ["config-added", 0],
@@ -269,26 +326,40 @@ fn selection_keeps_causes_of_selected_objects() {
 #[test]
 fn csv_matches_json_rows() {
     let demo = samples().join("demo/controller-3001");
-    for (args, first) in [(&[][..], "time"), (&["--intervals"], "start"), (&["topic:invoices"], "time")] {
+    for (args, first) in
+        [(&[][..], "time"), (&["--intervals"], "start"), (&["topic:invoices"], "time")]
+    {
         let csv = kraftlens([&["history", arg(&demo), "-o", "csv"], args].concat()).out;
         let header: Vec<&str> = csv.lines().next().unwrap().split(',').collect();
         let json = rows(&demo, args, &header);
         let times = json.as_array().unwrap().iter().map(|row| row[0].as_str().unwrap_or_default());
-        assert!(csv.lines().map(|line| line.split(',').next().unwrap()).eq([first].into_iter().chain(times)));
-        let is_filled = |column: usize| json.as_array().unwrap().iter().any(|row| !row[column].is_null());
+        assert!(
+            csv.lines()
+                .map(|line| line.split(',').next().unwrap())
+                .eq([first].into_iter().chain(times))
+        );
+        let is_filled =
+            |column: usize| json.as_array().unwrap().iter().any(|row| !row[column].is_null());
         assert!((0..header.len()).all(is_filled), "{header:?}");
     }
 }
 
 #[test]
 fn silence_and_missing_records_are_unknown_intervals() {
-    let mut script =
-        LogScript::new().elect(1, 7, &[7]).batch_at(2, &[no_op()]).elect(5, 8, &[7]).batch_at(6, &[no_op()]);
+    let mut script = LogScript::new()
+        .elect(1, 7, &[7])
+        .batch_at(2, &[no_op()])
+        .elect(5, 8, &[7])
+        .batch_at(6, &[no_op()]);
     script = script.elect(1006, 7, &[7]);
     script.log.end.0 += 10;
     let directory = script.batch_at(1100, &[no_op()]).write();
     assert_eq!(
-        rows(directory.path(), &["--intervals", "--from", "8", "--only", "epoch-leaders"], &["interval", "durationMs"]),
+        rows(
+            directory.path(),
+            &["--intervals", "--from", "8", "--only", "epoch-leaders"],
+            &["interval", "durationMs"]
+        ),
         json!([
             ["leader", 1000],
             ["no-leader", 3000],
@@ -305,16 +376,22 @@ fn silence_and_missing_records_are_unknown_intervals() {
 fn last_healthy_precedes_final_problems() {
     let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
     assert_eq!(last_healthy(LogScript::new().batch_at(10, &[down(1), up(1)])), Some(8));
-    let later_outage =
-        LogScript::new().batch_at(10, &[down(1), up(1), no_op()]).batch_at(20, &[leader(1, -1), down(3)]);
+    let later_outage = LogScript::new()
+        .batch_at(10, &[down(1), up(1), no_op()])
+        .batch_at(20, &[leader(1, -1), down(3)]);
     assert_eq!(last_healthy(later_outage), Some(9));
-    let overlapping = LogScript::new().batch_at(10, &[down(1)]).batch_at(20, &[down(2)]).batch_at(30, &[up(1)]);
+    let overlapping =
+        LogScript::new().batch_at(10, &[down(1)]).batch_at(20, &[down(2)]).batch_at(30, &[up(1)]);
     assert_eq!(last_healthy(overlapping), Some(6));
-    let slow_follower =
-        || LogScript::new().batch_at(5, &[no_op()]).batch_at(10, &[partition_change(0).set("Isr", vec![1, 3])]);
+    let slow_follower = || {
+        LogScript::new()
+            .batch_at(5, &[no_op()])
+            .batch_at(10, &[partition_change(0).set("Isr", vec![1, 3])])
+    };
     assert_eq!(last_healthy(slow_follower()), Some(7));
     assert_eq!(last_healthy(slow_follower().batch_at(9000, &[leader(1, -1), down(3)])), Some(8));
-    let never_up = LogScript { log: LogBuilder::default() }.batch_at(0, &[no_op(), registration(1, 1, &[])]);
+    let never_up =
+        LogScript { log: LogBuilder::default() }.batch_at(0, &[no_op(), registration(1, 1, &[])]);
     assert_eq!(last_healthy(never_up), None);
 }
 
@@ -346,7 +423,11 @@ fn ongoing_intervals_match_final_state() {
             let broker_intervals =
                 open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: broker_id, .. } if broker_id == *id));
             let is_up = !broker.fenced && !broker.in_controlled_shutdown;
-            assert_eq!(Vec::from_iter(broker_intervals.map(|one| one.kind_name() == "broker-up")), [is_up], "{seed}");
+            assert_eq!(
+                Vec::from_iter(broker_intervals.map(|one| one.kind_name() == "broker-up")),
+                [is_up],
+                "{seed}"
+            );
             checked += 1;
         }
         assert!(history.intervals.iter().all(|one| one.start.offset <= one.end.offset), "{seed}");
@@ -354,7 +435,8 @@ fn ongoing_intervals_match_final_state() {
     assert!(checked > 50, "{checked}");
 }
 
-/// A copy of a real directory whose log begins at 4635, and whose `*.deleted` files go back to offset 0.
+/// A copy of a real directory whose log begins at 4635, and whose `*.deleted` files go back to
+/// offset 0.
 pub(crate) fn copy_of_retained_log(keep: impl Fn(&str) -> bool) -> TempDir {
     let copy = tempfile::tempdir().unwrap();
     let original = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
@@ -382,12 +464,16 @@ fn deleted_files_are_used_where_they_connect() {
     let snapshot = all.path().join("00000000000000002278-0000000001.checkpoint.deleted");
     let ran = kraftlens(["diff", arg(&snapshot), arg(all.path()), "--to", "2277"]);
     assert_eq!(ran.status, 0, "{}{}", ran.out, ran.err);
-    let at = |offset| LogOptions { at: Some(Moment::Offset(Offset(offset))), ..LogOptions::default() };
+    let at =
+        |offset| LogOptions { at: Some(Moment::Offset(Offset(offset))), ..LogOptions::default() };
     assert!(Log::open(all.path(), &at(7000)).unwrap().deleted_files_note().is_none());
     assert!(Log::open(none.path(), &at(2277)).is_err());
 
-    // Broker 3 went down before the live files begin. That must not hide the later shutdown of the other brokers.
-    let healthy = |copy: &TempDir| kraftlens::internal::history::find_last_healthy(&open(copy.path()), &()).unwrap().0;
+    // Broker 3 went down before the live files begin. That must not hide the later shutdown of the
+    // other brokers.
+    let healthy = |copy: &TempDir| {
+        kraftlens::internal::history::find_last_healthy(&open(copy.path()), &()).unwrap().0
+    };
     assert!(healthy(&all) < 6489 && healthy(&none) > 6489);
 
     let damaged = all.path().join("00000000000000001224.log.deleted");
@@ -398,7 +484,8 @@ fn deleted_files_are_used_where_they_connect() {
     assert!(open(all.path()).defects().stored().is_empty());
 }
 
-/// Each process of broker 2 registers three times. The first process counts as the registration, not as a start.
+/// Each process of broker 2 registers three times. The first process counts as the registration,
+/// not as a start.
 #[test]
 fn repeated_registrations_of_one_process_are_one_start() {
     for (name, starts) in [("two-starts", 1), ("six-starts", 5)] {

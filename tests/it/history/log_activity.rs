@@ -54,11 +54,14 @@ fn flapping_broker_lists_its_processes() {
 
 const START: i64 = 1_767_225_600_000;
 
-/// The activity of a log with one record per batch, each at the given number of seconds after `START`.
+/// The activity of a log with one record per batch, each at the given number of seconds after
+/// `START`.
 fn activity_of_records(records: &[(i64, RecordBuilder)]) -> LogActivity {
     let dir = tempfile::tempdir().unwrap();
-    LogBuilder::from_timed(records.iter().map(|(seconds, record)| (Timestamp(START + seconds * 1000), record)))
-        .write(dir.path());
+    LogBuilder::from_timed(
+        records.iter().map(|(seconds, record)| (Timestamp(START + seconds * 1000), record)),
+    )
+    .write(dir.path());
     growth(dir.path())
 }
 
@@ -97,7 +100,8 @@ fn silence_does_not_lower_growth_rate() {
 #[test]
 fn occasional_restarts_are_not_flapping() {
     let flapping = |all: &[(i64, u8)]| {
-        let records: Vec<_> = all.iter().map(|(time, value)| (*time, registration(*value))).collect();
+        let records: Vec<_> =
+            all.iter().map(|(time, value)| (*time, registration(*value))).collect();
         let growth = activity_of_records(&records);
         growth.flapping_nodes().next().map(|(_, f)| (f.restarts, f.id_conflicts))
     };
@@ -111,24 +115,33 @@ fn occasional_restarts_are_not_flapping() {
     assert_eq!(flapping(&[(0, 1), (40_000, 2), (80_000, 1)]), Some((2, 1)));
 }
 
-/// For any log, the buckets add up to the totals, and the total bytes equal the size of the segment files.
+/// For any log, the buckets add up to the totals, and the total bytes equal the size of the segment
+/// files.
 #[test]
 fn buckets_and_types_add_up_to_log_size() {
-    for sample in ["kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/broker-1", "every-record", "codecs/gzip"]
-    {
+    for sample in [
+        "kafka-4.4.0-dynamic/controller-3001",
+        "kafka-3.9.2-static/broker-1",
+        "every-record",
+        "codecs/gzip",
+    ] {
         let log = Log::open(&samples().join(sample), &LogOptions::default()).unwrap();
         let growth = LogActivity::from_log(&log);
         let files = log.segments().iter().map(|file| file.size);
         assert_eq!(growth.total().bytes, files.sum::<u64>(), "{sample}");
-        let sum_buckets = |value: fn(&kraftlens::internal::history::log_activity::TimeBucket) -> u64| {
-            growth.buckets.iter().map(value).sum::<u64>()
-        };
+        let sum_buckets =
+            |value: fn(&kraftlens::internal::history::log_activity::TimeBucket) -> u64| {
+                growth.buckets.iter().map(value).sum::<u64>()
+            };
         assert_eq!(sum_buckets(|step| step.total().bytes), growth.total().bytes, "{sample}");
         assert_eq!(sum_buckets(|step| step.total().records), growth.total().records, "{sample}");
         assert_eq!(sum_buckets(|step| step.batch_count), growth.batch_count, "{sample}");
         assert!((1..=21).contains(&growth.buckets.len()), "{sample}");
-        assert!(!growth.tallies_by_type.contains_key(&RecordType::Unknown) || sample == "every-record");
-        let elections = growth.tallies_by_type.get(&RecordType::Control(2)).map_or(0, |t| t.records);
+        assert!(
+            !growth.tallies_by_type.contains_key(&RecordType::Unknown) || sample == "every-record"
+        );
+        let elections =
+            growth.tallies_by_type.get(&RecordType::Control(2)).map_or(0, |t| t.records);
         assert_eq!(growth.elections.len() as u64, elections, "{sample}");
     }
 }

@@ -1,4 +1,5 @@
-//! The history of one object. Expected values come from `records` and from Kafka's own dump of the samples.
+//! The history of one object. Expected values come from `records` and from Kafka's own dump of the
+//! samples.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::{builder, has_facts, samples};
@@ -50,7 +51,10 @@ fn partition_changes_are_listed_by_field() {
              lastKnownElr=[]>[2] leaderEpoch=1>2 partitionEpoch=5>6",
         ]
     );
-    assert_eq!((events[0]["originEpoch"].as_i64(), events[0]["originLeader"].as_i64()), (Some(1), Some(3001)));
+    assert_eq!(
+        (events[0]["originEpoch"].as_i64(), events[0]["originLeader"].as_i64()),
+        (Some(1), Some(3001))
+    );
     assert_eq!(events[0]["originPosition"], 13492);
     assert_eq!(events[0]["record"], "PartitionChangeRecord");
     assert_eq!(events[0]["time"], "2026-11-30T06:04:57.781Z");
@@ -64,19 +68,28 @@ fn topic_is_followed_across_deletion() {
     assert_eq!(
         topics,
         [
-            "47 created topic:doomed name=>\"doomed\" id=>\"h0c3gPOFT_u_beeZgf7pJw\" mirrorName=>null mirrorDesiredState=>null",
-            "104 removed topic:doomed name=\"doomed\"> id=\"h0c3gPOFT_u_beeZgf7pJw\"> mirrorName=null> mirrorDesiredState=null>",
-            "140 created topic:doomed name=>\"doomed\" id=>\"Z4pS2SXlSPaVgLIDo2SYVw\" mirrorName=>null mirrorDesiredState=>null",
+            "47 created topic:doomed name=>\"doomed\" id=>\"h0c3gPOFT_u_beeZgf7pJw\" \
+             mirrorName=>null mirrorDesiredState=>null",
+            "104 removed topic:doomed name=\"doomed\"> id=\"h0c3gPOFT_u_beeZgf7pJw\"> \
+             mirrorName=null> mirrorDesiredState=null>",
+            "140 created topic:doomed name=>\"doomed\" id=>\"Z4pS2SXlSPaVgLIDo2SYVw\" \
+             mirrorName=>null mirrorDesiredState=>null",
         ]
     );
-    assert!(all.contains(&"48 created config:TOPIC:doomed/retention.bytes value=>\"1048576\"".into()));
-    // Configs and partitions that were deleted with the topic are reported only when they are selected.
+    assert!(
+        all.contains(&"48 created config:TOPIC:doomed/retention.bytes value=>\"1048576\"".into())
+    );
+    // Configs and partitions that were deleted with the topic are reported only when they are
+    // selected.
     let is_removed = |object: &str, with: &str| {
         let all = event_lines(&events_of(&dynamic(), &[object]));
         all.iter().any(|line| line.starts_with(&format!("104 removed {with}")))
     };
     assert!(!is_removed("topic:doomed", "config:") && !is_removed("topic:doomed", "partition:"));
-    assert!(is_removed("config:TOPIC:doomed", "config:TOPIC:doomed/retention.bytes value=\"1048576\">"));
+    assert!(is_removed(
+        "config:TOPIC:doomed",
+        "config:TOPIC:doomed/retention.bytes value=\"1048576\">"
+    ));
     assert!(is_removed("/image/topics/byName/doomed/1", "partition:doomed-1"));
     // Selecting by id excludes the recreated topic.
     let by_id = event_lines(&events_of(&dynamic(), &["h0c3gPOFT_u_beeZgf7pJw"]));
@@ -86,8 +99,11 @@ fn topic_is_followed_across_deletion() {
 #[test]
 fn snapshots_are_noted_where_they_were_taken() {
     let events = events_of(&dynamic(), &["broker:2"]);
-    let notes: Vec<_> =
-        events.iter().filter(|e| e["event"] == "snapshot").map(|e| e["offset"].as_i64().unwrap()).collect();
+    let notes: Vec<_> = events
+        .iter()
+        .filter(|e| e["event"] == "snapshot")
+        .map(|e| e["offset"].as_i64().unwrap())
+        .collect();
     assert_eq!(notes, [80, 158]);
     let offsets: Vec<_> = events.iter().map(|e| e["offset"].as_i64().unwrap()).collect();
     assert!(offsets.is_sorted(), "{offsets:?}");
@@ -99,10 +115,20 @@ fn controllers_are_decommissioned_and_come_back() {
     let events = events_of(&dir, &["/decommissioned/3003"]);
     let all = event_lines(&events);
     let changes: Vec<_> = all.iter().filter(|line| line.contains(" changed ")).collect();
-    let starts = ["10 changed controller:3003 ", "11 changed controller:3003 ", "12 changed controller:3003 "];
+    let starts = [
+        "10 changed controller:3003 ",
+        "11 changed controller:3003 ",
+        "12 changed controller:3003 ",
+    ];
     assert!(changes.iter().zip(starts).all(|(line, start)| line.starts_with(start)), "{all:?}");
     let sides = ["=false>true", "=true>false", "=false>true"];
-    assert!(changes.iter().zip(sides).all(|(line, sides)| line.contains(&format!("decommissioned{sides}"))), "{all:?}");
+    assert!(
+        changes
+            .iter()
+            .zip(sides)
+            .all(|(line, sides)| line.contains(&format!("decommissioned{sides}"))),
+        "{all:?}"
+    );
     assert_eq!(changes.len(), 3);
     let first = events.iter().find(|event| event["offset"] == 10).unwrap();
     assert_eq!(first["originLeader"], 3002);
@@ -117,7 +143,8 @@ fn snapshot_objects_have_no_time() {
     assert_eq!(events[0]["originLeader"], Value::Null);
 }
 
-/// The log starts at 4635 and the oldest snapshot ends at 6489. The records in between are reported too.
+/// The log starts at 4635 and the oldest snapshot ends at 6489. The records in between are reported
+/// too.
 #[test]
 fn records_before_snapshot_are_reported() {
     let copy = crate::history::cluster::copy_of_retained_log(|name| !name.ends_with(".deleted"));
@@ -145,8 +172,8 @@ fn aborted_and_open_transactions_are_reported() {
     let aborted = events_of(&dir, &["partition:dropped-00.topic-000000-1"]);
     assert_eq!(event_lines(&aborted), ["20 aborted partition:dropped-00.topic-000000-1"]);
     assert_eq!(aborted[0]["note"], "its transaction \"aborted\" was aborted");
-    let open =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/records/open-and-broken-transactions/c-open-at-end");
+    let open = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/cases/records/open-and-broken-transactions/c-open-at-end");
     let ran = kraftlens(["records", arg(&open), "--type", "topic", "--format", "jsonl"]);
     let pending: Vec<Value> = ran
         .out

@@ -22,7 +22,10 @@ fn bytes(records: &[RecordBuilder]) -> Vec<Vec<u8>> {
 }
 
 fn hex(text: &str) -> Vec<u8> {
-    (0..text.len()).step_by(2).map(|index| u8::from_str_radix(&text[index..index + 2], 16).unwrap()).collect()
+    (0..text.len())
+        .step_by(2)
+        .map(|index| u8::from_str_radix(&text[index..index + 2], 16).unwrap())
+        .collect()
 }
 
 /// The lines of the Kafka-format tree that contain `word`.
@@ -52,21 +55,31 @@ fn records_of_4_5_are_applied() {
     let mut one = [0; 16];
     one[15] = 1;
     let one = Uuid(one);
-    let mut values = bytes(&[feature("metadata.version", 35), topic("a", one), partition(one, 0, &[1, 2])]);
+    let mut values =
+        bytes(&[feature("metadata.version", 35), topic("a", one), partition(one, 0, &[1, 2])]);
     values.push(hex(EPOCH_150));
     values.push(hex(INTO_MIRROR));
     let mirrored = state(&values);
     assert_eq!(leader(&mirrored, one), (1, 150, 1));
     assert_eq!(lines(&mirrored, "irror").len(), 4, "by name and by id");
     assert!(lines(&mirrored, "mirrorName").iter().all(|line| line.contains(r#""text":"m\n""#)));
-    assert!(lines(&mirrored, "mirrorDesiredState").iter().all(|line| line.contains(r#""text":"MIRRORING\n""#)));
+    assert!(
+        lines(&mirrored, "mirrorDesiredState")
+            .iter()
+            .all(|line| line.contains(r#""text":"MIRRORING\n""#))
+    );
 
     // The controller may repeat the record. A null mirror name removes the topic from the mirror.
     values.push(hex(INTO_MIRROR));
     values.push(hex(OUT_OF_MIRROR));
     let unmirrored = state(&values);
     assert_eq!(lines(&unmirrored, "irror"), [""; 0]);
-    let found: Vec<_> = unmirrored.defects().stored().iter().map(|problem| (problem.code, problem.severity)).collect();
+    let found: Vec<_> = unmirrored
+        .defects()
+        .stored()
+        .iter()
+        .map(|problem| (problem.code, problem.severity))
+        .collect();
     assert_eq!(found, [(Code::DraftVersion, Severity::Info)]);
 }
 
@@ -79,7 +92,10 @@ fn mirror_requires_topic_and_is_removed_with_it() {
     let codes = |records: &[RecordBuilder]| {
         let state = state(&bytes(records));
         let problems = state.defects().stored().iter();
-        problems.map(|problem| problem.code).filter(|code| *code != Code::DraftVersion).collect::<Vec<_>>()
+        problems
+            .map(|problem| problem.code)
+            .filter(|code| *code != Code::DraftVersion)
+            .collect::<Vec<_>>()
     };
     let level = feature("metadata.version", 35);
     assert_eq!(codes(&[level.clone(), mirror(Some("m"), 3)]), [Code::UnknownTopic]);

@@ -1,4 +1,5 @@
-//! The summaries that an image caches to answer quickly for millions of partitions must match the records.
+//! The summaries that an image caches to answer quickly for millions of partitions must match the
+//! records.
 
 use crate::support::builder::{T, partition, partition_change, state, topic};
 use crate::support::random_history::History;
@@ -15,7 +16,8 @@ const LISTS: [BrokerList; 6] = [
     BrokerList::LastKnownElr,
 ];
 
-/// Checks the summaries. Also queries broker ids that do not exist, including ids that share a bit in the filter.
+/// Checks the summaries. Also queries broker ids that do not exist, including ids that share a bit
+/// in the filter.
 fn check(image: &Image) {
     let mut counts = PartitionCounts::default();
     let mut names = Vec::new();
@@ -23,7 +25,8 @@ fn check(image: &Image) {
         names.push((topic.name().encode_utf16().collect::<Vec<_>>(), topic.id()));
         for partition in topic.partitions() {
             let view = image.partition_view(partition);
-            for (list, broker) in LISTS.iter().flat_map(|list| (-30..80).map(move |id| (*list, id))) {
+            for (list, broker) in LISTS.iter().flat_map(|list| (-30..80).map(move |id| (*list, id)))
+            {
                 assert_eq!(
                     image.records().is_broker_in_list(partition, list, broker),
                     view.list(list).contains(&broker),
@@ -80,8 +83,14 @@ fn partition_summaries_match_records_for_invalid_lists() {
     check(state(&records).image());
     for isr in &lists {
         let with_list = |name: &str| partition_change(1).set(name, isr.clone());
-        for name in ["Isr", "Replicas", "AddingReplicas", "RemovingReplicas", "EligibleLeaderReplicas", "LastKnownElr"]
-        {
+        for name in [
+            "Isr",
+            "Replicas",
+            "AddingReplicas",
+            "RemovingReplicas",
+            "EligibleLeaderReplicas",
+            "LastKnownElr",
+        ] {
             records.push(with_list(name).set("Directories", Vec::<Uuid>::new()));
             check(state(&records).image());
         }

@@ -1,5 +1,5 @@
-//! The random histories are reproducible, and kraftlens finds no problems in them. The `oracle` test target compares
-//! them with Kafka.
+//! The random histories are reproducible, and kraftlens finds no problems in them. The `oracle`
+//! test target compares them with Kafka.
 
 use crate::support;
 use crate::support::random_history::{History, LEVELS};
@@ -28,17 +28,22 @@ fn valid_histories_have_no_problems_to_act_on() {
         history.write(&path);
         let log = Log::open(&path, &LogOptions::default()).unwrap();
         let state = State::read(Arc::new(log));
-        let wrong: Vec<_> =
-            state.defects().stored().iter().filter(|problem| problem.severity > Severity::Info).collect();
+        let wrong: Vec<_> = state
+            .defects()
+            .stored()
+            .iter()
+            .filter(|problem| problem.severity > Severity::Info)
+            .collect();
         assert!(wrong.is_empty(), "seed {seed}: {wrong:#?}");
         let end = *history.ends.last().unwrap();
-        // The offset may be higher: records that precede a transaction's start in the same batch are published too.
+        // The offset may be higher: records that precede a transaction's start in the same batch
+        // are published too.
         assert!(state.image().provenance().offset.0 + 1 >= end, "seed {seed}");
     }
 }
 
-/// The events of the selected objects, and the number of partitions in the final image. With `selected_only`, the
-/// replay skips the other partitions.
+/// The events of the selected objects, and the number of partitions in the final image. With
+/// `selected_only`, the replay skips the other partitions.
 fn history_lines(log: &Arc<Log>, query: &Selector, selected_only: bool) -> (Vec<String>, usize) {
     let mut lines = Vec::new();
     let sink = |event: &ObjectEvent<'_>| lines.push(format!("{event:?}"));
@@ -75,30 +80,53 @@ fn filtered_history_matches_full_history() {
             skipped_partitions += all - retained;
         }
     }
-    assert!(partition_events > 100 && skipped_partitions > 100, "{partition_events} {skipped_partitions}");
+    assert!(
+        partition_events > 100 && skipped_partitions > 100,
+        "{partition_events} {skipped_partitions}"
+    );
 }
 
-/// With an observer, partition records are applied one by one, as in `Image::apply`. Bulk replay must match that.
+/// With an observer, partition records are applied one by one, as in `Image::apply`. Bulk replay
+/// must match that.
 #[test]
 fn bulk_replay_matches_record_by_record_replay() {
     let dump = |state: &State| {
         let (image, problems) = (state.image(), state.defects());
         let topics: Vec<_> = image.topics().sorted_by_name().collect();
-        let types: Vec<_> = state.log_tally().metadata().chain(state.snapshot_tally().metadata()).collect();
-        format!("{topics:?} {:?} {:?} {problems:?} {types:?}", image.topics().partition_counts(), image.provenance())
+        let types: Vec<_> =
+            state.log_tally().metadata().chain(state.snapshot_tally().metadata()).collect();
+        format!(
+            "{topics:?} {:?} {:?} {problems:?} {types:?}",
+            image.topics().partition_counts(),
+            image.provenance()
+        )
     };
     let mut partitions = 0;
     let mut check = |path: &Path| {
         let log = Arc::new(Log::open(path, &LogOptions::default()).unwrap());
         let state = State::read(Arc::clone(&log));
-        assert_eq!(dump(&state), dump(&State::read_with_changes(log, &mut |_, _| {})), "{}", path.display());
+        assert_eq!(
+            dump(&state),
+            dump(&State::read_with_changes(log, &mut |_, _| {})),
+            "{}",
+            path.display()
+        );
         // A partition's cached summary of its lists matches its records.
         for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
-            let (records, view) = (state.image().records(), state.image().partition_view(partition));
-            assert_eq!(partition.has_preferred_leader(), view.replicas.first().unwrap_or(-1) == partition.leader().0);
+            let (records, view) =
+                (state.image().records(), state.image().partition_view(partition));
+            assert_eq!(
+                partition.has_preferred_leader(),
+                view.replicas.first().unwrap_or(-1) == partition.leader().0
+            );
             assert_eq!(partition.replica_count(), view.replicas.len());
-            for (list, broker) in (0..4).flat_map(|id| [(BrokerList::Replicas, id), (BrokerList::Isr, id)]) {
-                assert_eq!(records.is_broker_in_list(partition, list, broker), view.list(list).contains(&broker));
+            for (list, broker) in
+                (0..4).flat_map(|id| [(BrokerList::Replicas, id), (BrokerList::Isr, id)])
+            {
+                assert_eq!(
+                    records.is_broker_in_list(partition, list, broker),
+                    view.list(list).contains(&broker)
+                );
             }
             partitions += 1;
         }
@@ -111,7 +139,8 @@ fn bulk_replay_matches_record_by_record_replay() {
         History::new(seed).write(&path);
         check(&path);
     }
-    // Enough changes to be split among threads, some of them for topics and partitions that do not exist.
+    // Enough changes to be split among threads, some of them for topics and partitions that do not
+    // exist.
     crate::support::large::write_snapshot(dir.path(), 150, 20);
     crate::support::large::write_partition_changes(
         dir.path(),
@@ -127,7 +156,12 @@ fn bulk_replay_matches_record_by_record_replay() {
 fn history_stops_at_batch_where_output_fails() {
     let dir = tempfile::tempdir().unwrap();
     crate::support::large::write_snapshot(dir.path(), 1, 20);
-    crate::support::large::write_partition_changes(dir.path(), &[crate::support::large::topic_id(0)], 20, 1);
+    crate::support::large::write_partition_changes(
+        dir.path(),
+        &[crate::support::large::topic_id(0)],
+        20,
+        1,
+    );
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let events = |fails: bool| {
         let (failed, mut count) = (std::cell::OnceCell::<std::io::Error>::new(), 0);
@@ -135,7 +169,8 @@ fn history_stops_at_batch_where_output_fails() {
             count += 1;
             fails.then(|| failed.set(std::io::ErrorKind::BrokenPipe.into()));
         };
-        Events::new(&log, Selector::Kind(Kind::Partition), HistoryBounds::default(), sink).read(&log, &failed);
+        Events::new(&log, Selector::Kind(Kind::Partition), HistoryBounds::default(), sink)
+            .read(&log, &failed);
         count
     };
     assert_eq!([true, false].map(events), [20, 40]);

@@ -1,4 +1,5 @@
-//! The state at an offset or time: `LogOptions::at` compared with copies of the log that are truncated there.
+//! The state at an offset or time: `LogOptions::at` compared with copies of the log that are
+//! truncated there.
 
 use crate::support::samples;
 use kraftlens::internal::base::error::ErrorKind;
@@ -29,8 +30,9 @@ fn lines(log: Log) -> BTreeSet<String> {
     lines
 }
 
-/// The directory has snapshots at 80 and 158, so the base snapshot depends on the offset. The copies have no snapshot
-/// and are replayed from 0. Kafka's own trees at 79, 186 and 235 were also compared by hand.
+/// The directory has snapshots at 80 and 158, so the base snapshot depends on the offset. The
+/// copies have no snapshot and are replayed from 0. Kafka's own trees at 79, 186 and 235 were also
+/// compared by hand.
 #[test]
 fn state_at_batch_end_matches_truncated_log() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
@@ -70,7 +72,8 @@ fn earliest_snapshot_gives_same_state() {
     }
 }
 
-/// The change stream reports every leader change, voters and kraft.version control record in the log.
+/// The change stream reports every leader change, voters and kraft.version control record in the
+/// log.
 #[test]
 fn changes_include_control_records() {
     let options = LogOptions { base: BaseSnapshot::Earliest, ..LogOptions::default() };
@@ -102,14 +105,16 @@ fn available_offsets_can_be_opened() {
     let full = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     assert_eq!(ranges(&full), [(0, 235)]);
     // The log begins at 4635, and the oldest snapshot that is left ends at 6489.
-    let live_files = crate::history::cluster::copy_of_retained_log(|name| !name.ends_with(".deleted"));
+    let live_files =
+        crate::history::cluster::copy_of_retained_log(|name| !name.ends_with(".deleted"));
     let later = live_files.path().to_owned();
     assert_eq!(ranges(&later), [(6488, 9016)]);
     let open_at = |path: &Path, offset| open(path, Some(Moment::Offset(Offset(offset))));
     // An earlier offset gives only a partial state, which is reported as an error.
     let worst = |offset| open_at(&later, offset).unwrap().defects().max_severity();
     assert_eq!((worst(6488), worst(6487)), (None, Some(Severity::Error)));
-    // Without the first segment no log continues the oldest snapshot, so only its last offset is available.
+    // Without the first segment no log continues the oldest snapshot, so only its last offset is
+    // available.
     let copy = tempfile::tempdir().unwrap();
     for name in [
         "00000000000000006489-0000000001.checkpoint",
@@ -136,13 +141,14 @@ fn time_resolves_to_last_offset_not_after_it() {
         let log = open(&dir, Some(Moment::Time(Timestamp(time))));
         log.map(|log| log.cutoff_offset().unwrap())
     };
-    // As Kafka reads the segment, the batch at offset 12 was appended at 1796018686613, and the batch of 13 to 15 at
-    // 1796018686650.
+    // As Kafka reads the segment, the batch at offset 12 was appended at 1796018686613, and the
+    // batch of 13 to 15 at 1796018686650.
     let golden = crate::support::goldens()
         .join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log.records.jsonl");
     let golden = std::fs::read_to_string(golden).unwrap();
     for (offset, last, time) in [(12, 12, 1_796_018_686_613i64), (13, 15, 1_796_018_686_650)] {
-        let line = format!(r#"{{"batch":{offset},"lastOffset":{last},"epoch":1,"timestamp":{time},"#);
+        let line =
+            format!(r#"{{"batch":{offset},"lastOffset":{last},"epoch":1,"timestamp":{time},"#);
         assert!(golden.contains(&line), "the golden does not contain {line}");
     }
     assert_eq!(until(1_796_018_686_613).unwrap(), Offset(12));
@@ -165,12 +171,13 @@ fn lone_snapshot_is_available_only_from_its_end() {
     }
 }
 
-/// Offset 185 is in the batch before the removal of voter 3003 at 186. At an offset inside the bootstrap transaction
-/// (offsets 3 to 11), none of its records is applied.
+/// Offset 185 is in the batch before the removal of voter 3003 at 186. At an offset inside the
+/// bootstrap transaction (offsets 3 to 11), none of its records is applied.
 #[test]
 fn moments_inside_transactions_and_before_voter_changes() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let state_at = |offset| State::read(Arc::new(open(&dir, Some(Moment::Offset(Offset(offset)))).unwrap()));
+    let state_at =
+        |offset| State::read(Arc::new(open(&dir, Some(Moment::Offset(Offset(offset)))).unwrap()));
     let voters = |state: &State| state.image().quorum().voters().unwrap().voters.len();
     assert_eq!(voters(&state_at(185)), 3);
     assert_eq!(voters(&state_at(186)), 2);

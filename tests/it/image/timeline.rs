@@ -40,13 +40,17 @@ fn visit(timeline: &mut Timeline, offset: i64) -> TimelinePoint {
 #[test]
 fn visits_in_any_order_match_fresh_read() {
     // The first has its log from offset 0 on, the second begins with a snapshot.
-    for (sample, first, last) in [(DYNAMIC, 0, 235), ("kafka-4.3.1-dynamic/controller-3001", 6488, 9016)] {
+    for (sample, first, last) in
+        [(DYNAMIC, 0, 235), ("kafka-4.3.1-dynamic/controller-3001", 6488, 9016)]
+    {
         let path = samples().join(sample);
         let (mut timeline, end) = open(sample);
         assert_eq!((end.offset, end.is_end), (Offset(last), true));
         let mut number = 7u64;
         for _ in 0..25 {
-            number = number.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            number = number
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             let offset = first + ((number >> 33) as i64) % (last - first + 1);
             let point = visit(&mut timeline, offset);
             let fresh = fresh(&path, Offset(offset)).unwrap();
@@ -55,7 +59,8 @@ fn visits_in_any_order_match_fresh_read() {
     }
 }
 
-/// Stepping forward and backward visits the same records, and together the steps report every change.
+/// Stepping forward and backward visits the same records, and together the steps report every
+/// change.
 #[test]
 fn record_steps_visit_every_change_in_both_directions() {
     let (mut timeline, end) = open(DYNAMIC);
@@ -74,13 +79,21 @@ fn record_steps_visit_every_change_in_both_directions() {
     }
     assert_eq!(backward, forward);
     let (mut changes, mut total) = (0, 0);
-    let options = LogOptions { base: kraftlens::internal::log::BaseSnapshot::Earliest, ..LogOptions::default() };
+    let options = LogOptions {
+        base: kraftlens::internal::log::BaseSnapshot::Earliest,
+        ..LogOptions::default()
+    };
     let log = Arc::new(Log::open(&samples().join(DYNAMIC), &options).unwrap());
-    State::read_with_changes(log, &mut |_, change| total += usize::from(!matches!(change, Change::None)));
+    State::read_with_changes(log, &mut |_, change| {
+        total += usize::from(!matches!(change, Change::None))
+    });
     for offset in forward {
         let point = visit(&mut timeline, offset.0);
-        let reported =
-            point.last_step_changes.first_changes.iter().filter(|(_, change)| !matches!(change, Change::None));
+        let reported = point
+            .last_step_changes
+            .first_changes
+            .iter()
+            .filter(|(_, change)| !matches!(change, Change::None));
         changes += reported.count();
     }
     assert_eq!(changes, total);
@@ -122,7 +135,8 @@ fn moments_resolve_like_log_open() {
     assert!(early.to_string().contains("offset 0, 2026-"), "{early}");
 }
 
-/// A timeline that follows a log reports all changes since the last poll, and can still step backward.
+/// A timeline that follows a log reports all changes since the last poll, and can still step
+/// backward.
 #[test]
 fn followed_log_reports_new_changes() {
     let dir = tempfile::tempdir().unwrap();

@@ -54,8 +54,8 @@ fn append(path: &Path, bytes: &[u8]) {
     file.unwrap().write_all(bytes).unwrap();
 }
 
-/// Writes the `first` bytes of a real segment to a new directory. Returns the directory, the file and the remaining
-/// bytes.
+/// Writes the `first` bytes of a real segment to a new directory. Returns the directory, the file
+/// and the remaining bytes.
 fn partial_log(first: usize) -> (tempfile::TempDir, PathBuf, Vec<u8>) {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();
@@ -132,7 +132,8 @@ fn new_segments_and_snapshots_are_reported() {
     let name = "00000000000000000080-0000000001.checkpoint";
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     std::fs::copy(sample.join(name), dir.path().join(name)).unwrap();
-    let Some(LiveUpdate::Appended { batches, snapshots }) = poll_and_apply(&mut followed).unwrap() else {
+    let Some(LiveUpdate::Appended { batches, snapshots }) = poll_and_apply(&mut followed).unwrap()
+    else {
         panic!("the snapshot is not reported");
     };
     assert!(batches.is_empty());
@@ -199,7 +200,8 @@ fn truncated_log_is_reopened() {
     assert_eq!(update, diverged(fetched, fetched, Some(Offset(500))));
 }
 
-/// The snapshot that `format` wrote is the state until the first leader writes. After that it is not used.
+/// The snapshot that `format` wrote is the state until the first leader writes. After that it is
+/// not used.
 #[test]
 fn new_cluster_is_followed_from_first_record() {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
@@ -213,7 +215,9 @@ fn new_cluster_is_followed_from_first_record() {
     for batch in batches(&bytes) {
         append(&path, batch);
         match poll_and_apply(&mut followed).unwrap() {
-            Some(LiveUpdate::Reopened(diverged)) => assert!(!diverged.has_truncation_or_gap(), "{diverged:?}"),
+            Some(LiveUpdate::Reopened(diverged)) => {
+                assert!(!diverged.has_truncation_or_gap(), "{diverged:?}")
+            }
             update => assert!(update.is_some()),
         }
         assert_equals_fresh_read(&followed, dir.path());

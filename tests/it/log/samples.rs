@@ -80,8 +80,10 @@ fn sample_dirs_have_no_damage() {
 #[test]
 fn dir_of_nodes_lists_its_metadata_dirs() {
     let nodes = samples().join("kafka-4.4.0-dynamic");
-    let found = crate::assessed::evidence(std::slice::from_ref(&nodes), &[]).clusters.remove(0).nodes;
-    let names: Vec<_> = found.iter().map(|node| node.log.dir().unwrap().strip_prefix(&nodes).unwrap()).collect();
+    let found =
+        crate::assessed::evidence(std::slice::from_ref(&nodes), &[]).clusters.remove(0).nodes;
+    let names: Vec<_> =
+        found.iter().map(|node| node.log.dir().unwrap().strip_prefix(&nodes).unwrap()).collect();
     let expected = [
         "broker-1/d1/__cluster_metadata-0",
         "controller-3001/__cluster_metadata-0",
@@ -90,7 +92,9 @@ fn dir_of_nodes_lists_its_metadata_dirs() {
     ];
     assert_eq!(names, expected.map(Path::new));
     let error = Log::open(&nodes, &LogOptions::default()).unwrap_err();
-    assert!(matches!(error.kind(), ErrorKind::MultipleMetadataDirs { dirs, .. } if dirs.len() == 4));
+    assert!(
+        matches!(error.kind(), ErrorKind::MultipleMetadataDirs { dirs, .. } if dirs.len() == 4)
+    );
 }
 
 #[test]

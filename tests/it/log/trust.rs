@@ -18,7 +18,8 @@ fn read(path: &Path, trust: TrustMode) -> State {
 }
 
 fn topics(state: &State) -> Vec<String> {
-    let mut names: Vec<_> = state.image().topics().iter().map(|topic| topic.name().to_string()).collect();
+    let mut names: Vec<_> =
+        state.image().topics().iter().map(|topic| topic.name().to_string()).collect();
     names.sort();
     names
 }
@@ -100,7 +101,11 @@ fn topic(name: &str, n: u8) -> RecordBuilder {
 }
 
 fn config(key: &str, value: &str) -> RecordBuilder {
-    record("ConfigRecord", 0).set("ResourceType", 4i8).set("ResourceName", "1").set("Name", key).set("Value", value)
+    record("ConfigRecord", 0)
+        .set("ResourceType", 4i8)
+        .set("ResourceName", "1")
+        .set("Name", key)
+        .set("Value", value)
 }
 
 /// A batch of one record.
@@ -122,15 +127,19 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
     let state = read(temp.path(), TrustMode::AsKafka);
     assert_eq!(topics(&state), ["a"]);
     let truncation = state.image().log().startup_truncation().unwrap();
-    assert_eq!((truncation.location.offset, truncation.deleted_segment_count), (Some(Offset(1)), 1));
+    assert_eq!(
+        (truncation.location.offset, truncation.deleted_segment_count),
+        (Some(Offset(1)), 1)
+    );
 }
 
 #[test]
 fn every_view_reports_trust_mode() {
     let path = case("segments/crc-mismatch/__cluster_metadata-0");
-    for (flag, trust, fact) in
-        [("--untrusted", TrustMode::AllReadable, "1 batch"), ("--as-kafka", TrustMode::AsKafka, "byte 432")]
-    {
+    for (flag, trust, fact) in [
+        ("--untrusted", TrustMode::AllReadable, "1 batch"),
+        ("--as-kafka", TrustMode::AsKafka, "byte 432"),
+    ] {
         let note = &read(&path, trust).image().log().damage_handling_note().unwrap();
         assert!(note.contains(fact), "{note}");
         for command in ["ls", "tree", "records"] {

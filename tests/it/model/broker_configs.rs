@@ -1,9 +1,11 @@
-//! Config differences between brokers, the sources of one config, and controller lifecycles. The expected values come
-//! from the samples' READMEs and the demo's script.
+//! Config differences between brokers, the sources of one config, and controller lifecycles. The
+//! expected values come from the samples' READMEs and the demo's script.
 
 use crate::cli::{arg, kraftlens, run_json};
 use crate::support::builder::{self, broker, config, controller, feature, voters};
-use kraftlens::internal::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState, NodeHistory};
+use kraftlens::internal::model::nodes::{
+    ControllerEvent, ControllerLifecycle, ControllerState, NodeHistory,
+};
 use kraftlens::internal::record::record;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -26,11 +28,17 @@ fn write_file(dir: &Path, name: &str, text: &str) -> String {
 fn demo_lists_differing_config_with_its_time() {
     assert_eq!(
         rows(&["config-differences", DEMO], "name,differs,brokers,since"),
-        json!([["num.io.threads", true, [3], "2026-12-07T13:08:56Z"], ["min.insync.replicas", false, [2], null]])
+        json!([
+            ["num.io.threads", true, [3], "2026-12-07T13:08:56Z"],
+            ["min.insync.replicas", false, [2], null]
+        ])
     );
     // Halfway through the rolling restart, only broker 1 has the new file.
     assert_eq!(
-        rows(&["config-differences", DEMO, "--at", "12:40", "--where", "differs"], "name,brokers,since"),
+        rows(
+            &["config-differences", DEMO, "--at", "12:40", "--where", "differs"],
+            "name,brokers,since"
+        ),
         json!([["num.replica.fetchers", [1], "2026-12-07T12:28:41Z"]])
     );
 }
@@ -63,10 +71,21 @@ fn server_properties_supply_unreported_static_configs() {
     let log = dir.path().join("log");
     let released = |id| record("RegisterBrokerRecord", 3).set("BrokerId", id);
     let for_all = config(4, "", "log.retention.ms", Some("1000"));
-    builder::write(&log, &[feature("metadata.version", 25), released(1), released(2), released(3), for_all]);
+    builder::write(
+        &log,
+        &[feature("metadata.version", 25), released(1), released(2), released(3), for_all],
+    );
     let files = [
-        write_file(dir.path(), "1", "node.id=1\nnum.io.threads=8\nssl.key.password=hunter2\nlog.preallocate=FALSE"),
-        write_file(dir.path(), "2", "node.id=2\nssl.key.password=swordfish\nlog.retention.hours=72"),
+        write_file(
+            dir.path(),
+            "1",
+            "node.id=1\nnum.io.threads=8\nssl.key.password=hunter2\nlog.preallocate=FALSE",
+        ),
+        write_file(
+            dir.path(),
+            "2",
+            "node.id=2\nssl.key.password=swordfish\nlog.retention.hours=72",
+        ),
         write_file(dir.path(), "3", "node.id=3\nnum.io.threads=2\nssl.key.password=letmein"),
     ];
     let mut args = vec![arg(&log)];
@@ -82,9 +101,12 @@ fn server_properties_supply_unreported_static_configs() {
         rows(&list("effective-config:num.io.threads"), "value,source,staticFile"),
         json!([["8", "file", files[0]], ["8", "default", files[1]], ["2", "file", files[2]]])
     );
-    let shown = |more: &[&str]| kraftlens([&["list"], &list("effective-configs")[..], more].concat()).out;
+    let shown =
+        |more: &[&str]| kraftlens([&["list"], &list("effective-configs")[..], more].concat()).out;
     assert!(!shown(&[]).contains("hunter2") && shown(&["--reveal"]).contains("hunter2"));
-    let twice = kraftlens([&["list"], &list("config-differences")[..], &["--server-properties", &files[0]]].concat());
+    let twice = kraftlens(
+        [&["list"], &list("config-differences")[..], &["--server-properties", &files[0]]].concat(),
+    );
     assert_eq!(twice.status, 2);
 }
 
@@ -92,8 +114,14 @@ fn server_properties_supply_unreported_static_configs() {
 fn ignored_dynamic_config_overrides_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let threads = |id, value| broker(id, 0, 33, "a", &[("num.io.threads", Some(value))]);
-    builder::write(dir.path(), &[threads(1, "8"), threads(2, "4"), config(4, "", "num.io.threads", Some("many"))]);
-    assert_eq!(rows(&["config-differences", arg(dir.path())], "differs,brokers"), json!([[true, [2]]]));
+    builder::write(
+        dir.path(),
+        &[threads(1, "8"), threads(2, "4"), config(4, "", "num.io.threads", Some("many"))],
+    );
+    assert_eq!(
+        rows(&["config-differences", arg(dir.path())], "differs,brokers"),
+        json!([[true, [2]]])
+    );
 }
 
 #[test]
@@ -131,7 +159,8 @@ fn controller_lifecycle_lists_events_in_order() {
     let all = ControllerLifecycle::all(state.image(), &NodeHistory::read(state.image()));
     let states: Vec<_> = all.iter().map(|lifecycle| (lifecycle.id, lifecycle.state)).collect();
     assert_eq!(states, [(1, ControllerState::Voter), (2, ControllerState::Unregistered)]);
-    let events: Vec<_> = all[1].events.iter().map(|(event, since)| (*event, since.offset.0)).collect();
+    let events: Vec<_> =
+        all[1].events.iter().map(|(event, since)| (*event, since.offset.0)).collect();
     use ControllerEvent as E;
     assert_eq!(
         events,
@@ -150,6 +179,9 @@ fn controller_lifecycle_lists_events_in_order() {
 #[test]
 fn static_voters_are_listed_with_their_source() {
     let sample = "sample-snapshots/kafka-3.9.2-static/controller-3001";
-    assert_eq!(rows(&["voters", sample], "id,source"), json!([[3001, "leader-change"], [3002, "leader-change"]]));
+    assert_eq!(
+        rows(&["voters", sample], "id,source"),
+        json!([[3001, "leader-change"], [3002, "leader-change"]])
+    );
     assert_eq!(rows(&["controllers", sample, "--where", "voter"], "id"), json!([[3001], [3002]]));
 }

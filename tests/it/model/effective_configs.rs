@@ -9,7 +9,9 @@ use kraftlens::internal::model::effective_configs::{ConfigSource as S, Effective
 use std::sync::Arc;
 
 /// The source and value of each setting, highest precedence first.
-fn sources(settings: Vec<kraftlens::internal::model::effective_configs::Setting>) -> Vec<(S, Option<String>)> {
+fn sources(
+    settings: Vec<kraftlens::internal::model::effective_configs::Setting>,
+) -> Vec<(S, Option<String>)> {
     settings.into_iter().map(|s| (s.source, s.value)).collect()
 }
 
@@ -28,7 +30,10 @@ fn broker_config_follows_precedence() {
     let default = || set(S::Default, "8");
     let cluster = || set(S::ClusterDefault, "4");
     assert_eq!(settings_for(1), [cluster(), set(S::BrokerStatic, "2"), default()]);
-    assert_eq!(settings_for(2), [set(S::Broker, "6"), cluster(), set(S::BrokerStatic, "8"), default()]);
+    assert_eq!(
+        settings_for(2),
+        [set(S::Broker, "6"), cluster(), set(S::BrokerStatic, "8"), default()]
+    );
     assert_eq!(settings_for(3), [cluster(), default()]);
 }
 
@@ -44,11 +49,18 @@ fn topic_config_falls_back_to_leader() {
     ]);
     let state = state(&records);
     let configs = EffectiveConfigs::new(state.image(), None);
-    let settings_for = |topic, broker| sources(configs.topic_settings(topic, broker, "retention.ms"));
+    let settings_for =
+        |topic, broker| sources(configs.topic_settings(topic, broker, "retention.ms"));
     assert_eq!(settings_for("t", 2)[0], set(S::Topic, "86400000"));
     let default = || set(S::Default, "604800000");
-    assert_eq!(settings_for("u", 2), [set(S::Broker, "300000"), set(S::ClusterDefault, "-1"), default()]);
-    assert_eq!(settings_for("u", 4), [set(S::ClusterDefault, "-1"), set(S::BrokerStatic, "7200000"), default()]);
+    assert_eq!(
+        settings_for("u", 2),
+        [set(S::Broker, "300000"), set(S::ClusterDefault, "-1"), default()]
+    );
+    assert_eq!(
+        settings_for("u", 4),
+        [set(S::ClusterDefault, "-1"), set(S::BrokerStatic, "7200000"), default()]
+    );
 }
 
 #[test]
@@ -57,12 +69,15 @@ fn server_properties_replace_unreported_configs() {
     let path = dir.path().join("server.properties");
     std::fs::write(&path, "min.insync.replicas=3\n").unwrap();
     let file = ServerProperties::read_from_disk(&path).unwrap();
-    // Broker 1 reports the value 2, broker 2 reports no static configs, and broker 4 reports some but not this key.
+    // Broker 1 reports the value 2, broker 2 reports no static configs, and broker 4 reports some
+    // but not this key.
     let mut records = cluster();
     records.push(broker(4, 3, 33, "d", &[("super.users", None)]));
     let state = state(&records);
-    let settings_for =
-        |id| MinIsrResolver::from_configs(EffectiveConfigs::new(state.image(), Some(&file))).resolve(None, id);
+    let settings_for = |id| {
+        MinIsrResolver::from_configs(EffectiveConfigs::new(state.image(), Some(&file)))
+            .resolve(None, id)
+    };
     assert_eq!(settings_for(1), (2, S::BrokerStatic));
     assert_eq!(settings_for(2), (3, S::File));
     assert_eq!(settings_for(4), (1, S::Default));
@@ -78,7 +93,11 @@ fn null_static_config_falls_back_to_synonym() {
             3,
             33,
             "d",
-            &[("log.retention.ms", None), ("log.retention.minutes", None), ("log.retention.hours", Some("2"))],
+            &[
+                ("log.retention.ms", None),
+                ("log.retention.minutes", None),
+                ("log.retention.hours", Some("2")),
+            ],
         ),
         broker(5, 3, 33, "d", &[("log.retention.ms", None)]),
     ]);

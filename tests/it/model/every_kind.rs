@@ -1,4 +1,5 @@
-//! Every record type and object kind is supported everywhere. This fails if part of the program misses a new one.
+//! Every record type and object kind is supported everywhere. This fails if part of the program
+//! misses a new one.
 
 use crate::support::builder::{feature, state};
 use kraftlens::internal::diff::{Selection, diff};
@@ -9,12 +10,15 @@ use kraftlens::internal::record::{Fields, OwnedValue, RecordBuilder, fields, rec
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
-/// Fills all fields with fixed values, so that all records refer to the same topic and the same broker.
+/// Fills all fields with fixed values, so that all records refer to the same topic and the same
+/// broker.
 fn filled(layout: &Struct, version: i16) -> Fields {
     fn value(kind: &Type, version: i16) -> OwnedValue {
         match kind {
             Type::Bool => false.into(),
-            Type::Int8 | Type::Int16 | Type::Uint16 | Type::Int32 | Type::Uint32 | Type::Int64 => 1.into(),
+            Type::Int8 | Type::Int16 | Type::Uint16 | Type::Int32 | Type::Uint32 | Type::Int64 => {
+                1.into()
+            }
             Type::Float64 => 1.0.into(),
             Type::Uuid => kraftlens::internal::base::ids::Uuid([1; 16]).into(),
             // A principal has a colon.
@@ -24,7 +28,10 @@ fn filled(layout: &Struct, version: i16) -> Fields {
             Type::Struct(layout) => filled(layout, version).into(),
         }
     }
-    let in_version = layout.fields.iter().filter(|field| field.versions.contains(version) && field.name != "Version");
+    let in_version = layout
+        .fields
+        .iter()
+        .filter(|field| field.versions.contains(version) && field.name != "Version");
     in_version.fold(fields(), |fields, field| fields.set(&field.name, value(&field.kind, version)))
 }
 
@@ -33,11 +40,14 @@ fn records() -> Vec<RecordBuilder> {
     let schemas = Schemas::builtin();
     let all = schemas.all_builtin_metadata().iter().chain(schemas.all_control());
     let removing_verbs = ["Remove", "Unregister", "Clear", "Begin", "End", "Abort", "Snapshot"];
-    let sets = all.filter(|schema| !removing_verbs.iter().any(|verb| schema.name().starts_with(verb)));
+    let sets =
+        all.filter(|schema| !removing_verbs.iter().any(|verb| schema.name().starts_with(verb)));
     let filled = sets.map(|schema| {
         let version = schema.versions.highest();
         let fields = filled(&schema.layout, version);
-        fields.iter().fold(record(schema.name(), version), |record, (name, value)| record.set(name, value.clone()))
+        fields.iter().fold(record(schema.name(), version), |record, (name, value)| {
+            record.set(name, value.clone())
+        })
     });
     [feature("metadata.version", 35)].into_iter().chain(filled).collect()
 }
@@ -46,7 +56,8 @@ fn records() -> Vec<RecordBuilder> {
 fn every_kind_appears_in_tree_and_diff() {
     let (before, after) = (state(&[feature("metadata.version", 34)]), state(&records()));
     let tree = Tree::new(&after, Secrets::Revealed);
-    let compared: BTreeSet<Kind> = Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
+    let compared: BTreeSet<Kind> =
+        Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
     for &kind in &compared {
         let all = ids(&after, kind);
         assert!(!all.is_empty(), "no record makes a {kind}, or `model::ids` does not list it");
@@ -54,9 +65,16 @@ fn every_kind_appears_in_tree_and_diff() {
             let path = id.path(id.topic_name_unless_taken(after.image()));
             let node = tree.node_for_object(id.clone());
             assert_eq!(tree.path(&node), path, "the tree and `Id::path` differ");
-            assert_eq!(tree.find(&path), std::slice::from_ref(&node), "{path} does not lead to its node");
+            assert_eq!(
+                tree.find(&path),
+                std::slice::from_ref(&node),
+                "{path} does not lead to its node"
+            );
             if id.is_in_kafka_tree() && !node.is_directory() {
-                assert!(tree.metadata_shell_text(&node).is_some(), "{path} has no text in `tree/kafka.rs`");
+                assert!(
+                    tree.metadata_shell_text(&node).is_some(),
+                    "{path} has no text in `tree/kafka.rs`"
+                );
             }
         }
     }

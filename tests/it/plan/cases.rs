@@ -17,7 +17,11 @@ use std::collections::BTreeSet;
 use std::fs;
 
 fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
-    assessment.diagnosis.actionable_causes().map(|cause| (cause.problem.code, cause.problem.severity)).collect()
+    assessment
+        .diagnosis
+        .actionable_causes()
+        .map(|cause| (cause.problem.code, cause.problem.severity))
+        .collect()
 }
 
 #[test]
@@ -25,17 +29,47 @@ fn each_fault_raises_one_alarm() {
     use Safety::{DependsOnAbsentVoters, DoNotStart, Safe};
     use Severity::{Error, Warning};
     for (name, code, severity, safety) in [
-        ("quorum/one-voter-grown-to-three/first-epoch-differs", Code::SplitBrain, Error, DoNotStart),
+        (
+            "quorum/one-voter-grown-to-three/first-epoch-differs",
+            Code::SplitBrain,
+            Error,
+            DoNotStart,
+        ),
         ("copies/all-lack-the-same-end/all-short", Code::MissingLogEnd, Error, DoNotStart),
-        ("copies/all-lack-the-same-end/all-without-segments", Code::MissingLogEnd, Error, DoNotStart),
+        (
+            "copies/all-lack-the-same-end/all-without-segments",
+            Code::MissingLogEnd,
+            Error,
+            DoNotStart,
+        ),
         ("copies/all-lack-the-same-end/all-emptied", Code::MissingLogEnd, Error, DoNotStart),
         ("copies/all-lack-the-same-end/one-short", Code::MissingLogEnd, Warning, Safe),
-        ("disks/topic-deleted-while-broker-down/deleted-meanwhile", Code::BROKER_DOWN, Warning, Safe),
+        (
+            "disks/topic-deleted-while-broker-down/deleted-meanwhile",
+            Code::BROKER_DOWN,
+            Warning,
+            Safe,
+        ),
         ("disks/foreign-dir-beside-log-dir/stranger/disk2", Code::MissingLogEnd, Error, DoNotStart),
-        ("segments/one-fault-many-symptoms/record-that-cannot-be-read", Code::BadRecord, Error, DoNotStart),
-        ("segments/one-fault-many-symptoms/record-that-was-never-written", Code::UnknownPartition, Error, DoNotStart),
+        (
+            "segments/one-fault-many-symptoms/record-that-cannot-be-read",
+            Code::BadRecord,
+            Error,
+            DoNotStart,
+        ),
+        (
+            "segments/one-fault-many-symptoms/record-that-was-never-written",
+            Code::UnknownPartition,
+            Error,
+            DoNotStart,
+        ),
         ("segments/one-fault-many-symptoms/bootstrap-of-zeros", Code::BadSideFile, Error, Safe),
-        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingLogEnd, Error, DependsOnAbsentVoters),
+        (
+            "segments/one-fault-many-symptoms/all-files-empty",
+            Code::MissingLogEnd,
+            Error,
+            DependsOnAbsentVoters,
+        ),
         ("elections/started-but-never-elected/no-leader", Code::NeverElected, Warning, Safe),
         ("elections/started-but-never-elected/two-ids", Code::ClusterIdMismatch, Error, Safe),
         ("snapshots/stale-value/stale", Code::SnapshotDiffersFromLog, Error, Safe),
@@ -43,11 +77,25 @@ fn each_fault_raises_one_alarm() {
         ("quorum/empty-disk-beside-a-lagging-one", Code::RecordsAtRisk, Error, Safe),
         ("quorum/only-controller-lost-its-disk/wiped", Code::ReformattedVoter, Error, Safe),
         ("snapshots/owned-by-root/one-file-of-root.tar", Code::WrongOwner, Error, Safe),
-        ("migration/kraft-on-zookeeper-disk/as-zookeeper-left-it", Code::ZookeeperDirectory, Error, DoNotStart),
-        ("migration/kraft-on-zookeeper-disk/formatted-over", Code::MissingLogEnd, Error, DoNotStart),
+        (
+            "migration/kraft-on-zookeeper-disk/as-zookeeper-left-it",
+            Code::ZookeeperDirectory,
+            Error,
+            DoNotStart,
+        ),
+        (
+            "migration/kraft-on-zookeeper-disk/formatted-over",
+            Code::MissingLogEnd,
+            Error,
+            DoNotStart,
+        ),
     ] {
         let assessment = assess_dir(&case(name));
-        assert_eq!((alarms(&assessment), assessment.plan.safety), (vec![(code, severity)], safety), "{name}");
+        assert_eq!(
+            (alarms(&assessment), assessment.plan.safety),
+            (vec![(code, severity)], safety),
+            "{name}"
+        );
     }
 }
 
@@ -71,7 +119,10 @@ fn near_misses_raise_no_alarm() {
 #[test]
 fn logs_that_never_met_are_not_started_together() {
     let assessment = assess_dir(&case("quorum/one-voter-grown-to-three/never-met"));
-    assert_eq!((alarms(&assessment)[0].0, assessment.plan.safety), (Code::SplitBrain, Safety::DoNotStart));
+    assert_eq!(
+        (alarms(&assessment)[0].0, assessment.plan.safety),
+        (Code::SplitBrain, Safety::DoNotStart)
+    );
 }
 
 #[test]
@@ -79,7 +130,10 @@ fn unknown_topic_dir_is_announced_as_lost() {
     let assessment = assess_dir(&case("disks/topic-deleted-while-broker-down/never-known"));
     assert!(assessment.diagnosis.has_code(Code::BROKER_DOWN));
     assert!(alarms(&assessment).contains(&(Code::OrphanDirectory, Severity::Warning)));
-    assert_eq!(assessment.plan.loss.replicas.iter().map(|replica| &replica.topic).collect::<Vec<_>>(), ["drafts"]);
+    assert_eq!(
+        assessment.plan.loss.replicas.iter().map(|replica| &replica.topic).collect::<Vec<_>>(),
+        ["drafts"]
+    );
 }
 
 #[test]
@@ -97,11 +151,13 @@ fn wiped_controller_gets_longest_broker_log() {
         Action::Edit { edit, .. } => Some(edit),
         _ => None,
     });
-    let [from, to] = ["broker-1", "controller-9"].map(|node| root.join(node).join("__cluster_metadata-0"));
+    let [from, to] =
+        ["broker-1", "controller-9"].map(|node| root.join(node).join("__cluster_metadata-0"));
     assert_eq!(edits.collect::<Vec<_>>(), [&FileEdit::CopyLog { from, to }]);
 }
 
-/// Kafka 4.4.0 reused producer ids after losing records that could not be read, and then dropped new messages.
+/// Kafka 4.4.0 reused producer ids after losing records that could not be read, and then dropped
+/// new messages.
 #[test]
 fn loss_of_unreadable_records_endangers_new_messages() {
     let loss = |name| assess_dir(&case(name)).plan.loss;
@@ -116,8 +172,10 @@ fn loss_of_unreadable_records_endangers_new_messages() {
 fn copying_a_log_asks_for_absent_brokers_first() {
     let root = case("quorum/only-controller-lost-its-disk/wiped");
     let asked = |nodes: &[&str]| {
-        let steps = assess_paths(&nodes.iter().map(|node| root.join(node)).collect::<Vec<_>>()).plan.steps;
-        let mut before_edits = steps.into_iter().take_while(|step| !matches!(step.action, Action::Edit { .. }));
+        let steps =
+            assess_paths(&nodes.iter().map(|node| root.join(node)).collect::<Vec<_>>()).plan.steps;
+        let mut before_edits =
+            steps.into_iter().take_while(|step| !matches!(step.action, Action::Edit { .. }));
         before_edits.find_map(|step| match step.action {
             Action::AuditWithBrokers { brokers } => Some(brokers),
             _ => None,
@@ -143,7 +201,9 @@ fn second_fault_does_not_hide_records_at_risk() {
         bytes[position] ^= 1;
     };
     let add_voters = |bytes: &mut Vec<u8>| {
-        *bytes = String::from_utf8_lossy(bytes).replace("}]", r#"},{"voterId":4},{"voterId":5}]"#).into_bytes();
+        *bytes = String::from_utf8_lossy(bytes)
+            .replace("}]", r#"},{"voterId":4},{"voterId":5}]"#)
+            .into_bytes();
     };
     for (assessment, _temp) in [
         with("controller-1/__cluster_metadata-0/00000000000000000000.log", &flip),
@@ -169,14 +229,18 @@ fn wiped_broker_differs_from_partial_copy() {
     fs::remove_dir_all(&broker).unwrap();
     fs::create_dir(&broker).unwrap();
     fs::write(broker.join("meta.properties"), identity).unwrap();
-    assert!(!assess_dir(temp.path()).diagnosis.has_code(Code::MissingReplica), "this may be a copy of one file");
+    assert!(
+        !assess_dir(temp.path()).diagnosis.has_code(Code::MissingReplica),
+        "this may be a copy of one file"
+    );
     fs::write(broker.join(".lock"), "").unwrap();
     assert!(assess_dir(temp.path()).diagnosis.has_code(Code::MissingReplica));
 
     // A disk that is not mounted is an empty directory.
     fs::remove_dir_all(&broker).unwrap();
     fs::create_dir_all(broker.join("data")).unwrap();
-    fs::write(broker.join("server.properties"), "node.id=1\nprocess.roles=broker\nlog.dirs=data\n").unwrap();
+    fs::write(broker.join("server.properties"), "node.id=1\nprocess.roles=broker\nlog.dirs=data\n")
+        .unwrap();
     let assessment = assess_dir(temp.path());
     assert!(assessment.diagnosis.has_code(Code::MissingLogDir), "{:?}", alarms(&assessment));
 }
@@ -194,8 +258,12 @@ fn records_that_only_a_snapshot_has_are_at_risk() {
 
 #[test]
 fn config_is_not_checked_against_log_that_plan_moves_away() {
-    let config = ServerProperties::read_from_disk(&case("disks/two-metadata-dirs/node-1.properties")).unwrap();
-    let mut clusters = collect(&[case("disks/two-metadata-dirs/node-1")], &[config], &LogOptions::default()).clusters;
+    let config =
+        ServerProperties::read_from_disk(&case("disks/two-metadata-dirs/node-1.properties"))
+            .unwrap();
+    let mut clusters =
+        collect(&[case("disks/two-metadata-dirs/node-1")], &[config], &LogOptions::default())
+            .clusters;
     let assessment = assess(clusters.remove(0), &DiagnoseOptions::default(), &()).unwrap();
     assert_eq!(alarms(&assessment), [(Code::TwoMetadataLogs, Severity::Error)]);
 }
@@ -206,7 +274,12 @@ fn only_what_one_side_lacks_is_lost() {
         assess_dir(&case("quorum/one-voter-grown-to-three/first-epoch-differs")).plan.loss.objects,
         ["topic:drafts"]
     );
-    assert!(assess_dir(&case("migration/controller-with-broker-id/disk-of-broker-2")).plan.loss.is_empty());
+    assert!(
+        assess_dir(&case("migration/controller-with-broker-id/disk-of-broker-2"))
+            .plan
+            .loss
+            .is_empty()
+    );
 }
 
 #[test]
@@ -215,11 +288,15 @@ fn wiped_controller_starts_before_brokers() {
     assert_eq!(crate::assessed::starts(&assessment), [vec![9], vec![0, 1]]);
 }
 
-/// In `c`, zeros follow offset 16, then a valid batch with offsets 20 and 21. Kafka 4.4.0 truncates the log after 16.
+/// In `c`, zeros follow offset 16, then a valid batch with offsets 20 and 21. Kafka 4.4.0 truncates
+/// the log after 16.
 #[test]
 fn batch_after_the_damage_counts_as_lost() {
     let steps = assess_dir(&case("segments/zero-tail/c")).plan.steps;
-    assert_eq!(steps.last().unwrap().only_if, Some(Condition::LeaderHasOffset { offset: Offset(21) }));
+    assert_eq!(
+        steps.last().unwrap().only_if,
+        Some(Condition::LeaderHasOffset { offset: Offset(21) })
+    );
 
     // The damaged batch has offset 148, and the log continues to 268.
     let drill = Drill::new("corrupt-batch-single");
@@ -232,7 +309,8 @@ fn batch_after_the_damage_counts_as_lost() {
 /// Controller 2 has deleted `shared`, so only controller 1 has its name.
 #[test]
 fn split_brain_names_a_deleted_topic() {
-    let nodes = ["controller-1", "controller-2"].map(|node| case("copies/two-histories").join(node));
+    let nodes =
+        ["controller-1", "controller-2"].map(|node| case("copies/two-histories").join(node));
     let facts = &assess_paths(&nodes).diagnosis.causes[0].problem.labeled_facts;
     let sides: Vec<_> = facts.iter().filter(|(_, text)| text.contains("topic:shared")).collect();
     assert!(matches!(sides[..], [(label, _)] if label.ends_with("node 2")), "{facts:?}");
@@ -242,46 +320,70 @@ fn split_brain_names_a_deleted_topic() {
 #[test]
 fn lost_quorum_does_not_hide_blank_broker_disks() {
     let assessment = assess_dir(Drill::new("several-disks").root());
-    let blank = assessment.diagnosis.causes.iter().filter(|cause| cause.problem.code == Code::NoMetaProperties);
-    let ids: Vec<_> = blank.flat_map(|cause| &cause.nodes).map(|node| assessment.cluster.nodes[*node].id()).collect();
+    let blank = assessment
+        .diagnosis
+        .causes
+        .iter()
+        .filter(|cause| cause.problem.code == Code::NoMetaProperties);
+    let ids: Vec<_> = blank
+        .flat_map(|cause| &cause.nodes)
+        .map(|node| assessment.cluster.nodes[*node].id())
+        .collect();
     assert_eq!(ids, [Some(NodeId(4)), Some(NodeId(5))]);
 }
 
-/// Kafka 4.4.0 was started on an old backup, and renamed the newer topics and `orders-3` to `-stray`.
+/// Kafka 4.4.0 was started on an old backup, and renamed the newer topics and `orders-3` to
+/// `-stray`.
 #[test]
 fn stray_that_the_metadata_never_had_is_a_warning() {
     let assessment = assess_dir(Drill::new("backup-started-once").root());
     assert_eq!(alarms(&assessment), [(Code::StrayDirectory, Severity::Warning)]);
-    let name = |path: &std::path::Path| path.file_name()?.to_str()?.split('.').next().map(str::to_owned);
-    let strays = assessment.diagnosis.causes[0].problems().filter_map(|stray| name(stray.location.file.as_ref()?));
+    let name =
+        |path: &std::path::Path| path.file_name()?.to_str()?.split('.').next().map(str::to_owned);
+    let strays = assessment.diagnosis.causes[0]
+        .problems()
+        .filter_map(|stray| name(stray.location.file.as_ref()?));
     // Node 3 also has a stray of `clicks-0`, which the metadata has on broker 1.
-    assert_eq!(Vec::from_iter(BTreeSet::from_iter(strays)), ["orders-3", "payments-0", "payments-1", "refunds-0"]);
+    assert_eq!(
+        Vec::from_iter(BTreeSet::from_iter(strays)),
+        ["orders-3", "payments-0", "payments-1", "refunds-0"]
+    );
 }
 
 /// No broker of Kafka 4.4.0 started in this drill, although all files are intact.
 #[test]
 fn verify_fails_on_a_config_that_stops_every_start() {
     let status = |drill: Drill, node| kraftlens(["verify", arg(&drill.path(node))]).status;
-    assert_eq!((status(Drill::new("config-lockout"), "node-2"), status(Drill::healthy(), "broker-4")), (1, 0));
+    assert_eq!(
+        (status(Drill::new("config-lockout"), "node-2"), status(Drill::healthy(), "broker-4")),
+        (1, 0)
+    );
 }
 
-/// Kafka would accept the upgrade, and the other brokers would take over, but no broker could start again.
+/// Kafka would accept the upgrade, and the other brokers would take over, but no broker could start
+/// again.
 #[test]
 fn predictions_warn_of_an_error_that_audit_finds() {
-    let (locked_out, healthy) = (Drill::new("config-lockout"), case("brokers/cluster-stopped/three-nodes-stopped"));
+    let (locked_out, healthy) =
+        (Drill::new("config-lockout"), case("brokers/cluster-stopped/three-nodes-stopped"));
     for (root, warns) in [(arg(locked_out.root()), true), (arg(&healthy), false)] {
         for command in [&["whatif", root][..], &["preflight", root, "4.4"]] {
             let (text, json) = (kraftlens(command), kraftlens([command, &["-o", "json"]].concat()));
             let audit = format!("kraftlens audit {root}");
             let first_line = text.out.lines().next().unwrap();
-            assert_eq!((first_line.contains(&audit), json.err.contains(&audit)), (warns, warns), "{command:?}");
+            assert_eq!(
+                (first_line.contains(&audit), json.err.contains(&audit)),
+                (warns, warns),
+                "{command:?}"
+            );
         }
     }
 }
 
 #[test]
 fn predictions_need_a_state_and_whatif_also_a_controller() {
-    const SEGMENT: &str = "brokers/healthy-restarts/kafka-3.5.2/k3/__cluster_metadata-0/00000000000000000200.log";
+    const SEGMENT: &str =
+        "brokers/healthy-restarts/kafka-3.5.2/k3/__cluster_metadata-0/00000000000000000200.log";
     for (name, whatif_refuses, preflight_refuses) in [
         ("quorum/one-voter-left-of-three/controller-4", true, true),
         ("copies/all-lack-the-same-end/all-emptied", true, true),
@@ -303,7 +405,8 @@ fn predictions_need_a_state_and_whatif_also_a_controller() {
     }
 }
 
-/// The file is that of broker 4, and the directory that of broker 5: for `whatif` that is no mistake.
+/// The file is that of broker 4, and the directory that of broker 5: for `whatif` that is no
+/// mistake.
 #[test]
 fn suggested_commands_keep_the_server_properties() {
     let drill = Drill::healthy();
@@ -323,5 +426,10 @@ fn suggested_command_in_the_shell_keeps_the_server_properties() {
     let flag = format!("--server-properties {}", arg(&file));
     let ran = run_with_stdin(&["shell", arg(&dir)], format!("whatif {flag}\nwhatif\n").as_bytes());
     let hints = ran.out.lines().filter(|line| line.contains("kraftlens whatif"));
-    assert_eq!(Vec::from_iter(hints.map(|line| line.contains(&flag))), [true, false], "{}", ran.out);
+    assert_eq!(
+        Vec::from_iter(hints.map(|line| line.contains(&flag))),
+        [true, false],
+        "{}",
+        ran.out
+    );
 }

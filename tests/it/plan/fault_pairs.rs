@@ -1,8 +1,9 @@
-//! Applies the plan for every pair of faults to the files. The results are checked against a model of Raft that parses
-//! the bytes independently, and against a table of what real nodes did.
+//! Applies the plan for every pair of faults to the files. The results are checked against a model
+//! of Raft that parses the bytes independently, and against a table of what real nodes did.
 
 use crate::support::faulty_quorum::{
-    Scenario, TOPICS, apply, assess_dir, checksum, contains, directory_id, follow, metadata_dir, real_outcomes,
+    Scenario, TOPICS, apply, assess_dir, checksum, contains, directory_id, follow, metadata_dir,
+    real_outcomes,
 };
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::diagnosis::Scope;
@@ -18,7 +19,9 @@ const SEGMENT: &str = "00000000000000000000.log";
 fn batches(node: &Path) -> Vec<(Vec<u8>, bool)> {
     let bytes = fs::read(metadata_dir(node).join(SEGMENT)).unwrap_or_default();
     let (mut rest, mut all) = (bytes.as_slice(), Vec::new());
-    let number = |bytes: &[u8], position: usize| u32::from_be_bytes(bytes[position..position + 4].try_into().unwrap());
+    let number = |bytes: &[u8], position: usize| {
+        u32::from_be_bytes(bytes[position..position + 4].try_into().unwrap())
+    };
     while rest.len() > 12
         && let Some((batch, after)) = rest.split_at_checked(12 + number(rest, 8) as usize)
     {
@@ -30,21 +33,35 @@ fn batches(node: &Path) -> Vec<(Vec<u8>, bool)> {
 
 /// What Kafka's recovery leaves of a node's log.
 fn recovered(node: &Path) -> Vec<u8> {
-    batches(node).into_iter().take_while(|(_, is_valid)| *is_valid).flat_map(|(bytes, _)| bytes).collect()
+    batches(node)
+        .into_iter()
+        .take_while(|(_, is_valid)| *is_valid)
+        .flat_map(|(bytes, _)| bytes)
+        .collect()
 }
 
 /// The topics that are readable on some disk, except those that the plan declares lost.
 fn promised_topics(scenario: Scenario, root: &Path, assessment: &Assessment) -> Vec<&'static str> {
     let all = (1..=scenario.voters).flat_map(|id| batches(&root.join(id.to_string())));
-    let readable: Vec<u8> = all.filter(|(_, is_valid)| *is_valid).flat_map(|(bytes, _)| bytes).collect();
+    let readable: Vec<u8> =
+        all.filter(|(_, is_valid)| *is_valid).flat_map(|(bytes, _)| bytes).collect();
     let is_announced = |name: &str| assessment.plan.loss.objects.contains(&format!("topic:{name}"));
-    TOPICS.into_iter().filter(|name| contains(&readable, name.as_bytes()) && !is_announced(name)).collect()
+    TOPICS
+        .into_iter()
+        .filter(|name| contains(&readable, name.as_bytes()) && !is_announced(name))
+        .collect()
 }
 
-/// Whether a node counts as the voter with its id. An error if it would not start with all of its log.
+/// Whether a node counts as the voter with its id. An error if it would not start with all of its
+/// log.
 fn can_vote(scenario: Scenario, node: &Path, id: i32) -> Result<bool, String> {
-    let files = if metadata_dir(node).exists() { crate::support::walk(&metadata_dir(node)) } else { Vec::new() };
-    if files.iter().any(|file| file.extension().is_some_and(|extension| extension == "checkpoint")) {
+    let files = if metadata_dir(node).exists() {
+        crate::support::walk(&metadata_dir(node))
+    } else {
+        Vec::new()
+    };
+    if files.iter().any(|file| file.extension().is_some_and(|extension| extension == "checkpoint"))
+    {
         return Err(format!("node {id} loads a truncated snapshot"));
     }
     if fs::read(metadata_dir(node).join("quorum-state")).is_ok_and(|bytes| bytes.is_empty()) {
@@ -63,10 +80,16 @@ fn check(scenario: Scenario) -> Result<(), String> {
     scenario.write(root, PORT);
     let assessment = assess_dir(root);
     let plan = &assessment.plan;
-    if plan.safety == Safety::DependsOnAbsentVoters || (plan.safety == Safety::Safe) != plan.loss.is_empty() {
-        return Err(format!("all voters are here, but the plan is {:?} with {:?}", plan.safety, plan.loss));
+    if plan.safety == Safety::DependsOnAbsentVoters
+        || (plan.safety == Safety::Safe) != plan.loss.is_empty()
+    {
+        return Err(format!(
+            "all voters are here, but the plan is {:?} with {:?}",
+            plan.safety, plan.loss
+        ));
     }
-    let has_complete_log = (1..=scenario.voters).any(|id| contains(&recovered(&node(id)), TOPICS[2].as_bytes()));
+    let has_complete_log =
+        (1..=scenario.voters).any(|id| contains(&recovered(&node(id)), TOPICS[2].as_bytes()));
     if has_complete_log && plan.safety != Safety::Safe {
         return Err("a node has the complete log, but the plan is not safe".to_owned());
     }
@@ -80,14 +103,21 @@ fn check(scenario: Scenario) -> Result<(), String> {
     for &id in &followed.started {
         logs.extend(can_vote(scenario, &node(id), id)?.then(|| recovered(&node(id))));
     }
-    // Seen on real nodes: a former leader that lost its quorum-state stops if others still follow it.
+    // Seen on real nodes: a former leader that lost its quorum-state stops if others still follow
+    // it.
     let has_quorum_state = |id: &i32| metadata_dir(&node(*id)).join("quorum-state").exists();
-    if followed.started.contains(&1) && !has_quorum_state(&1) && followed.started.iter().any(has_quorum_state) {
+    if followed.started.contains(&1)
+        && !has_quorum_state(&1)
+        && followed.started.iter().any(has_quorum_state)
+    {
         return Err("node 1 lost its quorum-state, but others still follow it".to_owned());
     }
-    // All records have one epoch, so a candidate gets the votes of those whose log is no longer than its own.
+    // All records have one epoch, so a candidate gets the votes of those whose log is no longer
+    // than its own.
     logs.sort_by_key(Vec::len);
-    let worst_leader = logs.get(scenario.majority() as usize - 1).ok_or("the nodes that start have no majority")?;
+    let worst_leader = logs
+        .get(scenario.majority() as usize - 1)
+        .ok_or("the nodes that start have no majority")?;
     if let Some(lost) = promised.iter().find(|name| !contains(worst_leader, name.as_bytes())) {
         return Err(format!("a leader without {lost} can win"));
     }
@@ -98,7 +128,9 @@ fn check(scenario: Scenario) -> Result<(), String> {
         fs::write(metadata_dir(&node(id)).join(SEGMENT), worst_leader).unwrap();
     }
     let after = assess_dir(root).diagnosis;
-    let mut left = after.actionable_causes().filter(|cause| matches!(cause.scope, Scope::Quorum | Scope::Files));
+    let mut left = after
+        .actionable_causes()
+        .filter(|cause| matches!(cause.scope, Scope::Quorum | Scope::Files));
     match left.find(|cause| cause.problem.severity == Severity::Error) {
         Some(cause) => Err(format!("{} is left", cause.problem.code)),
         None => Ok(()),
@@ -107,12 +139,14 @@ fn check(scenario: Scenario) -> Result<(), String> {
 
 #[test]
 fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
-    let check = |scenario: Scenario| Some(format!("{}: {}", scenario.name(), check(scenario).err()?));
+    let check =
+        |scenario: Scenario| Some(format!("{}: {}", scenario.name(), check(scenario).err()?));
     let failures: Vec<String> = Scenario::all().into_par_iter().filter_map(check).collect();
     assert!(failures.is_empty(), "{} plans fail:\n{}", failures.len(), failures.join("\n"));
 }
 
-/// With `KRAFTLENS_EXPORT=DIR`, also writes the directories of all scenarios to DIR, to make new rows for the table.
+/// With `KRAFTLENS_EXPORT=DIR`, also writes the directories of all scenarios to DIR, to make new
+/// rows for the table.
 #[test]
 fn plans_match_real_node_outcomes() {
     if let Some(out) = std::env::var_os("KRAFTLENS_EXPORT") {
@@ -133,7 +167,11 @@ fn plans_match_real_node_outcomes() {
         let mut promised = promised_topics(scenario, temp.path(), &assessment);
         promised.sort_unstable();
         let started = follow(&assessment).started;
-        assert_eq!(real["checksum"], checksum(temp.path()), "{name}: Kafka was started on other files");
+        assert_eq!(
+            real["checksum"],
+            checksum(temp.path()),
+            "{name}: Kafka was started on other files"
+        );
         assert_eq!(real["started"], serde_json::json!(started), "{name}: other nodes were started");
         assert_eq!(real["elected"], true, "{name}");
         assert_eq!(real["topics"], serde_json::json!(promised), "{name}");

@@ -1,4 +1,5 @@
-//! `diff --format commands`: the exact arguments that Kafka's tools receive when bash runs the script.
+//! `diff --format commands`: the exact arguments that Kafka's tools receive when bash runs the
+//! script.
 
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::*;
@@ -21,8 +22,8 @@ const TOOLS: [&str; 8] = [
     "kafka-topics.sh",
 ];
 
-/// A stub for each Kafka tool. It logs its name and arguments, each followed by a NUL, and a second NUL ends the call.
-/// For an argument that is a file, it logs the file's content.
+/// A stub for each Kafka tool. It logs its name and arguments, each followed by a NUL, and a second
+/// NUL ends the call. For an argument that is a file, it logs the file's content.
 const FAKE_TOOL: &str = r#"#!/usr/bin/env bash
 {
   printf '%s\0' "${0##*/}"
@@ -43,7 +44,12 @@ fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> S
     args.extend(more);
     let ran = kraftlens(&args);
     // Only a record that Kafka rejects can remove partitions from a topic.
-    assert_eq!(ran.status, if ran.err.contains("duplicate-topic-id") { 2 } else { 1 }, "{}", ran.err);
+    assert_eq!(
+        ran.status,
+        if ran.err.contains("duplicate-topic-id") { 2 } else { 1 },
+        "{}",
+        ran.err
+    );
     ran.out
 }
 
@@ -122,7 +128,10 @@ fn each_change_is_undone_by_right_tool() {
                 ),
             ],
         ),
-        (vec![topic("a.b", U), partition(U, 0, &[1])], vec![call("kafka-topics.sh", "@ --delete --topic a[.]b")]),
+        (
+            vec![topic("a.b", U), partition(U, 0, &[1])],
+            vec![call("kafka-topics.sh", "@ --delete --topic a[.]b")],
+        ),
         // Groups would lose their offsets.
         (vec![topic("__consumer_offsets", U), partition(U, 0, &[1])], vec![]),
         (
@@ -158,7 +167,11 @@ fn each_change_is_undone_by_right_tool() {
         (
             vec![
                 quota(&[("user", Some("alice"))], "producer_byte_rate", None),
-                quota(&[("user", None), ("client-id", Some("app"))], "request_percentage", Some(5.0)),
+                quota(
+                    &[("user", None), ("client-id", Some("app"))],
+                    "request_percentage",
+                    Some(5.0),
+                ),
             ],
             vec![
                 call(
@@ -208,7 +221,10 @@ fn each_change_is_undone_by_right_tool() {
         ),
         (
             vec![
-                partition_change(0).set("Replicas", vec![3, 2]).set("Isr", vec![3, 2]).set("Directories", vec![D1, D1]),
+                partition_change(0)
+                    .set("Replicas", vec![3, 2])
+                    .set("Isr", vec![3, 2])
+                    .set("Directories", vec![D1, D1]),
                 // A reassignment in progress is reverted to its original replicas.
                 partition_change(1)
                     .set("Replicas", vec![2, 3, 1, 4])
@@ -237,11 +253,21 @@ fn each_change_is_undone_by_right_tool() {
             vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1"), (3002, 3, "c2"), (3003, 4, "c3")])],
             vec![call(
                 "kafka-metadata-quorum.sh",
-                &format!("@ remove-controller --controller-id 3003 --controller-directory-id {}", Uuid([4; 16])),
+                &format!(
+                    "@ remove-controller --controller-id 3003 --controller-directory-id {}",
+                    Uuid([4; 16])
+                ),
             )],
         ),
         // The only voter is new: Kafka refuses to remove it, or to unregister it.
-        (vec![feature("metadata.version", 33), controller(3003, 3, false), voters(&[(3003, 4, "c3")])], vec![]),
+        (
+            vec![
+                feature("metadata.version", 33),
+                controller(3003, 3, false),
+                voters(&[(3003, 4, "c3")]),
+            ],
+            vec![],
+        ),
     ] {
         let script = script(&cluster(), &after(change), &[]);
         let (actual_calls, stderr) = calls(&script, &[("DELETE", "yes")]);
@@ -260,8 +286,10 @@ fn deletions_need_delete_yes() {
         config(2, "t", "flush.ms", Some("1")),
         acl(U, ("x", 3), ("User:eve", "*"), 3, 2),
     ];
-    let before =
-        after(vec![config(4, "1", "log.retention.ms", Some("1")), config(4, "2", "num.io.threads", Some("3"))]);
+    let before = after(vec![
+        config(4, "1", "log.retention.ms", Some("1")),
+        config(4, "2", "num.io.threads", Some("3")),
+    ]);
     let script = script(&before, &after(change), &[]);
     let (actual_calls, stderr) = calls(&script, &[]);
     assert_eq!(actual_calls.len(), 1, "{actual_calls:?}");
@@ -273,7 +301,8 @@ fn deletions_need_delete_yes() {
     }
 }
 
-/// Objects that the first state lacks only because it is damaged must not be deleted from the cluster.
+/// Objects that the first state lacks only because it is damaged must not be deleted from the
+/// cluster.
 #[test]
 fn objects_lost_to_damage_are_not_deleted() {
     let dir = tempfile::tempdir().unwrap();
@@ -329,7 +358,11 @@ const HOSTILE: [&str; 14] = [
 fn hostile_names_reach_tools_unchanged() {
     for name in HOSTILE {
         let change = vec![
-            quota(&[("user", Some(name)), ("client-id", Some(name))], "producer_byte_rate", Some(1.0)),
+            quota(
+                &[("user", Some(name)), ("client-id", Some(name))],
+                "producer_byte_rate",
+                Some(1.0),
+            ),
             scram(name, 1, 1, 4096),
             config(2, "t", "delete.retention.ms", Some("1")),
         ];
@@ -354,13 +387,21 @@ fn hostile_names_reach_tools_unchanged() {
         };
         let has = |tool: &str, parts: &[Vec<String>]| {
             let args = parts.concat();
-            let is = |call: &&Vec<String>| call[0] == tool && call.windows(args.len()).any(|window| window == args);
+            let is = |call: &&Vec<String>| {
+                call[0] == tool && call.windows(args.len()).any(|window| window == args)
+            };
             assert!(actual_calls.iter().any(|call| is(&call)), "{args:?} in {actual_calls:?}");
         };
         let kind = |kind: &str| vec!["--entity-type".to_owned(), kind.to_owned()];
         let entity_name = joined("--entity-name", name);
-        has("kafka-configs.sh", &[kind("users"), entity_name.clone(), kind("clients"), entity_name.clone()]);
-        has("kafka-configs.sh", &[kind("users"), entity_name.clone(), joined("--delete-config", "SCRAM-SHA-256")]);
+        has(
+            "kafka-configs.sh",
+            &[kind("users"), entity_name.clone(), kind("clients"), entity_name.clone()],
+        );
+        has(
+            "kafka-configs.sh",
+            &[kind("users"), entity_name.clone(), joined("--delete-config", "SCRAM-SHA-256")],
+        );
         has("kafka-configs.sh", &[kind("groups"), entity_name]);
         has(
             "kafka-acls.sh",
@@ -423,7 +464,8 @@ fn secrets_are_restored_only_with_reveal() {
     assert!(actual_calls[0].contains(&"ssl.keystore.password=hunter2".to_owned()));
 }
 
-/// Values that `--add-config` would alter are passed in a file, escaped so that Java reads them unchanged.
+/// Values that `--add-config` would alter are passed in a file, escaped so that Java reads them
+/// unchanged.
 #[test]
 fn special_values_are_passed_in_file() {
     let value = "a=b, c [d] \\e\tf\u{e9}\u{1f600}";
@@ -442,7 +484,8 @@ fn special_values_are_passed_in_file() {
 
 #[test]
 fn uneven_and_large_assignments_are_restored() {
-    // The tool needs the same replica count for all partitions, so a reassignment adds the remaining replicas.
+    // The tool needs the same replica count for all partitions, so a reassignment adds the
+    // remaining replicas.
     let mut before = cluster();
     before.extend([topic("u", U), partition(U, 0, &[1, 2, 3]), partition(U, 1, &[2])]);
     let (actual_calls, _) = calls(&script(&before, &cluster(), &[]), &[]);
@@ -479,7 +522,8 @@ fn equal_states_give_no_script() {
     assert_eq!((ran.status, ran.out.as_str()), (0, ""));
 }
 
-/// One comment per partition would be unreadable for millions of partitions, and would not fit in memory.
+/// One comment per partition would be unreadable for millions of partitions, and would not fit in
+/// memory.
 #[test]
 fn unrestorable_leaders_get_one_comment_per_topic() {
     let mut before = cluster();
@@ -488,6 +532,7 @@ fn unrestorable_leaders_get_one_comment_per_topic() {
     let mut after = before.clone();
     after.extend((0..50).map(|id| partition_change(id).set("TopicId", U).set("Leader", 1)));
     let script = script(&before, &after, &[]);
-    let comments: Vec<_> = script.lines().filter(|line| line.starts_with("# /image/topics/byName/u")).collect();
+    let comments: Vec<_> =
+        script.lines().filter(|line| line.starts_with("# /image/topics/byName/u")).collect();
     assert!(comments.len() == 1 && has_facts(comments[0], &["0", "49", "preferred"]), "{script}");
 }

@@ -1,4 +1,5 @@
-//! The same files give the same problems and the same plan, however they are passed and whichever command is run.
+//! The same files give the same problems and the same plan, however they are passed and whichever
+//! command is run.
 
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
@@ -26,17 +27,28 @@ fn items(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
-/// For each cluster its problems and its plan, without anything that depends on how paths are spelled.
+/// For each cluster its problems and its plan, without anything that depends on how paths are
+/// spelled.
 fn conclusions(document: &Value) -> Vec<(Vec<Value>, Value)> {
     let conclude = |cluster: &Value| {
-        let problems = items(&cluster["problems"])
-            .map(|cause| json!([cause["problem"]["code"], cause["problem"]["severity"], cause["nodes"]]));
+        let problems = items(&cluster["problems"]).map(|cause| {
+            json!([cause["problem"]["code"], cause["problem"]["severity"], cause["nodes"]])
+        });
         let steps = items(&cluster["plan"]["steps"]).map(|step| {
             let action = &step["action"];
-            json!([action["kind"], action["nodes"], action["node"], action["edit"]["kind"], step["onlyIf"]])
+            json!([
+                action["kind"],
+                action["nodes"],
+                action["node"],
+                action["edit"]["kind"],
+                step["onlyIf"]
+            ])
         });
         let plan = &cluster["plan"];
-        (problems.collect(), json!([plan["safety"], plan["loss"]["offsets"], steps.collect::<Vec<_>>()]))
+        (
+            problems.collect(),
+            json!([plan["safety"], plan["loss"]["offsets"], steps.collect::<Vec<_>>()]),
+        )
     };
     items(&document["clusters"]).map(conclude).collect()
 }
@@ -54,7 +66,8 @@ fn differences(input: &Path) -> Vec<&'static str> {
     let as_one_dir = [dir.clone()];
     let document = run_json(&["audit", dir.to_str().unwrap()]);
     let expected = conclusions(&document);
-    let from_stdin = run_with_stdin(&["audit", "-o", "json", "-"], fs::File::open(&tar).unwrap()).out;
+    let from_stdin =
+        run_with_stdin(&["audit", "-o", "json", "-"], fs::File::open(&tar).unwrap()).out;
     let mut answers = vec![
         ("tar", ask("audit", &[tar])),
         ("stdin", conclusions(&serde_json::from_str(&from_stdin).unwrap())),
@@ -62,7 +75,8 @@ fn differences(input: &Path) -> Vec<&'static str> {
     ];
     let mut selections = vec![("verify", ask("verify", &as_one_dir))];
     if !is_node(&dir) {
-        let mut paths: Vec<PathBuf> = fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect();
+        let mut paths: Vec<PathBuf> =
+            fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect();
         paths.retain(|path| path.is_dir() || path.ends_with("server.properties"));
         paths.sort_by(|a, b| b.cmp(a));
         answers.push(("separate paths", ask("audit", &paths)));
@@ -73,10 +87,15 @@ fn differences(input: &Path) -> Vec<&'static str> {
     let is_subset = |selected: &[(Vec<Value>, Value)]| {
         let mut pairs = selected.iter().zip(&expected);
         selected.len() == expected.len()
-            && pairs.all(|(some, all)| some.1 == all.1 && some.0.iter().all(|problem| all.0.contains(problem)))
+            && pairs.all(|(some, all)| {
+                some.1 == all.1 && some.0.iter().all(|problem| all.0.contains(problem))
+            })
     };
     let unequal = answers.into_iter().filter(|(_, answer)| *answer != expected);
-    unequal.chain(selections.into_iter().filter(|(_, answer)| !is_subset(answer))).map(|(how, _)| how).collect()
+    unequal
+        .chain(selections.into_iter().filter(|(_, answer)| !is_subset(answer)))
+        .map(|(how, _)| how)
+        .collect()
 }
 
 #[test]
@@ -84,7 +103,9 @@ fn every_case_gets_one_answer() {
     let mut all: Vec<PathBuf> = all_cases().iter().flat_map(|case| inputs(case)).collect();
     all.extend(inputs(&samples().join("demo")));
     assert!(all.iter().any(|input| input.ends_with("quorum/empty-disk-beside-a-lagging-one")));
-    let failures = all.par_iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
-    let failures: Vec<String> = failures.map(|(input, how)| format!("{}: {how:?}", input.display())).collect();
+    let failures =
+        all.par_iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
+    let failures: Vec<String> =
+        failures.map(|(input, how)| format!("{}: {how:?}", input.display())).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

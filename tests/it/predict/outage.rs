@@ -1,8 +1,9 @@
-//! Simulated outages. The samples show what happened to partitions when brokers really stopped, and small generated
-//! clusters cover each case and its near miss.
+//! Simulated outages. The samples show what happened to partitions when brokers really stopped, and
+//! small generated clusters cover each case and its near miss.
 
 use crate::support::builder::{
-    D1, D2, T, broker, cluster, config, controller, feature, partition, partition_change, state, topic, voters,
+    D1, D2, T, broker, cluster, config, controller, feature, partition, partition_change, state,
+    topic, voters,
 };
 use crate::support::{has_facts, samples};
 use kraftlens::internal::base::ids::{Offset, Uuid};
@@ -28,10 +29,12 @@ fn simulate<'a>(state: &'a State, parts: &[&str]) -> Outage<'a> {
     Outage::simulate(EffectiveConfigs::new(image, None), resolve(state, parts).unwrap())
 }
 
-/// Compares the prediction at `before` with what Kafka's controller wrote by `after`, when the broker had left.
+/// Compares the prediction at `before` with what Kafka's controller wrote by `after`, when the
+/// broker had left.
 #[test]
 fn predicted_leaders_match_kafka() {
-    let (dynamic, old) = ("kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/controller-3001");
+    let (dynamic, old) =
+        ("kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/controller-3001");
     let (mut led, mut offline) = (0, 0);
     for (sample, broker, before, after) in
         [(dynamic, 3, 158, 177), (dynamic, 1, 196, 212), (old, 1, 115, 133), (old, 2, 223, 246)]
@@ -53,7 +56,8 @@ fn predicted_leaders_match_kafka() {
                 isr.sort_unstable();
                 let mut left = outcome.isr;
                 left.sort_unstable();
-                // Without the ELR feature, the last in-sync replica stays in the ISR even if its broker is down.
+                // Without the ELR feature, the last in-sync replica stays in the ISR even if its
+                // broker is down.
                 if leader.is_some() {
                     assert_eq!(isr, left, "{what}");
                 }
@@ -64,7 +68,8 @@ fn predicted_leaders_match_kafka() {
     assert!(led > 60 && offline > 5, "{led} with a leader, {offline} offline");
 }
 
-/// Three brokers and one partition with a replica on each, followed by `more`. The topic's min.insync.replicas is 2.
+/// Three brokers and one partition with a replica on each, followed by `more`. The topic's
+/// min.insync.replicas is 2.
 fn small_cluster(more: &[RecordBuilder]) -> State {
     let mut records = vec![
         feature("metadata.version", 25),
@@ -100,8 +105,9 @@ fn partitions_fall_under_min_isr_or_lose_their_leader() {
     assert_eq!(impacts(&simulate(&two, &["rack:a"])), [(0, Impact::UnderMinIsr)]);
     let both = simulate(&two, &["1", "2"]);
     assert_eq!(impacts(&both), [(0, Impact::NoLeader)]);
-    let candidates =
-        both.predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition).candidates;
+    let candidates = both
+        .predict_election(both.affected_partitions[0].topic, both.affected_partitions[0].partition)
+        .candidates;
     assert_eq!((candidates.electable, candidates.out_of_sync_active), (vec![], vec![3]));
     assert_eq!(candidates.electable_once_active, [1, 2]);
     // Already under min ISR: losing an out-of-sync replica makes it no worse.
@@ -134,19 +140,25 @@ fn elr_members_lead_only_with_feature() {
     let topic = on.image().topics().by_name("t").unwrap();
     assert_eq!(elected.predict_election(topic, topic.partition(0).unwrap()).isr, [2]);
     // ISR members are preferred to ELR members, whatever the replica order.
-    let both = partition_change(0).set("Isr", vec![2, 3]).set("Leader", 2).set("EligibleLeaderReplicas", vec![1]);
+    let both = partition_change(0)
+        .set("Isr", vec![2, 3])
+        .set("Leader", 2)
+        .set("EligibleLeaderReplicas", vec![1]);
     let both = small_cluster(&[elr, both]);
     assert_eq!(simulate(&both, &["2"]).new_leaders_by_broker, [(3, 1)].into());
 }
 
 #[test]
 fn fenced_broker_does_not_take_over() {
-    let fenced = kraftlens::internal::record::record("FenceBrokerRecord", 0).set("Id", 2).set("Epoch", 10i64);
+    let fenced = kraftlens::internal::record::record("FenceBrokerRecord", 0)
+        .set("Id", 2)
+        .set("Epoch", 10i64);
     let state = small_cluster(&[fenced]);
     assert_eq!(simulate(&state, &["1"]).new_leaders_by_broker, [(3, 1)].into());
 }
 
-/// A failed directory loses its replicas. If it is the broker's last directory, the broker fails too.
+/// A failed directory loses its replicas. If it is the broker's last directory, the broker fails
+/// too.
 #[test]
 fn failed_directory_takes_its_replicas() {
     let placed = partition_change(0).set("Directories", vec![D1, D2, Uuid([0x33; 16])]);
@@ -170,8 +182,8 @@ fn quorum_survives_with_majority() {
     assert_eq!(left(&["broker:1"]), (3, Some(true)));
 }
 
-/// The metadata has racks only for brokers. A combined node is in its broker's rack, and the racks of other controllers
-/// are unknown.
+/// The metadata has racks only for brokers. A combined node is in its broker's rack, and the racks
+/// of other controllers are unknown.
 #[test]
 fn rack_failure_includes_combined_controllers() {
     let quorum_after = |records: &[RecordBuilder], parts: &[&str]| {
@@ -212,11 +224,18 @@ fn unclean_elections_lose_records() {
     let hit = |more: &[RecordBuilder]| {
         let state = small_cluster(&[std::slice::from_ref(&isr), more].concat());
         let simulate = simulate(&state, &["2"]);
-        let outcome =
-            simulate.predict_election(simulate.affected_partitions[0].topic, simulate.affected_partitions[0].partition);
-        (simulate.affected_partitions[0].impact, simulate.affected_partitions[0].leader_after, outcome.isr)
+        let outcome = simulate.predict_election(
+            simulate.affected_partitions[0].topic,
+            simulate.affected_partitions[0].partition,
+        );
+        (
+            simulate.affected_partitions[0].impact,
+            simulate.affected_partitions[0].leader_after,
+            outcome.isr,
+        )
     };
-    let (loss, waits) = ((Impact::UncleanElection, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
+    let (loss, waits) =
+        ((Impact::UncleanElection, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
     assert_eq!(hit(&[]), waits);
     assert_eq!(hit(&[config(2, "t", ENABLE, Some("true"))]), loss);
     let default = config(4, "", ENABLE, Some("true"));
@@ -281,7 +300,8 @@ fn run_whatif(parts: &str, more: &[&str]) -> (serde_json::Value, i32) {
     let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let args = ["whatif", arg(&path), parts, "--at", "158", "--format", "json"];
     let ran = kraftlens([&args, more].concat());
-    let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
+    let answer: serde_json::Value =
+        serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
     (answer["answers"][0].clone(), ran.status)
 }
 
@@ -289,9 +309,15 @@ fn run_whatif(parts: &str, more: &[&str]) -> (serde_json::Value, i32) {
 #[test]
 fn whatif_lists_candidates_and_sets_exit_status() {
     let (answer, status) = run_whatif("rack:rack-1", &[]);
-    let new_leaders = answer["newLeadersByBroker"].as_object().unwrap().values().map(|count| count.as_i64()).sum();
+    let new_leaders = answer["newLeadersByBroker"]
+        .as_object()
+        .unwrap()
+        .values()
+        .map(|count| count.as_i64())
+        .sum();
     let count = |impact: &str| answer["impacts"][impact].as_i64();
-    let counts = [answer["touched"].as_i64(), count("no-leader"), count("under-min-isr"), new_leaders];
+    let counts =
+        [answer["touched"].as_i64(), count("no-leader"), count("under-min-isr"), new_leaders];
     assert_eq!((counts, status), ([17, 2, 6, 8].map(Some), 1));
     let first = &answer["partitions"][0];
     assert_eq!(

@@ -1,5 +1,5 @@
-//! Log directories on which a real 4.4.0 node was started. `tests/cases/starts.jsonl` has the outcomes, and
-//! `tests/cases/damaged.jsonl` has those for randomly damaged samples.
+//! Log directories on which a real 4.4.0 node was started. `tests/cases/starts.jsonl` has the
+//! outcomes, and `tests/cases/damaged.jsonl` has those for randomly damaged samples.
 
 use crate::assessed::{assess_only, describe};
 use crate::support::recorded_starts::{RecordedStart, starts};
@@ -20,10 +20,14 @@ fn metadata(path: &Path) -> PathBuf {
     if path.ends_with(METADATA) {
         return path.into();
     }
-    let mut dirs: Vec<_> = std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut dirs: Vec<_> =
+        std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()).collect();
     dirs.sort();
     dirs.insert(0, path.into());
-    dirs.into_iter().map(|dir| dir.join(METADATA)).find(|dir| dir.is_dir()).unwrap_or_else(|| path.join(METADATA))
+    dirs.into_iter()
+        .map(|dir| dir.join(METADATA))
+        .find(|dir| dir.is_dir())
+        .unwrap_or_else(|| path.join(METADATA))
 }
 
 #[test]
@@ -36,14 +40,16 @@ fn log_recovery_matches_kafka() {
             Err(_) => simulate_dir_recovery(&dir, &LogOptions::default()).unwrap(),
         };
         let found = recovery.as_ref().ok().map(|log| {
-            let mut found = serde_json::json!({"start": log.start.0, "end": log.end.0, "epoch": log.epoch.0});
+            let mut found =
+                serde_json::json!({"start": log.start.0, "end": log.end.0, "epoch": log.epoch.0});
             if let Some((end, epoch)) = log.snapshot_id {
                 found["snapshot"] = format!("{end}-{epoch}").into();
             }
             found
         });
         // With a foreign or empty identity or topic id, Kafka stops before it opens the log.
-        let is_stopped_early = !start.kafka["damage"].is_null() || start.name.ends_with("/all-files-empty");
+        let is_stopped_early =
+            !start.kafka["damage"].is_null() || start.name.ends_with("/all-files-empty");
         let is_opened = start.kafka.get("log").is_some() || !is_stopped_early;
         if is_opened && found.as_ref() != start.kafka.get("log") {
             wrong.push(format!("{}: {recovery:?}, Kafka {:?}", start.name, start.kafka.get("log")));
@@ -52,8 +58,8 @@ fn log_recovery_matches_kafka() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// These fail to start for reasons outside the metadata: other directories and the identities of log directories, which
-/// the diagnosis reports, and a registration that the controllers refuse.
+/// These fail to start for reasons outside the metadata: other directories and the identities of
+/// log directories, which the diagnosis reports, and a registration that the controllers refuse.
 const OUTSIDE_METADATA: &[&str] = &[
     "cases/disks/wrong-file-given",
     "cases/disks/identity-mismatch/node-1001",
@@ -64,7 +70,8 @@ const OUTSIDE_METADATA: &[&str] = &[
     "cases/upgrades/level-raised/b-newer-record/__cluster_metadata-0",
 ];
 
-/// Lines of `damaged.jsonl` whose outcome depends on the role: without a metadata.version only controllers stop.
+/// Lines of `damaged.jsonl` whose outcome depends on the role: without a metadata.version only
+/// controllers stop.
 const BROKER_ONLY: &[&str] = &["damaged.jsonl:124:"];
 
 /// Each directory with its answer. Shared between tests, because reading all of them takes seconds.
@@ -80,13 +87,19 @@ static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
     let all = starts();
     let count = all.len();
     let assessed: Vec<_> = all.into_par_iter().filter_map(assess).collect();
-    assert!(assessed.len() * 20 > count * 19, "only {} of {count} directories are one node", assessed.len());
+    assert!(
+        assessed.len() * 20 > count * 19,
+        "only {} of {count} directories are one node",
+        assessed.len()
+    );
     assessed
 });
 
 #[test]
 fn nodes_come_up_as_predicted() {
-    use StartupEffect::{DropsLog, Hangs, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates};
+    use StartupEffect::{
+        DropsLog, Hangs, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates,
+    };
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {
         // For the real start, a meta.properties was added to directories without one.
@@ -96,7 +109,9 @@ fn nodes_come_up_as_predicted() {
         };
         let events = answer.diagnosis.startups[0].events.iter().filter(|event| !is_given(event));
         let effects: Vec<StartupEffect> = events.map(|event| event.effect).collect();
-        let stops = |effect: &&StartupEffect| !matches!(effect, Truncates | SwapsSegment | DropsLog | StartsEmpty);
+        let stops = |effect: &&StartupEffect| {
+            !matches!(effect, Truncates | SwapsSegment | DropsLog | StartsEmpty)
+        };
         let found = match effects.iter().find(stops) {
             None | Some(LoadsPartialSnapshot) => "up",
             Some(Hangs) => "hangs",
@@ -122,7 +137,8 @@ fn diagnosis_agrees_with_kafka() {
         let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
         // For the real start, a meta.properties was added to directories without one.
         let refuses = |cause: &Cause| {
-            cause.problem.startup_effect == Some(StartupEffect::Refuses) && cause.problem.code != Code::NoMetaProperties
+            cause.problem.startup_effect == Some(StartupEffect::Refuses)
+                && cause.problem.code != Code::NoMetaProperties
         };
         let fault = if diagnosis.worst_severity().is_none()
             && diagnosis.no_problem_caveat().is_none()

@@ -12,8 +12,8 @@ fn answer(path: &Path, request: &[&str]) -> Value {
     let mut args = vec!["preflight", arg(path), "--format", "json"];
     args.extend(request);
     let ran = kraftlens(&args);
-    let answer: Value =
-        serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
+    let answer: Value = serde_json::from_str(&ran.out)
+        .unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
     let refused = i32::from(answer["accepted"] != true || answer["safe"] != true);
     assert_eq!(ran.status, refused, "{args:?}: {}", ran.err);
     answer
@@ -29,14 +29,18 @@ fn accepted_by_variant(answer: &Value) -> (bool, bool) {
     (extract(0, "stock"), extract(1, "patched"))
 }
 
-/// The nodes that block the first change in one Kafka variant: role, id and maximum supported level.
+/// The nodes that block the first change in one Kafka variant: role, id and maximum supported
+/// level.
 fn blockers(answer: &Value, variant: usize) -> Vec<(String, i64, i64)> {
     let refusals = &answer["variants"][variant]["changes"][0]["refusals"];
     let extract = |refusal: &Value| {
         let node = &refusal["node"];
         // A voter without a registration is named by its id alone.
-        let (role, id) =
-            if node.is_null() { ("controller", &refusal["id"]) } else { (node["role"].as_str().unwrap(), &node["id"]) };
+        let (role, id) = if node.is_null() {
+            ("controller", &refusal["id"])
+        } else {
+            (node["role"].as_str().unwrap(), &node["id"])
+        };
         let max = refusal["range"][1].as_i64().unwrap_or(-1);
         (role.to_owned(), id.as_i64().unwrap(), max)
     };
@@ -50,7 +54,8 @@ fn commands(answer: &Value, variant: usize) -> Vec<String> {
 }
 
 fn without_bootstrap(command: &Value) -> Option<String> {
-    let mut args: Vec<_> = command["argv"].as_array()?.iter().map(|arg_text| arg_text.as_str().unwrap()).collect();
+    let mut args: Vec<_> =
+        command["argv"].as_array()?.iter().map(|arg_text| arg_text.as_str().unwrap()).collect();
     let index = args.iter().position(|arg_text| arg_text.starts_with("--bootstrap-")).unwrap();
     args.drain(index..index + 2);
     Some(args.join(" "))
@@ -70,8 +75,12 @@ fn stock_and_patched_match_sample_readme() {
     ] {
         let answer = answer(&marked.join(sample), &["metadata.version=26"]);
         assert_eq!(accepted_by_variant(&answer), (stock, patched), "{sample}");
-        let notes: Vec<&str> =
-            answer["notes"].as_array().unwrap().iter().map(|r| r["name"].as_str().unwrap()).collect();
+        let notes: Vec<&str> = answer["notes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|r| r["name"].as_str().unwrap())
+            .collect();
         let expected: &[&str] = match sample {
             "option-g" => &["open-ranges"],
             "bare-mark" => &["decommissioned-without-levels"],
@@ -84,7 +93,10 @@ fn stock_and_patched_match_sample_readme() {
     let blocker = ("controller".to_owned(), 3000, 25);
     assert_eq!(blockers(&stale, 0), std::slice::from_ref(&blocker));
     assert_eq!(blockers(&stale, 1), [blocker]);
-    assert_eq!(commands(&stale, 1), ["kafka-cluster.sh decommission-controller --controller-id 3000"]);
+    assert_eq!(
+        commands(&stale, 1),
+        ["kafka-cluster.sh decommission-controller --controller-id 3000"]
+    );
     let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
     let skipped = &option_a["variants"][1]["skipped"];
     assert_eq!(*skipped, json!([3000]));
@@ -105,7 +117,8 @@ fn decommissioned_static_voter_blocks_only_patched() {
     assert_eq!(blockers(&log, 1), [("controller".to_owned(), 3003, -1)]);
     let action = &log["variants"][1]["remedy"]["actions"][0];
     assert_eq!(action["action"], "leave-static-voters");
-    // The first mark lasted from offset 7 to 11. Until it was marked again, the registration counted.
+    // The first mark lasted from offset 7 to 11. Until it was marked again, the registration
+    // counted.
     let clear = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--at", "11"]);
     assert_eq!(clear["variants"][1]["skipped"], json!([]));
     // The recommended form is blocked too, if `--voters` lists the id as a static voter.
@@ -122,7 +135,8 @@ fn decommissioned_static_voter_blocks_only_patched() {
     assert_eq!(accepted_by_variant(&configured), (false, false));
     assert_eq!(blockers(&configured, 0), [("controller".to_owned(), 77, -1)]);
     assert_eq!(blockers(&configured, 1).len(), 2);
-    let none = answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--voters", "none"]);
+    let none =
+        answer(&marked.join("static-quorum-log"), &["metadata.version=22", "--voters", "none"]);
     assert_eq!(accepted_by_variant(&none), (true, true));
 }
 
@@ -136,7 +150,10 @@ fn only_former_controllers_block() {
         assert_eq!(blockers(&answer, 0), expected);
         assert_eq!(blockers(&answer, 1), expected);
         let first = &answer["variants"][0]["blockers"][0];
-        assert_eq!(first["registered"], json!({"offset": 4, "time": "2024-01-01T00:00:00.500Z", "isExact": true}));
+        assert_eq!(
+            first["registered"],
+            json!({"offset": 4, "time": "2024-01-01T00:00:00.500Z", "isExact": true})
+        );
         assert_eq!(first["endpoints"][0], "ctl-3.example:9093");
         assert_eq!(first["status"], "not-a-voter");
         // Below level 33 no record removes a registration. Only running a newer release updates it.
@@ -149,7 +166,8 @@ fn only_former_controllers_block() {
     assert_eq!(accepted_by_variant(&same), (true, true));
 }
 
-// Blocked by brokers 1002 and 1003, although they are fenced. 1002 is safe to unregister, and 1003 has two replicas.
+// Blocked by brokers 1002 and 1003, although they are fenced. 1002 is safe to unregister, and 1003
+// has two replicas.
 #[test]
 fn fenced_old_brokers_block() {
     let case = case("brokers/gone-but-registered");
@@ -170,8 +188,13 @@ fn fenced_old_brokers_block() {
 fn csv_has_one_row_per_blocker_and_variant() {
     let sample = samples().join("marked-controllers/stale-unmarked");
     let ran = kraftlens(["preflight", arg(&sample), "metadata.version=26", "-o", "csv"]);
-    let rows: Vec<Vec<&str>> = ran.out.lines().map(|line| line.split(',').take(3).collect()).collect();
-    let expected = [["variant", "role", "id"], ["stock", "controller", "3000"], ["patched", "controller", "3000"]];
+    let rows: Vec<Vec<&str>> =
+        ran.out.lines().map(|line| line.split(',').take(3).collect()).collect();
+    let expected = [
+        ["variant", "role", "id"],
+        ["stock", "controller", "3000"],
+        ["patched", "controller", "3000"],
+    ];
     assert_eq!((rows, ran.status), (expected.map(Vec::from).into(), 1));
 }
 
@@ -180,12 +203,18 @@ fn steps_remove_voter_then_retire_it_then_upgrade() {
     let sample = samples().join("marked-controllers/stale-unmarked");
     let verbs = |request: &[&str]| -> Vec<String> {
         let answer = answer(&sample, request);
-        let commands =
-            answer["steps"].as_array().unwrap().iter().filter_map(|step| without_bootstrap(&step["command"]));
+        let commands = answer["steps"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(|step| without_bootstrap(&step["command"]));
         commands.map(|command| command.split(' ').nth(1).unwrap().to_owned()).collect()
     };
     let both = ["metadata.version=26", "--decommission", "3003", "--decommission", "3000"];
-    assert_eq!(verbs(&both), ["remove-controller", "decommission-controller", "decommission-controller", "upgrade"]);
+    assert_eq!(
+        verbs(&both),
+        ["remove-controller", "decommission-controller", "decommission-controller", "upgrade"]
+    );
     // A request that cannot succeed has no steps.
     assert_eq!(verbs(&["metadata.version=26", "--decommission", "7"]), [""; 0]);
 }
@@ -213,7 +242,9 @@ fn level_without_metadata_change_can_be_downgraded() {
         assert_eq!(upgrade["variants"][0]["remedy"]["actions"][0]["action"], "ask-as");
         // No downgrade command before the operator has seen the losses.
         assert_eq!(upgrade["variants"][0]["commands"], json!([]));
-        assert!(upgrade["variants"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade"));
+        assert!(
+            upgrade["variants"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade")
+        );
         let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
         assert_eq!(accepted_by_variant(&downgrade), (true, true));
         // Level 20 added no capability.
@@ -239,7 +270,8 @@ fn migration_state_does_not_block_3x_levels() {
     assert_eq!(left["notes"][0]["name"], "controllers-not-checked");
 }
 
-/// The case waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had one.
+/// The case waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had
+/// one.
 #[test]
 fn migration_must_finish_before_kafka_4() {
     let first = |path: &Path| {
@@ -257,7 +289,10 @@ fn ineffective_kraft_upgrade_is_not_accepted() {
         let answer = answer(&samples().join(sample), &["kraft.version=1"]);
         (answer["accepted"].clone(), answer["variants"][0]["changes"][0]["conditions"][0].clone())
     };
-    assert_eq!(conditions("kafka-3.9.2-static/controller-3001"), (false.into(), "no-effect".into()));
+    assert_eq!(
+        conditions("kafka-3.9.2-static/controller-3001"),
+        (false.into(), "no-effect".into())
+    );
     assert_eq!(conditions("kafka-4.3.1-dynamic/controller-3001"), (true.into(), Value::Null));
 }
 
@@ -280,7 +315,8 @@ fn answer_names_source_of_active_controller_release() {
     assert_eq!(patched["variants"].as_array().unwrap().len(), 1);
 }
 
-// 4.0 and later read levels from 7 on. In the second case the only node registered levels 1 to 19, which is 3.7.
+// 4.0 and later read levels from 7 on. In the second case the only node registered levels 1 to 19,
+// which is 3.7.
 #[test]
 fn old_cluster_upgrades_in_steps() {
     let actions = |answer: &Value| {
@@ -293,7 +329,10 @@ fn old_cluster_upgrades_in_steps() {
     assert_eq!(commands(&four, 0), ["kafka-features.sh upgrade --metadata 3.9"]);
     assert!(!actions(&answer(&old.join("level-7"), &["4.0"])).contains(&"raise-first".to_owned()));
     let scram = answer(&case("security/scram-needs-newer-level").join("too-old"), &["3.7"]);
-    assert_eq!((&scram["accepted"], &scram["cluster"]["activeController"]["release"]), (&true.into(), &"3.7".into()));
+    assert_eq!(
+        (&scram["accepted"], &scram["cluster"]["activeController"]["release"]),
+        (&true.into(), &"3.7".into())
+    );
     assert_eq!(scram["cluster"]["activeController"]["source"], "brokers");
     assert_eq!(
         without_bootstrap(&scram["variants"][0]["commands"][0]).unwrap(),
@@ -344,7 +383,9 @@ fn thousand_old_brokers_are_summarized() {
     let temp = tempfile::tempdir().unwrap();
     let mut records = vec![builder::feature("metadata.version", 25)];
     let own_dir = |id: i32| vec![Uuid((1000 + i128::from(id)).to_be_bytes())];
-    records.extend((1..=1000).map(|id| builder::broker(id, 3, 25, "a", &[]).set("LogDirs", own_dir(id))));
+    records.extend(
+        (1..=1000).map(|id| builder::broker(id, 3, 25, "a", &[]).set("LogDirs", own_dir(id))),
+    );
     builder::write(temp.path(), &records);
     for asked in ["metadata.version=33", "4.4"] {
         let ran = kraftlens(["preflight", arg(temp.path()), asked]);
@@ -401,18 +442,25 @@ fn unreleased_version_notes_other_levels() {
 /// Registers with the ranges of Kafka 3.9 (level 21) or 4.0 (level 25).
 fn old_node(role: &str, id: i32, level: i16) -> RecordBuilder {
     let release = kraftlens::internal::kafka::levels::first_production_release(level).unwrap();
-    let range =
-        |(name, min, max)| fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max);
-    let features: Vec<_> = kraftlens::internal::kafka::features::supported_ranges(release).map(range).collect();
+    let range = |(name, min, max)| {
+        fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
+    };
+    let features: Vec<_> =
+        kraftlens::internal::kafka::features::supported_ranges(release).map(range).collect();
     let version = if role == "Broker" { 5 } else { 0 };
-    record(&format!("Register{role}Record"), version).set(&format!("{role}Id"), id).set("Features", features)
+    record(&format!("Register{role}Record"), version)
+        .set(&format!("{role}Id"), id)
+        .set("Features", features)
 }
 
 /// A static quorum of controller 1 at metadata.version 3.9-IV0, with these brokers.
 fn static_quorum(level: i16, brokers: Vec<RecordBuilder>) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
-    let leader = record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", [fields().set("VoterId", 1)]);
-    let records = [leader, builder::feature("metadata.version", 21), old_node("Controller", 1, level)];
+    let leader = record("LeaderChangeMessage", 0)
+        .set("LeaderId", 1)
+        .set("Voters", [fields().set("VoterId", 1)]);
+    let records =
+        [leader, builder::feature("metadata.version", 21), old_node("Controller", 1, level)];
     builder::write(dir.path(), &[&records[..], &brokers].concat());
     dir
 }
@@ -441,25 +489,33 @@ fn unknown_leader_gets_release_of_voters() {
 fn dynamic_quorum_needs_4_1_on_every_voter() {
     let case = case("upgrades/static-to-dynamic-quorum");
     for input in ["one-runs-3.7", "one-runs-3.9"] {
-        let actions = &answer(&case.join(input), &["kraft.version=1"])["variants"][0]["remedy"]["actions"];
+        let actions =
+            &answer(&case.join(input), &["kraft.version=1"])["variants"][0]["remedy"]["actions"];
         let upgrade = json!({"action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"});
         assert_eq!(*actions, json!([upgrade]), "{input}");
     }
     let ready = kraftlens(["preflight", arg(&case.join("all-run-4.2")), "kraft.version=1"]);
-    assert!(ready.status == 0 && ready.out.contains("controller.quorum.bootstrap.servers"), "{}", ready.out);
+    assert!(
+        ready.status == 0 && ready.out.contains("controller.quorum.bootstrap.servers"),
+        "{}",
+        ready.out
+    );
 }
 
 /// The node, key and value of each config problem of a kind.
 fn config_problems(answer: &Value, kind: &str) -> Value {
     let problems = answer["configs"][kind].as_array().unwrap().iter();
-    problems.map(|problem| json!([problem["node"]["id"], problem["key"], problem["value"]])).collect()
+    problems
+        .map(|problem| json!([problem["node"]["id"], problem["key"], problem["value"]]))
+        .collect()
 }
 
 #[test]
 fn reported_configs_are_checked_against_target_release() {
     let broker = |id, segment: &str, max_id: &str| {
         let config = |(name, value): (&str, &str)| fields().set("Name", name).set("Value", value);
-        let configs = [("log.segment.bytes", segment), ("reserved.broker.max.id", max_id)].map(config);
+        let configs =
+            [("log.segment.bytes", segment), ("reserved.broker.max.id", max_id)].map(config);
         old_node("Broker", id, 21).set("StaticConfigs", configs)
     };
     let dir = static_quorum(21, vec![broker(2, "1000", "1000"), broker(3, "1048576", "5000")]);
@@ -473,7 +529,10 @@ fn reported_configs_are_checked_against_target_release() {
 
 #[test]
 fn files_are_checked_where_brokers_report_nothing() {
-    let dir = static_quorum(25, vec![old_node("Broker", 2, 21), old_node("Broker", 3, 21), old_node("Broker", 4, 21)]);
+    let dir = static_quorum(
+        25,
+        vec![old_node("Broker", 2, 21), old_node("Broker", 3, 21), old_node("Broker", 4, 21)],
+    );
     let files = tempfile::tempdir().unwrap();
     let [two, three] = [
         ("2", "node.id=2\nlog.segment.bytes=1000\npassword.encoder.secret=hunter2"),
@@ -487,16 +546,25 @@ fn files_are_checked_where_brokers_report_nothing() {
     let answer = answer(dir.path(), &args);
     assert_eq!(config_problems(&answer, "refused"), json!([[2, "log.segment.bytes", "1000"]]));
     assert_eq!(answer["configs"]["refused"][0]["file"], arg(&two));
-    assert_eq!(config_problems(&answer, "removed"), json!([[2, "password.encoder.secret", "[redacted]"]]));
+    assert_eq!(
+        config_problems(&answer, "removed"),
+        json!([[2, "password.encoder.secret", "[redacted]"]])
+    );
     assert_eq!(answer["configs"]["uncheckedBrokers"], json!([4]));
     let text = kraftlens([&["preflight", arg(dir.path())], &args[..]].concat()).out;
-    assert!(text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)), "{text}");
+    assert!(
+        text.lines().next().unwrap().contains("broker 2") && text.contains(arg(&two)),
+        "{text}"
+    );
 }
 
 /// The expected results are those of `KafkaConfig` in 4.1.1 and 4.2.0.
 #[test]
 fn empty_list_entries_are_refused_from_4_2() {
-    let (dir, file) = (static_quorum(25, vec![old_node("Broker", 2, 25)]), tempfile::NamedTempFile::new().unwrap());
+    let (dir, file) = (
+        static_quorum(25, vec![old_node("Broker", 2, 25)]),
+        tempfile::NamedTempFile::new().unwrap(),
+    );
     for (line, expected) in [
         ("log.dirs=/a,", [false, true]),
         ("listeners=PLAINTEXT://:9104,,SASL_PLAINTEXT://:9204", [false, true]),
@@ -507,9 +575,13 @@ fn empty_list_entries_are_refused_from_4_2() {
         ("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,", [false, false]),
     ] {
         std::fs::write(&file, format!("node.id=2\n{line}")).unwrap();
-        let answers =
-            ["4.1", "4.2"].map(|release| answer(dir.path(), &[release, "--server-properties", arg(file.path())]));
-        assert_eq!(answers.map(|answer| config_problems(&answer, "refused") != json!([])), expected, "{line}");
+        let answers = ["4.1", "4.2"]
+            .map(|release| answer(dir.path(), &[release, "--server-properties", arg(file.path())]));
+        assert_eq!(
+            answers.map(|answer| config_problems(&answer, "refused") != json!([])),
+            expected,
+            "{line}"
+        );
     }
 }
 
@@ -570,7 +642,10 @@ fn target_is_checked_after_decommissioning() {
     let stale = samples().join("marked-controllers/stale-unmarked");
     assert_eq!(answer(&stale, &["4.2", "--kafka", "patched"])["accepted"], false);
     let after = answer(&stale, &["4.2", "--decommission", "3000"]);
-    assert_eq!((&after["accepted"], &after["variants"][0]["variant"]), (&json!(true), &json!("patched")));
+    assert_eq!(
+        (&after["accepted"], &after["variants"][0]["variant"]),
+        (&json!(true), &json!("patched"))
+    );
     // Three controllers block.
     let three = case("upgrades/blocked-by-old-controllers");
     let one_left = answer(&three, &["3.9", "--decommission", "3", "--decommission", "4"]);

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 #[test]
 fn index_lists_exactly_the_case_dirs() {
     let readme = std::fs::read_to_string(case("README.md")).unwrap();
-    let names = readme.lines().filter_map(|line| Some(line.strip_prefix("| `")?.split_once('`')?.0));
+    let names =
+        readme.lines().filter_map(|line| Some(line.strip_prefix("| `")?.split_once('`')?.0));
     let listed: BTreeSet<_> = names.filter(|name| name.contains('/')).map(case).collect();
     let on_disk: BTreeSet<_> = all_cases().into_iter().collect();
     let differing: Vec<_> = listed.symmetric_difference(&on_disk).collect();

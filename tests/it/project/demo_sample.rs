@@ -1,4 +1,5 @@
-//! `sample-snapshots/demo` matches its script, and kraftlens finds the scripted problems and no others.
+//! `sample-snapshots/demo` matches its script, and kraftlens finds the scripted problems and no
+//! others.
 
 use crate::cli::{codes, items, kraftlens, run_json};
 use crate::support::{demo, samples, walk};
@@ -15,7 +16,8 @@ fn demo_sample_matches_its_script() {
     let on_disk = || walk(&dir).into_iter().filter(|path| !path.ends_with("README.md"));
     let files = demo::files(demo::SAMPLE);
     let is_current = || {
-        let read = |path: PathBuf| (path.strip_prefix(&dir).unwrap().to_owned(), fs::read(&path).unwrap());
+        let read =
+            |path: PathBuf| (path.strip_prefix(&dir).unwrap().to_owned(), fs::read(&path).unwrap());
         on_disk().map(read).collect::<BTreeMap<_, _>>() == files
     };
     // Other tests are reading the sample, so leave it alone unless it is stale.
@@ -35,9 +37,13 @@ fn alarms(answer: &Value) -> BTreeSet<&str> {
 #[test]
 fn demo_audit_finds_only_scripted_problems() {
     let evening = run_json(&["audit", DEMO]);
-    assert_eq!(alarms(&evening), ["broker-down", "removable-controller", "static-config-drift"].into());
+    assert_eq!(
+        alarms(&evening),
+        ["broker-down", "removable-controller", "static-config-drift"].into()
+    );
     let leader = format!("{DEMO}/controller-3002");
-    for (time, expected) in [("09:30", None), ("10:45", Some("stale-controller")), ("11:00", None)] {
+    for (time, expected) in [("09:30", None), ("10:45", Some("stale-controller")), ("11:00", None)]
+    {
         let answer = run_json(&["audit", &leader, "--at", time]);
         assert_eq!(alarms(&answer), expected.into_iter().collect(), "at {time}");
     }
@@ -45,7 +51,9 @@ fn demo_audit_finds_only_scripted_problems() {
 
 #[test]
 fn old_controller_blocks_upgrade_until_decommissioned() {
-    let status =
-        |time| kraftlens(["preflight", DEMO, "metadata.version=34", "--kafka", "patched", "--at", time]).status;
+    let status = |time| {
+        kraftlens(["preflight", DEMO, "metadata.version=34", "--kafka", "patched", "--at", time])
+            .status
+    };
     assert_eq!((status("10:45"), status("11:00")), (1, 0));
 }

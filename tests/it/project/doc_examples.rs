@@ -40,7 +40,8 @@ fn history_example_shows_real_output() {
     check("docs/history.md", ("demo/", "sample-snapshots/demo/"), 1);
 }
 
-/// Runs every example of a page, which abbreviates the path `full` as `short`. KRAFTLENS_REWRITE=1 updates the output.
+/// Runs every example of a page, which abbreviates the path `full` as `short`. KRAFTLENS_REWRITE=1
+/// updates the output.
 fn check(name: &str, (short, full): (&str, &str), min_examples: usize) {
     let path = project().join(name);
     let page = std::fs::read_to_string(&path).unwrap();
@@ -54,7 +55,8 @@ fn check(name: &str, (short, full): (&str, &str), min_examples: usize) {
             continue;
         }
         let command = lines.next().unwrap();
-        let args = split_command_line(&command.strip_prefix("$ kraftlens ").unwrap().replace(short, full));
+        let args =
+            split_command_line(&command.strip_prefix("$ kraftlens ").unwrap().replace(short, full));
         let ran = kraftlens(&args);
         assert!(!ran.out.is_empty(), "{command} finds nothing");
         // Notes on stderr come first on a terminal too.

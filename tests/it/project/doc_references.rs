@@ -1,4 +1,5 @@
-//! Everything that the Markdown files refer to exists: linked files, repository paths and Rust names.
+//! Everything that the Markdown files refer to exists: linked files, repository paths and Rust
+//! names.
 
 use crate::support::{project, walk};
 use regex::Regex;
@@ -11,8 +12,11 @@ const ROOTS: [&str; 7] = ["src", "tests", "docs", "benches", "fuzz", "sample-sna
 
 /// All Markdown files with their text, except those in build directories.
 fn pages() -> Vec<(PathBuf, String)> {
-    let shallow = ["", "fuzz"].into_iter().flat_map(|dir| fs::read_dir(project().join(dir)).unwrap());
-    let deep = ["docs", "tests", "sample-snapshots"].into_iter().flat_map(|dir| walk(&project().join(dir)));
+    let shallow =
+        ["", "fuzz"].into_iter().flat_map(|dir| fs::read_dir(project().join(dir)).unwrap());
+    let deep = ["docs", "tests", "sample-snapshots"]
+        .into_iter()
+        .flat_map(|dir| walk(&project().join(dir)));
     let files = shallow.map(|entry| entry.unwrap().path()).chain(deep);
     let pages = files.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     pages.map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
@@ -26,7 +30,11 @@ fn assert_all_exist(pattern: &str, exists: impl Fn(&Path, &str) -> bool) {
         for found in pattern.captures_iter(&text) {
             checked += 1;
             if !exists(path.parent().unwrap(), &found[1]) {
-                missing.push(format!("{}: {}", path.strip_prefix(project()).unwrap().display(), &found[1]));
+                missing.push(format!(
+                    "{}: {}",
+                    path.strip_prefix(project()).unwrap().display(),
+                    &found[1]
+                ));
             }
         }
     }
@@ -41,21 +49,31 @@ fn links_lead_to_files() {
 
 #[test]
 fn paths_in_code_font_exist() {
-    let is_placeholder = |part: &str| part.trim_end_matches(".rs").bytes().all(|b| b.is_ascii_uppercase() || b == b'_');
+    let is_placeholder = |part: &str| {
+        part.trim_end_matches(".rs").bytes().all(|b| b.is_ascii_uppercase() || b == b'_')
+    };
     assert_all_exist(&format!(r"`((?:{})/[\w./-]+)[` ]", ROOTS.join("|")), |dir, path| {
         let path: PathBuf = path.split('/').take_while(|part| !is_placeholder(part)).collect();
         project().join(&path).exists() || dir.join(&path).exists()
     });
 }
 
-/// Only checks that each part of a name such as `image::Timeline` is defined somewhere, which catches most renames.
+/// Only checks that each part of a name such as `image::Timeline` is defined somewhere, which
+/// catches most renames.
 #[test]
 fn rust_names_are_defined() {
-    let definition = Regex::new(r"(?m)\b(?:mod|struct|enum|trait|type|fn|const|static) (\w+)|^ +([A-Z]\w*)").unwrap();
+    let definition =
+        Regex::new(r"(?m)\b(?:mod|struct|enum|trait|type|fn|const|static) (\w+)|^ +([A-Z]\w*)")
+            .unwrap();
     let mut names = HashSet::new();
-    for path in walk(&project().join("src")).iter().filter(|path| path.extension().is_some_and(|e| e == "rs")) {
+    for path in walk(&project().join("src"))
+        .iter()
+        .filter(|path| path.extension().is_some_and(|e| e == "rs"))
+    {
         let source = fs::read_to_string(path).unwrap();
-        names.extend(definition.captures_iter(&source).map(|found| found.extract::<1>().1[0].to_owned()));
+        names.extend(
+            definition.captures_iter(&source).map(|found| found.extract::<1>().1[0].to_owned()),
+        );
     }
     assert_all_exist(r"`(\w+(?:::\w+)+)`", |_, name| {
         name.split("::").all(|part| part == "kraftlens" || names.contains(part))
@@ -66,7 +84,14 @@ fn rust_names_are_defined() {
 fn index_lists_every_page() {
     let docs = project().join("docs");
     let index = fs::read_to_string(docs.join("README.md")).unwrap();
-    for (path, _) in pages().iter().filter(|(path, _)| path.parent() == Some(&docs) && !path.ends_with("README.md")) {
-        assert!(index.contains(&format!("]({})", path.file_name().unwrap().display())), "{}", path.display());
+    for (path, _) in pages()
+        .iter()
+        .filter(|(path, _)| path.parent() == Some(&docs) && !path.ends_with("README.md"))
+    {
+        assert!(
+            index.contains(&format!("]({})", path.file_name().unwrap().display())),
+            "{}",
+            path.display()
+        );
     }
 }

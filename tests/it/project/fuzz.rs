@@ -1,5 +1,5 @@
-//! Runs the fuzz targets on their seeds and on small mutations, so that they keep working and a normal test run finds
-//! shallow bugs.
+//! Runs the fuzz targets on their seeds and on small mutations, so that they keep working and a
+//! normal test run finds shallow bugs.
 
 #[allow(dead_code, unreachable_pub, reason = "the fuzz crate uses and exports all of it")]
 #[path = "../../../fuzz/src/cluster.rs"]
@@ -35,7 +35,9 @@ impl Random {
             let position = self.below(bytes.len());
             match self.below(6) {
                 0 if position < bytes.len() => bytes[position] ^= 1 << self.below(8),
-                1 if position < bytes.len() => bytes[position] = [0, 1, 0x7f, 0x80, 0xff][self.below(5)],
+                1 if position < bytes.len() => {
+                    bytes[position] = [0, 1, 0x7f, 0x80, 0xff][self.below(5)]
+                }
                 2 => bytes.truncate(position),
                 3 => bytes.insert(position, self.below(256) as u8),
                 4 => {
@@ -69,7 +71,8 @@ fn every_target_passes_on_seeds_and_mutations() {
                 "batches" | "codecs" | "schema" | "side_files" | "filter" | "glob" => 500,
                 _ => 5000,
             };
-            let mutated: Vec<_> = (0..mutation_count).map(|n| random.mutate(&seeds[n % seeds.len()])).collect();
+            let mutated: Vec<_> =
+                (0..mutation_count).map(|n| random.mutate(&seeds[n % seeds.len()])).collect();
             // Copies of one log give the same seeds.
             let inputs = BTreeSet::from_iter(seeds.iter().cloned().chain(mutated));
             scope.spawn(move || inputs.iter().for_each(|input| target(input)));
@@ -87,5 +90,9 @@ fn every_target_has_fuzz_binary() {
         assert!(program.contains(&format!("targets::{name}(data)")), "{name}");
         assert!(manifest.contains(&format!("fuzz_targets/{name}.rs")), "{name}");
     }
-    assert_eq!(std::fs::read_dir(programs).unwrap().count(), targets::ALL.len(), "every program is a target");
+    assert_eq!(
+        std::fs::read_dir(programs).unwrap().count(),
+        targets::ALL.len(),
+        "every program is a target"
+    );
 }

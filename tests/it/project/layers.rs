@@ -1,9 +1,11 @@
-//! Enforces the module layering: data flows one way, and a module may use only the modules before it.
+//! Enforces the module layering: data flows one way, and a module may use only the modules before
+//! it.
 
 use crate::support::{project, walk};
 use std::path::{Component, Path};
 
-/// The layers, in the order of the data flow. A module may use earlier rows, and modules to its left in its own row.
+/// The layers, in the order of the data flow. A module may use earlier rows, and modules to its
+/// left in its own row.
 const ROWS: &[&[&str]] = &[
     &["base", "source", "record", "log"],
     &["kafka", "image"],
@@ -50,23 +52,29 @@ fn modules_import_only_from_rows_above_their_own() {
 #[test]
 fn only_kafka_tools_builds_admin_command_lines() {
     let subcommands = "unregister|decommission|upgrade|downgrade|describe|format|random-uuid|(add|remove)-controller";
-    let command =
-        regex::Regex::new(&format!(r#""kafka-[a-z-]+\.sh"|kafka-[a-z-]+\.sh[\s\\]+(--|\{{|({subcommands})\b)"#))
-            .unwrap();
+    let command = regex::Regex::new(&format!(
+        r#""kafka-[a-z-]+\.sh"|kafka-[a-z-]+\.sh[\s\\]+(--|\{{|({subcommands})\b)"#
+    ))
+    .unwrap();
     let src = project().join("src");
     let builds = |path: &std::path::PathBuf| {
         let text = std::fs::read_to_string(path).unwrap();
-        let code: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
+        let code: Vec<&str> =
+            text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
         command.is_match(&code.join("\n"))
     };
-    let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    let files = walk(&src)
+        .into_iter()
+        .filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
     assert_eq!(files.filter(builds).collect::<Vec<_>>(), [src.join("kafka/admin_commands.rs")]);
 }
 
 #[test]
 fn only_plan_builds_steps_and_edits() {
     let src = project().join("src");
-    let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    let files = walk(&src)
+        .into_iter()
+        .filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
     let builds_steps = |path: &std::path::PathBuf| {
         let text = std::fs::read_to_string(path).unwrap();
         text.contains("Step { action") || text.contains("FileEdit::")
@@ -83,19 +91,28 @@ fn only_diagnosis_builds_or_changes_problems() {
         r"\bProblems?::(new|from|default|without_advice)\b|[(=,\[] ?Problem \{|&mut (\[|Vec<)?Problems?\b|\.problem\.\w+ = ",
     )
     .unwrap();
-    assert!(writes.is_match("cause.problem.severity = worst") && !writes.is_match("cause.problem.code == code"));
+    assert!(
+        writes.is_match("cause.problem.severity = worst")
+            && !writes.is_match("cause.problem.code == code")
+    );
     let src = project().join("src");
-    let files = walk(&src).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
-    let mut writers: Vec<_> = files.filter(|path| writes.is_match(&std::fs::read_to_string(path).unwrap())).collect();
+    let files = walk(&src)
+        .into_iter()
+        .filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
+    let mut writers: Vec<_> =
+        files.filter(|path| writes.is_match(&std::fs::read_to_string(path).unwrap())).collect();
     assert!(writers.iter().any(|path| path.starts_with(src.join("diagnosis"))));
-    writers.retain(|path| !path.starts_with(src.join("diagnosis")) && !path.starts_with(src.join("base/problem")));
+    writers.retain(|path| {
+        !path.starts_with(src.join("diagnosis")) && !path.starts_with(src.join("base/problem"))
+    });
     assert!(writers.is_empty(), "{writers:?}");
 }
 
 #[test]
 fn module_directories_have_at_most_15_entries() {
     let src = project().join("src");
-    let mut dirs: Vec<_> = walk(&src).iter().map(|file| file.parent().unwrap().to_owned()).collect();
+    let mut dirs: Vec<_> =
+        walk(&src).iter().map(|file| file.parent().unwrap().to_owned()).collect();
     dirs.retain(|dir| *dir != src && dir.read_dir().unwrap().count() > 15);
     dirs.dedup();
     assert!(dirs.is_empty(), "group the files of {dirs:?} by subject");
@@ -105,7 +122,8 @@ fn rank(module: &str) -> Option<usize> {
     ROWS.iter().flat_map(|row| row.iter()).position(|name| *name == module)
 }
 
-/// The top-level module that a file belongs to, and the number of `super` segments from the file to the crate root.
+/// The top-level module that a file belongs to, and the number of `super` segments from the file to
+/// the crate root.
 fn module(relative: &Path) -> (String, usize) {
     let parts: Vec<String> = relative
         .with_extension("")
@@ -119,12 +137,14 @@ fn module(relative: &Path) -> (String, usize) {
     (parts.first().unwrap().clone(), depth)
 }
 
-/// The first segment and line number of each path that starts at the crate root, through `crate::` or `super::`.
+/// The first segment and line number of each path that starts at the crate root, through `crate::`
+/// or `super::`.
 fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
     let tokens = tokens(text);
     let word = |index: usize| tokens.get(index).map(|(_, word)| word.as_str());
     let mut found = Vec::new();
-    // The brace depth at which each open inline module began. Each of them adds one `super` to reach the root.
+    // The brace depth at which each open inline module began. Each of them adds one `super` to
+    // reach the root.
     let (mut braces, mut inline) = (0usize, Vec::new());
     let mut index = 0;
     while let Some(token) = word(index) {
@@ -141,7 +161,8 @@ fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
                     inline.pop();
                 }
             }
-            // `$crate` in a macro counts as a path. `pub(crate)` does not, because no `::` follows it.
+            // `$crate` in a macro counts as a path. `pub(crate)` does not, because no `::` follows
+            // it.
             "crate" | "super" => {
                 let mut supers = usize::from(token == "super");
                 while word(index + 1) == Some("::") && word(index + 2) == Some("super") {
@@ -182,14 +203,15 @@ fn segments(tokens: &[(usize, String)], from: usize, found: &mut Vec<(usize, Str
     }
 }
 
-/// Splits Rust source into words, `::` and single punctuation characters, each with its line number. Skips comments and
-/// string and character literals.
+/// Splits Rust source into words, `::` and single punctuation characters, each with its line
+/// number. Skips comments and string and character literals.
 pub(super) fn tokens(text: &str) -> Vec<(usize, String)> {
     let chars: Vec<char> = text.chars().collect();
     let index = |i: usize| chars.get(i).copied().unwrap_or('\0');
     let mut out = Vec::new();
     let (mut i, mut line) = (0, 1);
-    // Returns the end of the string literal whose content starts at `i`, and adds its newlines to `line`.
+    // Returns the end of the string literal whose content starts at `i`, and adds its newlines to
+    // `line`.
     let quoted = |mut i: usize, hashes: usize, raw: bool, line: &mut usize| {
         while i < chars.len() {
             match index(i) {
@@ -292,7 +314,8 @@ fn imports_are_found_in_every_form() {
         use super::record::{Decode, Encode};
     "##;
     let found: Vec<(usize, String)> = imports(text, 1);
-    let names: Vec<(usize, &str)> = found.iter().map(|(line, name)| (*line, name.as_str())).collect();
+    let names: Vec<(usize, &str)> =
+        found.iter().map(|(line, name)| (*line, name.as_str())).collect();
     assert_eq!(
         names,
         [

@@ -1,11 +1,13 @@
-//! The commands of `docs/runbook.md` report the codes that it names, and `explain` knows the messages that it quotes.
+//! The commands of `docs/runbook.md` report the codes that it names, and `explain` knows the
+//! messages that it quotes.
 
 use crate::cli::kraftlens;
 use crate::support::project;
 
 fn lines_after(prefix: &str) -> Vec<String> {
     let page = std::fs::read_to_string(project().join("docs/runbook.md")).unwrap();
-    let lines: Vec<String> = page.lines().filter_map(|line| Some(line.strip_prefix(prefix)?.to_owned())).collect();
+    let lines: Vec<String> =
+        page.lines().filter_map(|line| Some(line.strip_prefix(prefix)?.to_owned())).collect();
     assert!(lines.len() >= 10, "{lines:?}");
     lines
 }

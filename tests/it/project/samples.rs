@@ -12,9 +12,11 @@ fn is_metadata(path: &Path) -> bool {
     let name = path.file_name().unwrap().to_str().unwrap();
     let dir = path.parent().unwrap();
     let partition = dir.join("partition.metadata");
-    // Only the metadata partition and hand-made directories count: directories like `orders-0` hold user data.
+    // Only the metadata partition and hand-made directories count: directories like `orders-0` hold
+    // user data.
     let user_data = partition.exists() && !dir.ends_with("__cluster_metadata-0");
-    let second_bootstrap = name == "bootstrap.checkpoint" && dir.join(".kafka_cleanshutdown").exists();
+    let second_bootstrap =
+        name == "bootstrap.checkpoint" && dir.join(".kafka_cleanshutdown").exists();
     (name.ends_with(".log") || name.ends_with(".checkpoint")) && !user_data && !second_bootstrap
 }
 
@@ -45,7 +47,9 @@ fn dumps_use_relative_file_names() {
 /// A checkout that translates line ends or drops a file makes every other comparison meaningless.
 #[test]
 fn sample_sizes_are_unchanged() {
-    let bytes: u64 =
-        written_by_kafka().filter(|path| !path.ends_with("README.md")).map(|path| path.metadata().unwrap().len()).sum();
+    let bytes: u64 = written_by_kafka()
+        .filter(|path| !path.ends_with("README.md"))
+        .map(|path| path.metadata().unwrap().len())
+        .sum();
     assert_eq!(bytes, 2_245_938);
 }

@@ -1,5 +1,5 @@
-//! Checks the wording of messages and names. Writes all messages to `tests/messages.txt`, so that changes can be
-//! reviewed.
+//! Checks the wording of messages and names. Writes all messages to `tests/messages.txt`, so that
+//! changes can be reviewed.
 
 use crate::support::project;
 use regex::{Regex, RegexSet};
@@ -34,10 +34,16 @@ const BANNED: &[(&str, &str)] = &[
 fn literals(source: &str) -> Vec<String> {
     let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap();
     static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r##"(?s)//[^\n]*|'(?:\\.[^']*|[^\\'])'|r#"(.*?)"#|\br"([^"]*)"|"((?:[^"\\]|\\.)*)""##).unwrap()
+        Regex::new(
+            r##"(?s)//[^\n]*|'(?:\\.[^']*|[^\\'])'|r#"(.*?)"#|\br"([^"]*)"|"((?:[^"\\]|\\.)*)""##,
+        )
+        .unwrap()
     });
     static BROKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\\n\s*").unwrap());
-    let tokens = TOKEN.find_iter(source).map(|token| token.as_str()).filter(|token| token.starts_with(['r', '"']));
+    let tokens = TOKEN
+        .find_iter(source)
+        .map(|token| token.as_str())
+        .filter(|token| token.starts_with(['r', '"']));
     let found = tokens.map(|token| &token[token.find('"').unwrap() + 1..token.rfind('"').unwrap()]);
     let text = |literal| BROKEN.replace_all(literal, "").replace("\\\"", "\"");
     found.map(text).collect()
@@ -46,7 +52,8 @@ fn literals(source: &str) -> Vec<String> {
 /// Whether a literal is prose, which means at least three words.
 fn is_sentence(literal: &str) -> bool {
     let is_word = |word: &&str| word.chars().filter(|c| c.is_ascii_alphabetic()).count() > 1;
-    literal.trim().contains(' ') && literal.split(|c: char| !c.is_alphanumeric()).filter(is_word).count() > 2
+    literal.trim().contains(' ')
+        && literal.split(|c: char| !c.is_alphanumeric()).filter(is_word).count() > 2
 }
 
 fn sources(dir: &Path, all: &mut Vec<PathBuf>) {
@@ -69,7 +76,9 @@ fn messages_use_plain_terms() {
     let rules = RegexSet::new(BANNED.iter().map(rule)).unwrap();
     let better = |text: &str| rules.matches(text).into_iter().map(|rule| BANNED[rule].1);
     let is_kafka_message = |text: &str| {
-        kraftlens::internal::base::problem::Code::ALL.iter().any(|code| code.kafka_log_patterns().contains(&text))
+        kraftlens::internal::base::problem::Code::ALL
+            .iter()
+            .any(|code| code.kafka_log_patterns().contains(&text))
     };
     let mut files = Vec::new();
     sources(&project().join("src"), &mut files);
@@ -78,7 +87,8 @@ fn messages_use_plain_terms() {
     for file in files {
         let name = file.strip_prefix(project()).unwrap().to_str().unwrap().to_owned();
         let literals = literals(&std::fs::read_to_string(&file).unwrap());
-        let sentences: Vec<&String> = literals.iter().filter(|literal| is_sentence(literal)).collect();
+        let sentences: Vec<&String> =
+            literals.iter().filter(|literal| is_sentence(literal)).collect();
         if sentences.is_empty() {
             continue;
         }
@@ -93,11 +103,17 @@ fn messages_use_plain_terms() {
     }
     // Help texts and the descriptions of problem codes come from doc comments.
     let help = kraftlens::internal::cli::help_pages().into_iter().map(|(_, page)| page);
-    let codes = kraftlens::internal::base::problem::Code::ALL.iter().map(|code| code.description().to_string());
+    let codes = kraftlens::internal::base::problem::Code::ALL
+        .iter()
+        .map(|code| code.description().to_string());
     let mut seen = std::collections::BTreeSet::new();
     page.push_str("\n# help and problem codes\n");
     for text in help.chain(codes) {
-        for line in text.lines().map(str::trim).filter(|line| is_sentence(line) && seen.insert((*line).to_owned())) {
+        for line in text
+            .lines()
+            .map(str::trim)
+            .filter(|line| is_sentence(line) && seen.insert((*line).to_owned()))
+        {
             page.push_str(&format!("{line}\n"));
             wrong.extend(better(line).map(|ours| format!("help: {line}\n  better: {ours}")));
         }
@@ -128,7 +144,10 @@ const BANNED_IN_NAMES: &[(&str, &str)] = &[
 fn better_for_name(name: &str) -> impl Iterator<Item = &'static str> {
     static BOUNDARY: LazyLock<Regex> = LazyLock::new(|| Regex::new("([a-z0-9])([A-Z])").unwrap());
     static BANNED: LazyLock<RegexSet> = LazyLock::new(|| {
-        RegexSet::new(BANNED_IN_NAMES.iter().map(|(word, _)| format!("(^|[^a-z])({word})($|[^a-z])"))).unwrap()
+        RegexSet::new(
+            BANNED_IN_NAMES.iter().map(|(word, _)| format!("(^|[^a-z])({word})($|[^a-z])")),
+        )
+        .unwrap()
     });
     let name = BOUNDARY.replace_all(name, "${1}_$2").to_lowercase().replace('-', "_");
     BANNED.matches(&name).into_iter().map(|index| BANNED_IN_NAMES[index].1)
@@ -150,14 +169,20 @@ fn identifiers_and_file_names_use_standard_terms() {
     let roots = ["src", "tests", "benches", "fuzz/src", "fuzz/fuzz_targets"];
     for file in roots.iter().flat_map(|root| crate::support::walk(&project().join(root))) {
         let path = file.strip_prefix(project()).unwrap().to_str().unwrap();
-        wrong.extend(better_for_name(path).map(|better| format!("{path}: the file's name; better: {better}")));
+        wrong.extend(
+            better_for_name(path)
+                .map(|better| format!("{path}: the file's name; better: {better}")),
+        );
         if !path.ends_with(".rs") {
             continue;
         }
         let tokens = super::layers::tokens(&std::fs::read_to_string(&file).unwrap());
-        let names: std::collections::BTreeSet<&str> = tokens.iter().map(|(_, token)| token.as_str()).collect();
+        let names: std::collections::BTreeSet<&str> =
+            tokens.iter().map(|(_, token)| token.as_str()).collect();
         for name in names {
-            wrong.extend(better_for_name(name).map(|better| format!("{path}: {name}; better: {better}")));
+            wrong.extend(
+                better_for_name(name).map(|better| format!("{path}: {name}; better: {better}")),
+            );
         }
         if tokens.windows(2).any(|pair| pair[0].1 == "fn" && pair[1].1 == "of") {
             wrong.insert(format!("{path}: fn of; better: new, from_*, load, find_*"));

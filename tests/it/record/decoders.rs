@@ -1,4 +1,5 @@
-//! Records of the samples: both decoders agree, the text matches Kafka's, and encoding gives the same bytes again.
+//! Records of the samples: both decoders agree, the text matches Kafka's, and encoding gives the
+//! same bytes again.
 
 use crate::record::codegen::rust_name;
 use crate::support::{Golden, files, project, samples, walk};
@@ -9,8 +10,8 @@ use kraftlens::internal::record::dynamic::{self, Struct, Value};
 use kraftlens::internal::record::json::{record_json, struct_json};
 use kraftlens::internal::record::schema::{RecordSchema, Schemas, Type};
 use kraftlens::internal::record::{
-    ControlRecord, Field, Fields, MetadataRecord, OwnedValue, ParseError, SpanSink, control_type, decode_as_kafka,
-    encode_body, fields, put_frame, read_control_with_spans, read_with_spans,
+    ControlRecord, Field, Fields, MetadataRecord, OwnedValue, ParseError, SpanSink, control_type,
+    decode_as_kafka, encode_body, fields, put_frame, read_control_with_spans, read_with_spans,
 };
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -121,7 +122,8 @@ fn spans(record: &Struct<'_>, found: &mut RecordedSpans) {
 
 /// The `Debug` text of a typed record, without type names and wrappers.
 fn typed_text(record: &impl std::fmt::Debug) -> String {
-    static NAMES: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\w+\()?\w+ \{|Present|Some|[()]").unwrap());
+    static NAMES: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(\w+\()?\w+ \{|Present|Some|[()]").unwrap());
     let plain = |found: &regex::Captures<'_>| if found[0].ends_with('{') { "{" } else { "" };
     NAMES.replace_all(&format!("{record:?}"), plain).into_owned()
 }
@@ -160,13 +162,16 @@ fn dynamic_text(record: &Struct<'_>) -> String {
             format!("{}: {value}, ", rust_name(view.field))
         });
         let mut tags = Vec::new();
-        record.for_each_unknown_tag(&mut |tag, span| tags.push(format!("{tag}: {:?}", record.bytes(span))));
+        record.for_each_unknown_tag(&mut |tag, span| {
+            tags.push(format!("{tag}: {:?}", record.bytes(span)))
+        });
         format!("{{ {}unknown_tags: {{{}}} }}", fields.collect::<String>(), tags.join(", "))
     }
     typed_text(&Raw(struct_text(record)))
 }
 
-/// Decodes a value with both decoders, which must agree. Returns the fields if it is valid and has no leftover bytes.
+/// Decodes a value with both decoders, which must agree. Returns the fields if it is valid and has
+/// no leftover bytes.
 fn decode_with_both(value: &[u8]) -> Option<Fields> {
     let mut found = RecordedSpans::default();
     let typed = read_with_spans(value, &mut found);
@@ -200,7 +205,9 @@ fn decoders_agree_and_samples_round_trip() {
         let (api_key, version) = (i16::from(value[1]), i16::from(value[2]));
         let mut bytes = Vec::new();
         put_frame(&mut bytes, api_key, version);
-        bytes.extend(encode_body(Schemas::builtin().metadata(api_key).unwrap(), version, &fields).unwrap());
+        bytes.extend(
+            encode_body(Schemas::builtin().metadata(api_key).unwrap(), version, &fields).unwrap(),
+        );
         assert_eq!(bytes, value);
     }
 }
@@ -232,7 +239,9 @@ fn both_decoders_agree_on_damaged_records() {
                 0 => value.truncate(position),
                 1 => value.insert(position, byte),
                 2 if !value.is_empty() => drop(value.remove(position)),
-                3 => value.splice(position..position, [0xff, 0xff, 0xff, 0xff, 0x0f]).for_each(drop),
+                3 => {
+                    value.splice(position..position, [0xff, 0xff, 0xff, 0xff, 0x0f]).for_each(drop)
+                }
                 _ => value.iter_mut().skip(position).take(1).for_each(|b| *b = byte),
             }
         }
@@ -244,7 +253,8 @@ fn both_decoders_agree_on_damaged_records() {
 }
 
 fn random_value(rng: &mut Rng, kind: &Type, version: i16) -> OwnedValue {
-    let mut bytes = |limit: usize| -> Vec<u8> { (0..rng.below(limit)).map(|_| rng.below(256) as u8).collect() };
+    let mut bytes =
+        |limit: usize| -> Vec<u8> { (0..rng.below(limit)).map(|_| rng.below(256) as u8).collect() };
     let int = |rng: &mut Rng, bits: u32| {
         let n = rng.below(usize::MAX) as i64;
         OwnedValue::Int(n.wrapping_shl(64 - bits) >> (64 - bits))
@@ -269,7 +279,11 @@ fn random_value(rng: &mut Rng, kind: &Type, version: i16) -> OwnedValue {
     }
 }
 
-fn random_fields(rng: &mut Rng, layout: &kraftlens::internal::record::schema::Struct, version: i16) -> Fields {
+fn random_fields(
+    rng: &mut Rng,
+    layout: &kraftlens::internal::record::schema::Struct,
+    version: i16,
+) -> Fields {
     let mut all = fields();
     for field in layout.fields.iter().filter(|f| f.versions.contains(version)) {
         let null = field.nullable_versions.contains(version) && rng.below(4) == 0;
@@ -282,7 +296,8 @@ fn random_fields(rng: &mut Rng, layout: &kraftlens::internal::record::schema::St
     all
 }
 
-/// The fields after an encode and decode round trip, which omits tagged fields that equal their default.
+/// The fields after an encode and decode round trip, which omits tagged fields that equal their
+/// default.
 fn retained_fields(record: &RecordSchema, version: i16, all: &Fields) -> Fields {
     let value = encode_body(record, version, all).unwrap();
     let mut framed = Vec::new();
@@ -353,7 +368,8 @@ fn decoders_agree_on_control_records() {
     }
 }
 
-/// Each byte of each sample record, damaged or not, is in exactly one leaf span, and the spans are in file order.
+/// Each byte of each sample record, damaged or not, is in exactly one leaf span, and the spans are
+/// in file order.
 #[test]
 fn labeled_spans_cover_record_in_order() {
     let schemas = kraftlens::internal::record::schema::Schemas::builtin();

@@ -6,8 +6,14 @@ use kraftlens::internal::recover::apply::Step;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-/// Executes the first `limit` steps, and stops as if killed. Returns how many steps were pending before.
-fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool, limit: usize) -> usize {
+/// Executes the first `limit` steps, and stops as if killed. Returns how many steps were pending
+/// before.
+fn take_steps(
+    plan: &RecoveryPlan,
+    (id, dirs): &(i32, Vec<PathBuf>),
+    undo: bool,
+    limit: usize,
+) -> usize {
     let repair = NodeRepair::lock_and_check(plan, *id, dirs).unwrap();
     let mut steps = if undo { repair.undo_steps() } else { repair.remaining_steps() };
     steps.retain(|step| *step != Step::Sync);
@@ -18,7 +24,10 @@ fn take_steps(plan: &RecoveryPlan, (id, dirs): &(i32, Vec<PathBuf>), undo: bool,
 /// An unmasked bundle of all nodes.
 fn bundle(drill: &Drill, dir: &Path) -> PathBuf {
     let out = dir.join("all.tar.gz");
-    assert_eq!(kraftlens(["bundle", arg(drill.root()), "--reveal", "--force", "--out", arg(&out)]).status, 0);
+    assert_eq!(
+        kraftlens(["bundle", arg(drill.root()), "--reveal", "--force", "--out", arg(&out)]).status,
+        0
+    );
     out
 }
 
@@ -29,11 +38,16 @@ fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
 
 #[test]
 fn every_interruption_can_be_finished_or_undone() {
-    let (recreated, disks) = (Drill::new("recreated-and-majority-lost"), Drill::new("several-disks"));
+    let (recreated, disks) =
+        (Drill::new("recreated-and-majority-lost"), Drill::new("several-disks"));
     // This directory gets both a new file and a new name.
-    let deleted = subdirs(&recreated.path("broker-4/data")).into_iter().find(|dir| arg(dir).contains("orders-1."));
+    let deleted = subdirs(&recreated.path("broker-4/data"))
+        .into_iter()
+        .find(|dir| arg(dir).contains("orders-1."));
     fs::write(deleted.unwrap().join("leader-epoch-checkpoint"), "0\n0\n").unwrap();
-    for (drill, options, ids) in [(&recreated, old_orders(&recreated), [2, 4]), (&disks, none(), [4, 5])] {
+    for (drill, options, ids) in
+        [(&recreated, old_orders(&recreated), [2, 4]), (&disks, none(), [4, 5])]
+    {
         let plan = drill.recover(&options).plan;
         for node in drill.nodes().iter().filter(|(id, _)| ids.contains(id)) {
             let root = node.1[0].parent().unwrap();
@@ -43,7 +57,9 @@ fn every_interruption_can_be_finished_or_undone() {
             let is_kept = |bytes: &Vec<u8>| applied.values().any(|own| own.3 == *bytes);
             assert!(original.values().all(|own| is_kept(&own.3)), "nothing is deleted");
             let state = |undo| if undo { &original } else { &applied };
-            for (limit, first, second) in itertools::iproduct!(0..count, [false, true], [false, true]) {
+            for (limit, first, second) in
+                itertools::iproduct!(0..count, [false, true], [false, true])
+            {
                 take_steps(&plan, node, !first, usize::MAX);
                 take_steps(&plan, node, first, limit);
                 take_steps(&plan, node, second, usize::MAX);
@@ -69,7 +85,10 @@ fn half_repaired_node_can_neither_start_nor_be_planned_again() {
     assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
     let temp = tempfile::tempdir().unwrap();
     let bundled = crate::assessed::evidence(&[bundle(&drill, temp.path())], &[]);
-    assert_eq!(recover(&bundled, &Evidence::default(), &none()).unwrap_err().reason, Reason::Inconsistent);
+    assert_eq!(
+        recover(&bundled, &Evidence::default(), &none()).unwrap_err().reason,
+        Reason::Inconsistent
+    );
     take_steps(&plan, node, false, usize::MAX);
     drill.recover(&none());
 }
@@ -80,7 +99,11 @@ fn changed_directories_are_refused() {
         |drill| drill.append_message("broker-4/data/refunds-0", 10, 0),
         |drill| drill.append("broker-4", &[kraftlens::internal::record::record("NoOpRecord", 0)]),
         |drill| drill.remove("broker-4/data/orders-1"),
-        |drill| drill.edit("broker-4/data/meta.properties", |text| text.replace("node.id=4", "node.id=7")),
+        |drill| {
+            drill.edit("broker-4/data/meta.properties", |text| {
+                text.replace("node.id=4", "node.id=7")
+            })
+        },
         |drill| fs::create_dir(drill.path("broker-4/data/new-0")).unwrap(),
     ];
     for change in changes {
@@ -88,7 +111,9 @@ fn changed_directories_are_refused() {
         let plan = drill.recover(&none()).plan;
         change(&drill);
         assert_eq!(
-            NodeRepair::lock_and_check(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason,
+            NodeRepair::lock_and_check(&plan, 4, &[drill.path("broker-4/data")])
+                .unwrap_err()
+                .reason,
             Reason::DiskMismatch
         );
     }
@@ -107,9 +132,18 @@ fn wrong_directories_are_refused() {
         (1, &["controller-2/data"], Reason::DiskMismatch),
     ] {
         let dirs: Vec<_> = dirs.iter().map(|dir| drill.path(dir)).collect();
-        assert_eq!(NodeRepair::lock_and_check(&plan, id, &dirs).unwrap_err().reason, reason, "{dirs:?}");
+        assert_eq!(
+            NodeRepair::lock_and_check(&plan, id, &dirs).unwrap_err().reason,
+            reason,
+            "{dirs:?}"
+        );
     }
-    NodeRepair::lock_and_check(&plan, 6, &[drill.path("broker-6/data2"), drill.path("broker-6/data")]).unwrap();
+    NodeRepair::lock_and_check(
+        &plan,
+        6,
+        &[drill.path("broker-6/data2"), drill.path("broker-6/data")],
+    )
+    .unwrap();
 }
 
 #[test]
@@ -134,18 +168,27 @@ fn unpacked_bundle_and_damaged_snapshot_are_refused() {
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
         assert!(unpacked.join("meta.properties").exists());
-        assert_eq!(NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
+        assert_eq!(
+            NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason,
+            Reason::DiskMismatch
+        );
     }
     let (id, dirs) = &drill.nodes()[0];
     // A truncated bundle has no manifest, and a controller's bundle has no partitions.
     fs::remove_file(temp.path().join("all/kraftlens-manifest.json")).unwrap();
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
-        assert_eq!(NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
+        assert_eq!(
+            NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason,
+            Reason::DiskMismatch
+        );
     }
     for snapshot in [b"junk", &plan.snapshot[..plan.snapshot.len() / 2]] {
         let damaged = RecoveryPlan { snapshot: snapshot.to_vec(), ..plan.clone() };
-        assert_eq!(NodeRepair::lock_and_check(&damaged, *id, dirs).unwrap_err().reason, Reason::BadPlan);
+        assert_eq!(
+            NodeRepair::lock_and_check(&damaged, *id, dirs).unwrap_err().reason,
+            Reason::BadPlan
+        );
     }
 }
 
@@ -156,7 +199,10 @@ fn undo_is_refused_once_kafka_has_started() {
     drill.apply(&plan);
     let dir = drill.path("controller-1/data");
     fs::write(dir.join(METADATA).join(writer::segment_name(Offset(plan.end_offset))), "").unwrap();
-    assert_eq!(NodeRepair::lock_and_check(&plan, 1, &[dir]).unwrap_err().reason, Reason::StartedSinceApply);
+    assert_eq!(
+        NodeRepair::lock_and_check(&plan, 1, &[dir]).unwrap_err().reason,
+        Reason::StartedSinceApply
+    );
 }
 
 #[test]
@@ -180,7 +226,8 @@ fn failed_write_loses_nothing() {
     let (plan, dir) = (saved_plan(&drill, &none()), drill.path("broker-4/data"));
     let (before, args) = (contents(&dir), ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"]);
     // The snapshot is larger than this limit.
-    let script = ["-c", "trap '' XFSZ; ulimit -f 2; exec \"$@\"", "sh", env!("CARGO_BIN_EXE_kraftlens")];
+    let script =
+        ["-c", "trap '' XFSZ; ulimit -f 2; exec \"$@\"", "sh", env!("CARGO_BIN_EXE_kraftlens")];
     assert_eq!(Command::new("sh").args(script).args(args).output().unwrap().status.code(), Some(2));
     let after = contents(&dir);
     assert!(after != before && before.iter().all(|(path, file)| after.get(path) == Some(file)));
@@ -201,8 +248,14 @@ fn new_files_get_the_owners_and_modes_of_the_old() {
     let before = contents(&dir);
     drill.apply(&plan);
     let after = contents(&dir);
-    assert!([METADATA, "meta.properties"].map(Path::new).iter().all(|name| before[*name] == after[*name]));
-    let (old, snapshot) = (&before[Path::new(METADATA)], &after[&Path::new(METADATA).join(plan.snapshot_name())]);
+    assert!(
+        [METADATA, "meta.properties"]
+            .map(Path::new)
+            .iter()
+            .all(|name| before[*name] == after[*name])
+    );
+    let (old, snapshot) =
+        (&before[Path::new(METADATA)], &after[&Path::new(METADATA).join(plan.snapshot_name())]);
     assert_eq!((snapshot.0, snapshot.1, snapshot.2 & 0o7777), (old.0, old.1, 0o660));
 }
 
@@ -216,7 +269,9 @@ fn plan_file_is_private_and_checked() {
     assert_eq!(file.metadata().unwrap().mode() & 0o777, 0o600);
     let bytes = fs::read(file).unwrap();
     let plan = RecoveryPlan::parse(&bytes).unwrap();
-    assert!((0..bytes.len()).step_by(97).all(|length| RecoveryPlan::parse(&bytes[..length]).is_err()));
+    assert!(
+        (0..bytes.len()).step_by(97).all(|length| RecoveryPlan::parse(&bytes[..length]).is_err())
+    );
     for name in [
         "../t-0",
         "/etc/t-0.a-stray",
@@ -232,7 +287,11 @@ fn plan_file_is_private_and_checked() {
         changed[1].disks[0].restore.push(name.into());
         changed[2].disks[0].files.insert(name.into(), String::new());
         for plan in changed {
-            assert_eq!(RecoveryPlan::parse(&plan.to_bytes()).unwrap_err().reason, Reason::BadPlan, "{name}");
+            assert_eq!(
+                RecoveryPlan::parse(&plan.to_bytes()).unwrap_err().reason,
+                Reason::BadPlan,
+                "{name}"
+            );
         }
     }
 }
@@ -245,7 +304,10 @@ fn audit_advises_no_start_until_every_node_has_the_plan() {
     let verdicts = || {
         [drill.root(), &bundle(&drill, temp.path())].map(|path| {
             let cluster = crate::cli::only_cluster(&["audit", arg(path)]);
-            (cluster["plan"]["safety"].clone(), crate::cli::codes(&cluster).first() == Some(&"partly-applied-plan"))
+            (
+                cluster["plan"]["safety"].clone(),
+                crate::cli::codes(&cluster).first() == Some(&"partly-applied-plan"),
+            )
         })
     };
     take_steps(&plan, &drill.nodes()[3], false, usize::MAX);

@@ -1,4 +1,5 @@
-//! The plans still equal those tested on real Kafka, and they announce every loss that those runs found.
+//! The plans still equal those tested on real Kafka, and they announce every loss that those runs
+//! found.
 
 use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
@@ -15,14 +16,18 @@ fn rows() -> Vec<Value> {
 
 /// Whether a plan has a note with one of these codes, about `subject` if that is given.
 fn announces(plan: &Value, codes: &[&str], subject: Option<&str>) -> bool {
-    let notes = items(&plan["notes"]).iter().filter(|note| codes.iter().any(|code| note["code"] == *code));
-    notes.flat_map(|note| items(&note["items"])).any(|item| subject.is_none_or(|subject| item["subject"] == subject))
+    let notes =
+        items(&plan["notes"]).iter().filter(|note| codes.iter().any(|code| note["code"] == *code));
+    notes
+        .flat_map(|note| items(&note["items"]))
+        .any(|item| subject.is_none_or(|subject| item["subject"] == subject))
 }
 
 fn check_row(row: &Value) {
     let name = row["drill"].as_str().unwrap();
     let (drill, out) = (Drill::new(name), tempfile::tempdir().unwrap());
-    let (before, file, bundles) = (contents(drill.root()), out.path().join("plan"), out.path().join("bundles"));
+    let (before, file, bundles) =
+        (contents(drill.root()), out.path().join("plan"), out.path().join("bundles"));
     let mut input = drill.root();
     if row["bundles"] == true {
         fs::create_dir(&bundles).unwrap();
@@ -34,36 +39,68 @@ fn check_row(row: &Value) {
         input = &bundles;
     }
     let options = items(&row["options"]).iter().map(|option| option.as_str().unwrap());
-    let ran = kraftlens(["recover", arg(input), "--out", arg(&file), "-o", "json"].into_iter().chain(options));
-    let plan: Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{name}: {}", ran.err));
-    assert_eq!(plan["planId"], row["plan"], "{name}: the plan has changed, so the drill has to be run again");
+    let ran = kraftlens(
+        ["recover", arg(input), "--out", arg(&file), "-o", "json"].into_iter().chain(options),
+    );
+    let plan: Value =
+        serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{name}: {}", ran.err));
+    assert_eq!(
+        plan["planId"], row["plan"],
+        "{name}: the plan has changed, so the drill has to be run again"
+    );
     assert!(contents(drill.root()) == before, "{name}: recover has changed its input");
     let has_losses = items(&plan["notes"]).iter().any(|note| note["section"] == "lost");
     assert_eq!(ran.status, i32::from(has_losses), "{name}");
 
-    let missing = |kind: &str| row["missing"][kind].as_array().into_iter().flatten().map(|text| text.as_str().unwrap());
-    for partition in missing("messages").map(|text| format!("partition:{}", text.split(':').next().unwrap())) {
+    let missing = |kind: &str| {
+        row["missing"][kind].as_array().into_iter().flatten().map(|text| text.as_str().unwrap())
+    };
+    for partition in
+        missing("messages").map(|text| format!("partition:{}", text.split(':').next().unwrap()))
+    {
         assert!(
-            announces(&plan, &["short-log", "last-replica", "no-replica", "diverged-messages"], Some(&partition)),
+            announces(
+                &plan,
+                &["short-log", "last-replica", "no-replica", "diverged-messages"],
+                Some(&partition)
+            ),
             "{name}"
         );
     }
-    assert!(missing("groupOffsets").count() == 0 || announces(&plan, &["group-offsets"], None), "{name}");
+    assert!(
+        missing("groupOffsets").count() == 0 || announces(&plan, &["group-offsets"], None),
+        "{name}"
+    );
     assert!(missing("objects").all(|object| !object.starts_with("topic:")), "{name}");
-    assert!(missing("objects").count() == 0 || announces(&plan, &["no-metadata", "later-changes"], None), "{name}");
+    assert!(
+        missing("objects").count() == 0
+            || announces(&plan, &["no-metadata", "later-changes"], None),
+        "{name}"
+    );
     assert_eq!(row["problems"], serde_json::json!({}), "{name}");
     assert!(
-        row["newMessages"]["found"] == row["newMessages"]["expected"] && row["newMessages"]["found"] != 0,
+        row["newMessages"]["found"] == row["newMessages"]["expected"]
+            && row["newMessages"]["found"] != 0,
         "{name}"
     );
 
     drill.apply(&RecoveryPlan::parse(&fs::read(file).unwrap()).unwrap());
     let [cluster] = drill.evidence().clusters.try_into().unwrap();
     let after = assess(cluster, &DiagnoseOptions::default(), &()).unwrap();
-    let about_files =
-        after.diagnosis.actionable_causes().filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
-    assert_eq!(about_files.map(|cause| &cause.problem.summary).collect::<Vec<_>>(), [""; 0], "{name}");
-    assert!(after.plan.safety == Safety::Safe && !after.needs_metadata_rebuild(), "{name}: {:?}", after.plan);
+    let about_files = after
+        .diagnosis
+        .actionable_causes()
+        .filter(|cause| matches!(cause.scope, Scope::Files | Scope::Quorum));
+    assert_eq!(
+        about_files.map(|cause| &cause.problem.summary).collect::<Vec<_>>(),
+        [""; 0],
+        "{name}"
+    );
+    assert!(
+        after.plan.safety == Safety::Safe && !after.needs_metadata_rebuild(),
+        "{name}: {:?}",
+        after.plan
+    );
 }
 
 #[test]
@@ -79,7 +116,10 @@ fn lost_segments_are_noticed_but_not_those_that_kafka_removed() {
     let recovery = Drill::new("segments-lost").recover(&none());
     let dirs = subjects(&recovery, NoteCode::IncompleteReplica);
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
-    assert!(dirs.len() == 3 && dirs.iter().zip(damaged).all(|(dir, name)| dir.ends_with(name)), "{dirs:?}");
+    assert!(
+        dirs.len() == 3 && dirs.iter().zip(damaged).all(|(dir, name)| dir.ends_with(name)),
+        "{dirs:?}"
+    );
     assert!(!recovery.may_have_losses());
 }
 
@@ -87,8 +127,12 @@ fn lost_segments_are_noticed_but_not_those_that_kafka_removed() {
 fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
     let drill = Drill::new("segments-lost");
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
-    assert_eq!(drill.damaged_replicas(), damaged.map(|dir| (Code::MissingSegments, Severity::Error, dir.to_owned())));
-    // With only this broker it is unknown whether the topic was once compacted. The gap is still reported.
+    assert_eq!(
+        drill.damaged_replicas(),
+        damaged.map(|dir| (Code::MissingSegments, Severity::Error, dir.to_owned()))
+    );
+    // With only this broker it is unknown whether the topic was once compacted. The gap is still
+    // reported.
     let alone = crate::cli::only_cluster(&["info", arg(&drill.path("broker-4"))]);
     assert!(crate::cli::codes(&alone).contains(&"missing-segments"), "{alone}");
     drill.apply(&drill.recover(&none()).plan);
@@ -97,19 +141,29 @@ fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
 
 #[test]
 fn checks_point_to_recover_only_where_it_helps() {
-    for (name, helps) in [("backup-only", true), ("config-lockout", true), ("split-brain", true), ("old-backup", false)]
-    {
+    for (name, helps) in [
+        ("backup-only", true),
+        ("config-lockout", true),
+        ("split-brain", true),
+        ("old-backup", false),
+    ] {
         let drill = Drill::new(name);
         for command in ["info", "audit"] {
             let hint = format!("kraftlens recover {}", arg(drill.root()));
-            assert_eq!(kraftlens([command, arg(drill.root())]).out.contains(&hint), helps, "{command} {name}");
+            assert_eq!(
+                kraftlens([command, arg(drill.root())]).out.contains(&hint),
+                helps,
+                "{command} {name}"
+            );
         }
     }
 }
 
 #[test]
 fn repair_by_hand_is_mentioned_first_if_it_loses_nothing() {
-    for (name, has_steps) in [("old-backup", true), ("truncated-snapshot", true), ("poison-record", false)] {
+    for (name, has_steps) in
+        [("old-backup", true), ("truncated-snapshot", true), ("poison-record", false)]
+    {
         let page = kraftlens(["recover", arg(Drill::new(name).root())]).out;
         assert_eq!(page.lines().next().unwrap().contains("kraftlens audit"), has_steps, "{name}");
     }

@@ -8,8 +8,7 @@ use kraftlens::{Code, Severity};
 use kraftlens::{Kind, Object, Value, ids};
 
 fn topic_config(state: &State, topic: &str, key: &str) -> Option<String> {
-    let is_meant =
-        |id: &kraftlens::Id| matches!(id, kraftlens::Id::Config(own, name) if *own.name == *topic && **name == *key);
+    let is_meant = |id: &kraftlens::Id| matches!(id, kraftlens::Id::Config(own, name) if *own.name == *topic && **name == *key);
     match Object::find(state, ids(state, Kind::Config).into_iter().find(is_meant)?)?.get("value")? {
         Value::Text(text) => Some(text.to_string()),
         other => panic!("{other:?}"),
@@ -41,11 +40,13 @@ fn intact_cluster_keeps_every_object() {
 #[test]
 fn adopted_topics_keep_all_messages() {
     let state = repaired(&Drill::new("metadata-lost").recover(&with_release("3.9")));
-    for (topic, policy) in
-        [("customers", "delete"), ("__consumer_offsets", "compact"), ("__transaction_state", "compact")]
-    {
-        let configs =
-            ["retention.ms", "retention.bytes", "cleanup.policy"].map(|key| topic_config(&state, topic, key).unwrap());
+    for (topic, policy) in [
+        ("customers", "delete"),
+        ("__consumer_offsets", "compact"),
+        ("__transaction_state", "compact"),
+    ] {
+        let configs = ["retention.ms", "retention.bytes", "cleanup.policy"]
+            .map(|key| topic_config(&state, topic, key).unwrap());
         assert_eq!(configs, ["-1", "-1", policy]);
     }
 }
@@ -55,10 +56,14 @@ fn records_have_the_versions_of_the_level() {
     for (release, broker, partition) in [("3.3", 1, 0), ("3.9", 3, 1), ("4.4", 4, 2)] {
         let recovery = Drill::new("metadata-lost").recover(&with_release(release));
         let log = recovery.plan.open_snapshot().unwrap();
-        let records = log.batches().filter(|batch| !batch.header.is_control()).flat_map(|batch| batch.records());
+        let records = log
+            .batches()
+            .filter(|batch| !batch.header.is_control())
+            .flat_map(|batch| batch.records());
         // A frame consists of the frame version, the record type and the record version.
         let frames = records.map(|record| record.unwrap().value.unwrap()[1..3].to_vec());
-        let frames: std::collections::BTreeSet<_> = frames.filter(|frame| [0, 3].contains(&frame[0])).collect();
+        let frames: std::collections::BTreeSet<_> =
+            frames.filter(|frame| [0, 3].contains(&frame[0])).collect();
         assert_eq!(Vec::from_iter(frames), [[0, broker], [3, partition]]);
         assert_eq!(subjects(&recovery, NoteCode::UnprovenLevel).is_empty(), release != "3.3");
     }
@@ -67,8 +72,9 @@ fn records_have_the_versions_of_the_level() {
 #[test]
 fn outdated_retention_deletes_nothing() {
     let short = [config(2, "clicks", "retention.ms", Some("1000"))];
-    let retention =
-        |drill: &Drill, options| topic_config(&repaired(&drill.recover(&options)), "clicks", "retention.ms").unwrap();
+    let retention = |drill: &Drill, options| {
+        topic_config(&repaired(&drill.recover(&options)), "clicks", "retention.ms").unwrap()
+    };
     let (outdated, current) = (Drill::new("backup-only"), Drill::healthy());
     outdated.append("", &short);
     current.append("", &short);
@@ -76,7 +82,10 @@ fn outdated_retention_deletes_nothing() {
     assert_eq!(retention(&outdated, RecoverOptions { keep_retention: true, ..none() }), "1000");
     assert_eq!(retention(&current, none()), "1000");
     // Without the topic's own value, a shorter default would apply.
-    assert_eq!(retention(&current, RecoverOptions { drop_configs: vec!["retention.ms".into()], ..none() }), "-1");
+    assert_eq!(
+        retention(&current, RecoverOptions { drop_configs: vec!["retention.ms".into()], ..none() }),
+        "-1"
+    );
 }
 
 #[test]
@@ -98,7 +107,8 @@ fn both_sides_of_a_split_brain_are_compared() {
     let recovery = drill.recover(&none());
     assert_eq!(subjects(&recovery, NoteCode::OnlyInOtherCopy), [format!("acl:{ALLOW}")]);
     assert_eq!(subjects(&recovery, NoteCode::NotInOtherCopy), ["scram:bob/SCRAM-SHA-256"]);
-    let other_side = drill.recover(&RecoverOptions { source_copy: Some(drill.path("controller-1")), ..none() });
+    let other_side =
+        drill.recover(&RecoverOptions { source_copy: Some(drill.path("controller-1")), ..none() });
     assert!(ids(&repaired(&other_side), Kind::Acl).contains(&kraftlens::Id::Acl(ALLOW)));
 }
 
@@ -112,12 +122,16 @@ fn diverged_replica_is_announced_and_kept() {
 
     drill.append_message("broker-5/data/refunds-0", 10, 1);
     drill.edit("broker-5/data/refunds-0/leader-epoch-checkpoint", |_| "0\n2\n0 0\n1 10\n".into());
-    let (recovery, messages) = (drill.recover(&none()), contents(&drill.path("broker-4/data/refunds-0")));
+    let (recovery, messages) =
+        (drill.recover(&none()), contents(&drill.path("broker-4/data/refunds-0")));
     assert_eq!(subjects(&recovery, NoteCode::DivergedMessages), ["partition:refunds-0"]);
     let (replicas, isr) = assignment(&repaired(&recovery), "refunds", 0);
     assert_eq!((replicas.len(), isr), (3, vec![5]));
     drill.apply(&recovery.plan);
-    let backup = subdirs(&drill.path("broker-4/data")).into_iter().find(|dir| dir.join("old").is_dir()).unwrap();
+    let backup = subdirs(&drill.path("broker-4/data"))
+        .into_iter()
+        .find(|dir| dir.join("old").is_dir())
+        .unwrap();
     assert!(contents(&backup.join("old/refunds-0")) == messages);
 }
 
@@ -133,7 +147,10 @@ fn replica_that_is_behind_cannot_win_an_unclean_election() {
 fn partitions_without_data_are_announced() {
     let drill = Drill::new("metadata-lost");
     (1..=3).for_each(|id| drill.remove(&format!("node-{id}/data/orders-1")));
-    assert_eq!(subjects(&drill.recover(&with_release("4.4")), NoteCode::NoReplica), ["partition:orders-1"]);
+    assert_eq!(
+        subjects(&drill.recover(&with_release("4.4")), NoteCode::NoReplica),
+        ["partition:orders-1"]
+    );
 
     let drill = Drill::healthy();
     drill.remove("broker-5");
@@ -145,12 +162,22 @@ fn partitions_without_data_are_announced() {
 #[test]
 fn deleted_topic_stays_deleted_although_a_broker_missed_it() {
     let drill = Drill::healthy();
-    let id = drill.evidence().clusters[0].best_node().state().image().topics().by_name("refunds").unwrap().id();
+    let id = drill.evidence().clusters[0]
+        .best_node()
+        .state()
+        .image()
+        .topics()
+        .by_name("refunds")
+        .unwrap()
+        .id();
     drill.append("controller", &[record("RemoveTopicRecord", 0).set("TopicId", id)]);
     let recovery = drill.recover(&none());
     assert_eq!(subjects(&recovery, NoteCode::DeletedTopic), ["topic:refunds"]);
     assert!(repaired(&recovery).image().topics().by_name("refunds").is_none());
-    assert_eq!(recovery.plan.disks.iter().filter(|disk| disk.set_aside == ["refunds-0"]).count(), 3);
+    assert_eq!(
+        recovery.plan.disks.iter().filter(|disk| disk.set_aside == ["refunds-0"]).count(),
+        3
+    );
 }
 
 #[test]
@@ -159,7 +186,10 @@ fn undeleted_topic_does_not_get_the_log_start_of_its_successor() {
     let file = "broker-4/data/log-start-offset-checkpoint";
     drill.edit(file, |_| "0\n2\norders 0 5\npayments 0 3\n".into());
     let recovery = drill.recover(&old_orders(&drill));
-    assert_eq!(topic_config(&repaired(&recovery), "orders", "max.message.bytes").unwrap(), "500000");
+    assert_eq!(
+        topic_config(&repaired(&recovery), "orders", "max.message.bytes").unwrap(),
+        "500000"
+    );
     drill.apply(&recovery.plan);
     assert_eq!(fs::read_to_string(drill.path(file)).unwrap(), "0\n1\npayments 0 3\n");
 }
@@ -193,7 +223,8 @@ fn producer_ids_rise_above_those_in_the_partitions() {
 #[test]
 fn epoch_list_that_a_failed_start_has_cut_is_replaced() {
     assert_eq!(subjects(&Drill::new("backup-only").recover(&none()), NoteCode::EpochList), [""; 0]);
-    let (drill, file) = (Drill::new("backup-started-once"), "node-2/data/orders-2/leader-epoch-checkpoint");
+    let (drill, file) =
+        (Drill::new("backup-started-once"), "node-2/data/orders-2/leader-epoch-checkpoint");
     assert_eq!(fs::read_to_string(drill.path(file)).unwrap(), "0\n2\n0 0\n3 70\n");
     let recovery = drill.recover(&none());
     assert_ne!(assignment(&repaired(&recovery), "orders", 2).1[0], 2);
@@ -205,7 +236,9 @@ fn epoch_list_that_a_failed_start_has_cut_is_replaced() {
 fn epoch_that_begins_at_two_offsets_is_a_divergence_unless_compacted() {
     let drill = Drill::new("backup-only");
     for partition in ["orders-2", "customers-1"] {
-        drill.edit(&format!("node-3/data/{partition}/leader-epoch-checkpoint"), |text| text.replace("3 50", "3 60"));
+        drill.edit(&format!("node-3/data/{partition}/leader-epoch-checkpoint"), |text| {
+            text.replace("3 50", "3 60")
+        });
     }
     let recovery = drill.recover(&none());
     let mut diverged = subjects(&recovery, NoteCode::DivergedMessages);
@@ -217,7 +250,9 @@ fn epoch_that_begins_at_two_offsets_is_a_divergence_unless_compacted() {
 fn logs_that_end_before_the_high_watermark_are_announced() {
     let drill = Drill::healthy();
     let cut = |broker: i32| {
-        let path = drill.path(&format!("broker-{broker}/data/orders-1")).join(writer::segment_name(Offset(0)));
+        let path = drill
+            .path(&format!("broker-{broker}/data/orders-1"))
+            .join(writer::segment_name(Offset(0)));
         fs::write(&path, &fs::read(&path).unwrap()[..1000]).unwrap();
     };
     (4..=5).for_each(cut);
@@ -226,13 +261,16 @@ fn logs_that_end_before_the_high_watermark_are_announced() {
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::ShortLog), ["partition:orders-1"]);
 }
 
-/// Splits a log's only segment and removes one batch, as if a segment had been lost. Returns the batch's offsets.
+/// Splits a log's only segment and removes one batch, as if a segment had been lost. Returns the
+/// batch's offsets.
 fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offset> {
     let path = |base| drill.path(dir).join(writer::segment_name(base));
     let bytes = fs::read(path(Offset(0))).unwrap();
-    let next =
-        |start: usize| start + 12 + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize;
-    let offset = |start: usize| Offset(i64::from_be_bytes(bytes[start..start + 8].try_into().unwrap()));
+    let next = |start: usize| {
+        start + 12 + u32::from_be_bytes(bytes[start + 8..start + 12].try_into().unwrap()) as usize
+    };
+    let offset =
+        |start: usize| Offset(i64::from_be_bytes(bytes[start..start + 8].try_into().unwrap()));
     let start = (0..number).fold(0, |start, _| next(start));
     fs::remove_file(path(Offset(0))).unwrap();
     if start > 0 {
@@ -245,7 +283,9 @@ fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offs
 #[test]
 fn replica_without_a_middle_segment_is_copied_again() {
     let drill = Drill::healthy();
-    let remove = |broker: i32, partition: &str| remove_batch(&drill, &format!("broker-{broker}/data/{partition}"), 2);
+    let remove = |broker: i32, partition: &str| {
+        remove_batch(&drill, &format!("broker-{broker}/data/{partition}"), 2)
+    };
     // Compaction leaves such gaps.
     remove(4, "customers-0");
     assert_eq!(assignment(&repaired(&drill.recover(&none())), "customers", 0).1.len(), 3);
@@ -253,22 +293,37 @@ fn replica_without_a_middle_segment_is_copied_again() {
     let (replicas, _) = assignment(&repaired(&drill.recover(&none())), "orders", 1);
     let gap = remove(replicas[0], "orders-1");
     let recovery = drill.recover(&none());
-    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.may_have_losses()), (1, false));
-    assert_eq!(assignment(&repaired(&recovery), "orders", 1), (replicas.clone(), replicas[1..].to_vec()));
+    assert_eq!(
+        (subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.may_have_losses()),
+        (1, false)
+    );
+    assert_eq!(
+        assignment(&repaired(&recovery), "orders", 1),
+        (replicas.clone(), replicas[1..].to_vec())
+    );
 
     replicas[1..].iter().for_each(|broker| _ = remove(*broker, "orders-1"));
     let recovery = drill.recover(&none());
     let lost = recovery.notes.iter().find(|note| note.code == NoteCode::MissingSegments).unwrap();
-    assert!(lost.items[0].detail.ends_with(&format!("{} to {}", gap.start, gap.end.0 - 1)), "{lost:?}");
+    assert!(
+        lost.items[0].detail.ends_with(&format!("{} to {}", gap.start, gap.end.0 - 1)),
+        "{lost:?}"
+    );
     assert_eq!(subjects(&recovery, NoteCode::IncompleteReplica), [""; 0]);
 }
 
 #[test]
 fn gaps_below_the_offset_of_the_log_cleaner_are_not_lost() {
     let drill = Drill::healthy();
-    let gap = [4, 5, 6].map(|broker| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2))[0].clone();
+    let gap = [4, 5, 6]
+        .map(|broker| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2))[0]
+        .clone();
     for (offset, is_lost) in [(gap.end.0, false), (gap.end.0 - 1, true)] {
-        fs::write(drill.path("broker-5/data/cleaner-offset-checkpoint"), format!("0\n1\norders 1 {offset}\n")).unwrap();
+        fs::write(
+            drill.path("broker-5/data/cleaner-offset-checkpoint"),
+            format!("0\n1\norders 1 {offset}\n"),
+        )
+        .unwrap();
         assert_eq!(drill.recover(&none()).may_have_losses(), is_lost);
         assert_eq!(drill.damaged_replicas().len(), if is_lost { 3 } else { 0 });
     }
@@ -279,8 +334,14 @@ fn diagnosis_blames_neither_compaction_nor_tiered_storage() {
     let drill = Drill::healthy();
     remove_batch(&drill, "broker-4/data/customers-0", 2);
     remove_batch(&drill, "broker-4/data/orders-1", 0);
-    assert_eq!(drill.damaged_replicas(), [(Code::MissingSegments, Severity::Error, "broker-4/data/orders-1".into())]);
-    drill.append("", &[crate::support::builder::config(2, "orders", "remote.storage.enable", Some("true"))]);
+    assert_eq!(
+        drill.damaged_replicas(),
+        [(Code::MissingSegments, Severity::Error, "broker-4/data/orders-1".into())]
+    );
+    drill.append(
+        "",
+        &[crate::support::builder::config(2, "orders", "remote.storage.enable", Some("true"))],
+    );
     assert_eq!(drill.damaged_replicas(), []);
 }
 
@@ -290,7 +351,8 @@ fn diagnosis_advises_no_copy_of_a_replica_that_lacks_other_messages() {
     for (broker, batch) in [(4, 1), (5, 2), (6, 0)] {
         remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), batch);
     }
-    let severities: Vec<_> = drill.damaged_replicas().into_iter().map(|(_, severity, _)| severity).collect();
+    let severities: Vec<_> =
+        drill.damaged_replicas().into_iter().map(|(_, severity, _)| severity).collect();
     assert_eq!(severities, [Severity::Warning; 3]);
 }
 
@@ -305,7 +367,9 @@ fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
     };
     assert_eq!(severities(), None);
     for (broker, worst) in [(4, "warning"), (5, "warning"), (6, "error")] {
-        let path = drill.path(&format!("broker-{broker}/data/orders-1")).join(writer::segment_name(Offset(0)));
+        let path = drill
+            .path(&format!("broker-{broker}/data/orders-1"))
+            .join(writer::segment_name(Offset(0)));
         fs::OpenOptions::new().write(true).open(path).unwrap().set_len(700).unwrap();
         assert_eq!(severities().as_deref(), Some(worst), "{broker}");
     }
@@ -315,7 +379,9 @@ fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
 fn values_from_config_providers_are_not_judged() {
     for (roles, is_wrong) in [("broker", true), ("${env:ROLES}", false)] {
         let drill = Drill::new("segments-lost");
-        drill.edit("controller-2/server.properties", |text| format!("{text}\nprocess.roles={roles}\n"));
+        drill.edit("controller-2/server.properties", |text| {
+            format!("{text}\nprocess.roles={roles}\n")
+        });
         let answer = crate::cli::only_cluster(&["audit", crate::cli::arg(drill.root())]);
         assert_eq!(crate::cli::codes(&answer).contains(&"server-properties"), is_wrong, "{roles}");
         assert_eq!(answer["notSeen"].to_string().contains("process.roles"), !is_wrong, "{roles}");
@@ -327,7 +393,11 @@ fn only_verify_reads_thousands_of_segments() {
     let drill = Drill::healthy();
     remove_batch(&drill, "broker-4/data/orders-1", 2);
     for base in 0..2_000 {
-        fs::write(drill.path("broker-4/data/customers-0").join(writer::segment_name(Offset(1000 + base))), "").unwrap();
+        fs::write(
+            drill.path("broker-4/data/customers-0").join(writer::segment_name(Offset(1000 + base))),
+            "",
+        )
+        .unwrap();
     }
     for (command, reads) in [("info", false), ("verify", true)] {
         let answer = crate::cli::only_cluster(&[command, crate::cli::arg(drill.root())]);
@@ -344,7 +414,10 @@ fn gap_in_an_adopted_topic_is_announced_with_the_replica_that_has_it() {
     }
     let recovery = drill.recover(&with_release("4.4"));
     let lost = recovery.notes.iter().find(|note| note.code == NoteCode::MissingSegments).unwrap();
-    assert!(lost.items[0].subject == "partition:orders-1" && lost.items[0].detail.contains("/orders-1"), "{lost:?}");
+    assert!(
+        lost.items[0].subject == "partition:orders-1" && lost.items[0].detail.contains("/orders-1"),
+        "{lost:?}"
+    );
 }
 
 #[test]
@@ -354,20 +427,29 @@ fn replica_that_retention_has_cut_leads_before_one_with_a_gap() {
     drill.edit("broker-6/data/orders-1/leader-epoch-checkpoint", |text| {
         text.replacen(" 0\n", &format!(" {start}\n"), 1)
     });
-    (4..=5).for_each(|broker| _ = remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2));
+    (4..=5)
+        .for_each(|broker| _ = remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 2));
     let recovery = drill.recover(&none());
-    assert_eq!((assignment(&repaired(&recovery), "orders", 1).1, recovery.may_have_losses()), (vec![6], false));
+    assert_eq!(
+        (assignment(&repaired(&recovery), "orders", 1).1, recovery.may_have_losses()),
+        (vec![6], false)
+    );
 }
 
 #[test]
 fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
     let drill = Drill::healthy();
     for broker in 4..=6 {
-        let path = drill.path(&format!("broker-{broker}/data/orders-1")).join(writer::segment_name(Offset(0)));
+        let path = drill
+            .path(&format!("broker-{broker}/data/orders-1"))
+            .join(writer::segment_name(Offset(0)));
         let mut bytes = fs::read(&path).unwrap();
         bytes[100] ^= 1;
         fs::write(path, bytes).unwrap();
-        assert_eq!(subjects(&drill.recover(&none()), NoteCode::CorruptBatch).len(), if broker == 6 { 3 } else { 0 });
+        assert_eq!(
+            subjects(&drill.recover(&none()), NoteCode::CorruptBatch).len(),
+            if broker == 6 { 3 } else { 0 }
+        );
         let (code, severity, _) = drill.damaged_replicas().remove(0);
         assert_eq!((code, severity == Severity::Error), (Code::CorruptReplica, broker < 6));
     }
@@ -385,13 +467,17 @@ fn follower_with_a_corrupt_batch_is_set_aside_and_rules_out_a_plan_by_hand() {
         subjects(&recovery, NoteCode::IncompleteReplica),
         [drill.path("broker-4/data/orders-1").to_str().unwrap()]
     );
-    assert_eq!((recovery.may_have_losses(), recovery.simpler_repair(&drill.evidence())), (false, None));
+    assert_eq!(
+        (recovery.may_have_losses(), recovery.simpler_repair(&drill.evidence())),
+        (false, None)
+    );
 }
 
 #[test]
 fn partition_that_only_a_checkpoint_names_is_announced() {
     let drill = Drill::new("metadata-lost");
-    let vanished = || subjects(&drill.recover(&with_release("4.4")), NoteCode::VanishedPartition).join(" ");
+    let vanished =
+        || subjects(&drill.recover(&with_release("4.4")), NoteCode::VanishedPartition).join(" ");
     (1..=2).for_each(|node| drill.remove(&format!("node-{node}/data/orders-3")));
     assert_eq!(vanished(), "");
     drill.remove("node-3/data/orders-3");
@@ -406,14 +492,19 @@ fn plan_by_hand_is_not_offered_if_an_incomplete_replica_could_lead() {
     assert_eq!(drill.recover(&none()).simpler_repair(&drill.evidence()), None);
 }
 
-// Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages could not be read.
+// Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages
+// could not be read.
 #[test]
 fn replica_without_its_oldest_segment_is_copied_again() {
     let drill = Drill::healthy();
-    let remove_start = |broker: i32| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 0).end;
+    let remove_start =
+        |broker: i32| remove_batch(&drill, &format!("broker-{broker}/data/orders-1"), 0).end;
     let start = remove_start(4);
     let recovery = drill.recover(&none());
-    assert_eq!((subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.may_have_losses()), (1, false));
+    assert_eq!(
+        (subjects(&recovery, NoteCode::IncompleteReplica).len(), recovery.may_have_losses()),
+        (1, false)
+    );
     let (replicas, isr) = assignment(&repaired(&recovery), "orders", 1);
     assert!(replicas.contains(&4) && !isr.contains(&4), "{replicas:?} {isr:?}");
 
@@ -425,7 +516,10 @@ fn replica_without_its_oldest_segment_is_copied_again() {
 
     drill.edit(epochs, |_| original);
     (5..=6).for_each(|broker| _ = remove_start(broker));
-    assert_eq!(subjects(&drill.recover(&none()), NoteCode::MissingSegments), ["partition:orders-1"]);
+    assert_eq!(
+        subjects(&drill.recover(&none()), NoteCode::MissingSegments),
+        ["partition:orders-1"]
+    );
 }
 
 #[test]

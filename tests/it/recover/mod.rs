@@ -12,7 +12,9 @@ use kraftlens::internal::image::State;
 use kraftlens::internal::log::{LogOptions, writer};
 use kraftlens::internal::record::RecordBuilder;
 use kraftlens::internal::recover::apply::NodeRepair;
-use kraftlens::internal::recover::{NoteCode, Reason, RecoverOptions, Recovery, RecoveryPlan, Refusal, recover};
+use kraftlens::internal::recover::{
+    NoteCode, Reason, RecoverOptions, Recovery, RecoveryPlan, Refusal, recover,
+};
 use kraftlens::{Code, Log, Offset, Severity};
 use std::collections::BTreeMap;
 use std::fs;
@@ -35,14 +37,22 @@ impl Drill {
             let entries = archive.entries().unwrap().map(Result::unwrap).map(|mut entry| {
                 let mut bytes = Vec::new();
                 entry.read_to_end(&mut bytes).unwrap();
-                (entry.path().unwrap().into_owned(), entry.header().entry_type().is_file().then_some(bytes))
+                (
+                    entry.path().unwrap().into_owned(),
+                    entry.header().entry_type().is_file().then_some(bytes),
+                )
             });
             entries.collect()
         });
         let (temp, prefix) = (tempfile::tempdir().unwrap(), format!("{name}/"));
         for (path, bytes) in &*ENTRIES {
-            if let Some(path) = path.to_str().unwrap().strip_prefix(&prefix).map(|path| temp.path().join(path)) {
-                bytes.as_ref().map_or_else(|| fs::create_dir_all(&path), |bytes| fs::write(&path, bytes)).unwrap();
+            if let Some(path) =
+                path.to_str().unwrap().strip_prefix(&prefix).map(|path| temp.path().join(path))
+            {
+                bytes
+                    .as_ref()
+                    .map_or_else(|| fs::create_dir_all(&path), |bytes| fs::write(&path, bytes))
+                    .unwrap();
             }
         }
         assert!(!subdirs(temp.path()).is_empty(), "there is no drill {name}");
@@ -74,13 +84,19 @@ impl Drill {
 
     /// Appends a batch to the metadata of the nodes whose names begin with `prefix`.
     fn append(&self, prefix: &str, records: &[RecordBuilder]) {
-        for node in
-            subdirs(self.root()).iter().filter(|node| node.file_name().unwrap().to_str().unwrap().starts_with(prefix))
+        for node in subdirs(self.root())
+            .iter()
+            .filter(|node| node.file_name().unwrap().to_str().unwrap().starts_with(prefix))
         {
             let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
             let last = log.batches().next_back().unwrap();
             let (end, header) = (log.end_offset().unwrap(), &last.header);
-            let batch = crate::support::builder::batch_bytes(end, header.epoch, header.base_timestamp, records);
+            let batch = crate::support::builder::batch_bytes(
+                end,
+                header.epoch,
+                header.base_timestamp,
+                records,
+            );
             let path = &log.segments().last().unwrap().path;
             fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();
         }
@@ -90,7 +106,11 @@ impl Drill {
     fn append_message(&self, dir: &str, offset: i64, epoch: i32) {
         let path = self.path(dir).join(writer::segment_name(Offset(0)));
         let mut bytes = fs::read(&path).unwrap();
-        let batch = writer::BatchWriter::new(Offset(offset), kraftlens::Epoch(epoch), kraftlens::Timestamp(0));
+        let batch = writer::BatchWriter::new(
+            Offset(offset),
+            kraftlens::Epoch(epoch),
+            kraftlens::Timestamp(0),
+        );
         batch.record(None, Some(b"late")).write(&mut bytes);
         fs::write(path, bytes).unwrap();
     }
@@ -104,9 +124,14 @@ impl Drill {
         let [cluster] = self.evidence().clusters.try_into().unwrap();
         let diagnosis = kraftlens::assess(cluster, &Default::default(), &()).unwrap().diagnosis;
         let all = diagnosis.causes.iter().flat_map(|cause| cause.problems());
-        let found = all.filter(|problem| matches!(problem.code, Code::MissingSegments | Code::CorruptReplica));
+        let found = all
+            .filter(|problem| matches!(problem.code, Code::MissingSegments | Code::CorruptReplica));
         let dir = |file: &Path| file.strip_prefix(self.root()).unwrap().display().to_string();
-        found.map(|problem| (problem.code, problem.severity, dir(problem.location.file.as_ref().unwrap()))).collect()
+        found
+            .map(|problem| {
+                (problem.code, problem.severity, dir(problem.location.file.as_ref().unwrap()))
+            })
+            .collect()
     }
 
     fn try_recover(&self, options: &RecoverOptions) -> Result<Recovery, Refusal> {

@@ -38,11 +38,14 @@ fn node_is_given_once() {
 
 #[test]
 fn static_quorum_needs_one_voter_list_and_a_majority() {
-    let (drill, lost) = (Drill::new("majority-lost-static"), RecoverOptions { lost_nodes: vec![2, 3], ..none() });
+    let (drill, lost) =
+        (Drill::new("majority-lost-static"), RecoverOptions { lost_nodes: vec![2, 3], ..none() });
     ["controller-2", "controller-3"].into_iter().for_each(|node| drill.remove(node));
     assert_eq!(drill.refusal(&lost), Reason::WouldNotStart);
     let others = ",2@controller-2.example:9302,3@controller-3.example:9303";
-    let shorten = |node: &str| drill.edit(&format!("{node}/server.properties"), |text| text.replace(others, ""));
+    let shorten = |node: &str| {
+        drill.edit(&format!("{node}/server.properties"), |text| text.replace(others, ""))
+    };
     shorten("controller-1");
     assert_eq!(drill.refusal(&lost), Reason::Inconsistent);
     ["broker-4", "broker-5", "broker-6"].into_iter().for_each(shorten);
@@ -73,8 +76,9 @@ fn masked_bundles_and_plain_archives_are_refused() {
     let (drill, out) = (Drill::new("corrupt-batch-single"), tempfile::tempdir().unwrap());
     let (masked, plain) = (out.path().join("masked.tar.gz"), out.path().join("plain.tar.zst"));
     assert_eq!(kraftlens(["bundle", arg(drill.root()), "--out", arg(&masked)]).status, 0);
-    let mut archive =
-        tar::Builder::new(zstd::Encoder::new(fs::File::create(&plain).unwrap(), 1).unwrap().auto_finish());
+    let mut archive = tar::Builder::new(
+        zstd::Encoder::new(fs::File::create(&plain).unwrap(), 1).unwrap().auto_finish(),
+    );
     archive.append_dir_all("cluster", drill.root()).unwrap();
     drop(archive);
     for (path, reason) in [(masked, Reason::SecretsMasked), (plain, Reason::Unreadable)] {
@@ -93,7 +97,10 @@ fn only_the_operator_decides_what_the_files_cannot_show() {
         drill.refusal(&RecoverOptions { keep_topic_ids: Vec::new(), ..old_orders(&drill) }),
         Reason::NeedsOption
     );
-    assert_eq!(subjects(&drill.recover(&old_orders(&drill)), NoteCode::NameTaken), ["topic:orders"]);
+    assert_eq!(
+        subjects(&drill.recover(&old_orders(&drill)), NoteCode::NameTaken),
+        ["topic:orders"]
+    );
 }
 
 #[test]
@@ -116,7 +123,8 @@ fn messages_need_a_topic_id() {
     drill.remove("broker-4/data/refunds-0/partition.metadata");
     assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
     drill.edit("broker-4/data/refunds-0/leader-epoch-checkpoint", |_| String::new());
-    fs::write(drill.path("broker-4/data/refunds-0").join(writer::segment_name(Offset(0))), "").unwrap();
+    fs::write(drill.path("broker-4/data/refunds-0").join(writer::segment_name(Offset(0))), "")
+        .unwrap();
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::ReplicaBehind), ["partition:refunds-0"]);
 }
 
@@ -124,10 +132,13 @@ fn messages_need_a_topic_id() {
 fn topic_name_that_kafka_rejects_is_refused() {
     for (name, is_legal) in [("..", false), ("...", true)] {
         let drill = Drill::new("metadata-lost");
-        let (from, to) = (drill.path("node-1/data/orders-1"), drill.path(&format!("node-1/data/{name}-0")));
+        let (from, to) =
+            (drill.path("node-1/data/orders-1"), drill.path(&format!("node-1/data/{name}-0")));
         copy_dir(&from, &to);
-        fs::write(to.join("partition.metadata"), "version: 0\ntopic_id: BwcHBwcHBwcHBwcHBwcHBw").unwrap();
-        let reason = drill.try_recover(&super::with_release("4.4")).err().map(|refusal| refusal.reason);
+        fs::write(to.join("partition.metadata"), "version: 0\ntopic_id: BwcHBwcHBwcHBwcHBwcHBw")
+            .unwrap();
+        let reason =
+            drill.try_recover(&super::with_release("4.4")).err().map(|refusal| refusal.reason);
         assert_eq!(reason, (!is_legal).then_some(Reason::Inconsistent), "{name}");
     }
 }

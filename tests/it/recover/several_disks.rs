@@ -15,8 +15,13 @@ fn two_mounts() -> Drill {
 }
 
 fn configure(drill: &Drill, metadata_dir: &str, log_dirs: &[&str]) {
-    let log_dirs: Vec<_> = log_dirs.iter().map(|dir| drill.path(dir).display().to_string()).collect();
-    let lines = format!("\nlog.dirs={}\nmetadata.log.dir={}\n", log_dirs.join(","), drill.path(metadata_dir).display());
+    let log_dirs: Vec<_> =
+        log_dirs.iter().map(|dir| drill.path(dir).display().to_string()).collect();
+    let lines = format!(
+        "\nlog.dirs={}\nmetadata.log.dir={}\n",
+        log_dirs.join(","),
+        drill.path(metadata_dir).display()
+    );
     drill.edit("broker-6/server.properties", |text| text + &lines);
 }
 
@@ -62,7 +67,8 @@ fn file_or_link_loop_in_place_of_a_disk_is_an_error() {
 fn given_config_leads_from_one_disk_to_the_others() {
     let drill = two_mounts();
     let (config, copy) = (drill.path("broker-6/server.properties"), drill.path("copy/data"));
-    let audit = |dir: &Path| only_cluster(&["audit", arg(dir), "--server-properties", arg(&config)]);
+    let audit =
+        |dir: &Path| only_cluster(&["audit", arg(dir), "--server-properties", arg(&config)]);
     for dir in ["broker-6/data", "mnt/data2"] {
         let answer = audit(&drill.path(dir));
         assert!(codes(&answer).is_empty() && !lacks_log_dirs(&answer), "{answer}");
@@ -77,7 +83,9 @@ fn disk_that_only_the_config_knows_is_not_seen() {
     let drill = Drill::new("several-disks");
     let audit = || only_cluster(&["audit", arg(&drill.path("broker-6"))]);
     assert!(!lacks_log_dirs(&audit()));
-    drill.edit("broker-6/server.properties", |text| text.replace("broker-6/data2", "broker-6/data2,broker-6/data2"));
+    drill.edit("broker-6/server.properties", |text| {
+        text.replace("broker-6/data2", "broker-6/data2,broker-6/data2")
+    });
     assert!(!lacks_log_dirs(&audit()));
     drill.edit("broker-6/server.properties", |text| text.replace("/data2", "/data2,/new/data3"));
     assert!(lacks_log_dirs(&audit()));
@@ -88,7 +96,10 @@ fn remark_after_the_metadata_dir_is_not_quoted() {
     let drill = two_mounts();
     configure(&drill, "meta # hunter2", &["broker-6/data", "mnt/data2"]);
     let answer = only_cluster(&["audit", arg(&drill.path("broker-6"))]);
-    assert!(codes(&answer).contains(&"server-properties") && !answer.to_string().contains("hunter2"), "{answer}");
+    assert!(
+        codes(&answer).contains(&"server-properties") && !answer.to_string().contains("hunter2"),
+        "{answer}"
+    );
 }
 
 #[test]
@@ -104,7 +115,10 @@ fn disks_are_counted_also_if_their_paths_are_unknown() {
     drill.edit("broker-6/server.properties", |text| text + only_first);
     let (broker, bundle) = (drill.path("broker-6"), drill.path("b.tgz"));
     assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
-    assert_eq!(codes(&only_cluster(&["audit", arg(&broker)])), ["server-properties", "absent-directory"]);
+    assert_eq!(
+        codes(&only_cluster(&["audit", arg(&broker)])),
+        ["server-properties", "absent-directory"]
+    );
     let packed = only_cluster(&["audit", arg(&bundle)]);
     assert_eq!(codes(&packed), ["absent-directory"]);
     assert!(packed["notSeen"].to_string().contains("log.dirs"));
@@ -116,6 +130,12 @@ fn blank_disk_is_found_below_a_name_that_is_not_utf8() {
     let broker = drill.root().join(std::ffi::OsStr::from_bytes(b"broker-\xff"));
     fs::rename(drill.path("broker-5"), &broker).unwrap();
     let evidence = collect(std::slice::from_ref(&broker), &[], &LogOptions::default());
-    let dirs = evidence.clusters[0].nodes[0].log_dirs.iter().map(|dir| (dir.path.to_path_buf(), dir.exists));
-    assert_eq!(dirs.collect::<Vec<_>>(), [(broker.join("data"), true), (broker.join("data2"), true)]);
+    let dirs = evidence.clusters[0].nodes[0]
+        .log_dirs
+        .iter()
+        .map(|dir| (dir.path.to_path_buf(), dir.exists));
+    assert_eq!(
+        dirs.collect::<Vec<_>>(),
+        [(broker.join("data"), true), (broker.join("data2"), true)]
+    );
 }

@@ -43,7 +43,9 @@ fn no_color_disables_colors() {
         session.wait_until("no cell has a colour", |screen| {
             let cells = (0..30).flat_map(|row| (0..100).map(move |column| (row, column)));
             let mut cells = cells.filter_map(|(row, column)| screen.cell(row, column));
-            cells.all(|cell| cell.fgcolor() == vt100::Color::Default && cell.bgcolor() == vt100::Color::Default)
+            cells.all(|cell| {
+                cell.fgcolor() == vt100::Color::Default && cell.bgcolor() == vt100::Color::Default
+            })
         });
         session.press("q");
         session.wait_for_exit().unwrap();

@@ -9,7 +9,8 @@ fn rack_with_a_combining_accent_opens_its_brokers() {
         let rack = if id < 5 { "a-se\u{301}d" } else { "b" };
         broker(id, 3, 33, rack, &[])
     };
-    let records: Vec<_> = std::iter::once(feature("metadata.version", 29)).chain((1..=13).map(register)).collect();
+    let records: Vec<_> =
+        std::iter::once(feature("metadata.version", 29)).chain((1..=13).map(register)).collect();
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), &records);
     let mut browser = HeadlessApp::open(dir.path()).unwrap();

@@ -120,7 +120,8 @@ impl Session {
         self
     }
 
-    /// Waits until no prompt is open (Ctrl-C would only cancel it), then quits with Ctrl-C. The status must be 0.
+    /// Waits until no prompt is open (Ctrl-C would only cancel it), then quits with Ctrl-C. The
+    /// status must be 0.
     pub(super) fn quit(&mut self) {
         self.wait_for("? help").press("<C-c>");
         assert_eq!(self.wait_for_exit(), Ok(0));
@@ -148,7 +149,11 @@ impl Session {
     }
 
     /// Waits until the screen satisfies `condition`.
-    pub(super) fn wait_until(&mut self, description: &str, condition: impl Fn(&Screen) -> bool) -> &mut Self {
+    pub(super) fn wait_until(
+        &mut self,
+        description: &str,
+        condition: impl Fn(&Screen) -> bool,
+    ) -> &mut Self {
         let deadline = Instant::now() + TIMEOUT;
         while !condition(self.terminal.screen()) {
             let left = deadline.saturating_duration_since(Instant::now());
@@ -159,14 +164,18 @@ impl Session {
                         RecvTimeoutError::Timeout => "timed out",
                         RecvTimeoutError::Disconnected => "the program exited",
                     };
-                    panic!("{reason} while waiting for: {description}\n{}", self.terminal.screen().contents());
+                    panic!(
+                        "{reason} while waiting for: {description}\n{}",
+                        self.terminal.screen().contents()
+                    );
                 }
             }
         }
         self
     }
 
-    /// Waits until the program has entered full-screen mode, or has left it and reset all related terminal modes.
+    /// Waits until the program has entered full-screen mode, or has left it and reset all related
+    /// terminal modes.
     pub(super) fn wait_for_full_screen(&mut self, is_active: bool) -> &mut Self {
         self.wait_until(&format!("full-screen mode is {is_active}"), |screen| {
             let modes = [
@@ -179,7 +188,8 @@ impl Session {
         })
     }
 
-    /// Whether the termios settings, such as line editing and echo, are the same as before the program started.
+    /// Whether the termios settings, such as line editing and echo, are the same as before the
+    /// program started.
     pub(super) fn has_original_modes(&self) -> bool {
         format!("{:?}", self.master.get_termios()) == self.modes
     }
@@ -211,8 +221,8 @@ impl Session {
         leader.try_into().unwrap()
     }
 
-    /// Waits for the program to exit. Returns its status, or the name of the signal that killed it. Asserts that the
-    /// terminal was restored.
+    /// Waits for the program to exit. Returns its status, or the name of the signal that killed it.
+    /// Asserts that the terminal was restored.
     pub(super) fn wait_for_exit(&mut self) -> Result<u32, String> {
         // Wait for the end of the output first, because `wait` has no timeout.
         loop {
@@ -244,7 +254,8 @@ impl Drop for Session {
 
 /// Sends a signal by its short name.
 pub(super) fn signal(name: &str, pid: u32) {
-    let sent = std::process::Command::new("sh").args(["-c", &format!("kill -s {name} {pid}")]).status();
+    let sent =
+        std::process::Command::new("sh").args(["-c", &format!("kill -s {name} {pid}")]).status();
     assert!(sent.unwrap().success(), "{name} to {pid}");
 }
 

@@ -16,9 +16,13 @@ fn quitting_exits_with_0() {
 
 #[test]
 fn signals_restore_terminal_and_terminate() {
-    for (name, status) in
-        [("HUP", "Hangup"), ("INT", "Interrupt"), ("QUIT", "Quit"), ("TERM", "Terminated"), ("ABRT", "Aborted")]
-    {
+    for (name, status) in [
+        ("HUP", "Hangup"),
+        ("INT", "Interrupt"),
+        ("QUIT", "Quit"),
+        ("TERM", "Terminated"),
+        ("ABRT", "Aborted"),
+    ] {
         let mut session = Session::browse(SAMPLE);
         session.wait_for("1 Overview").wait_for_full_screen(true);
         signal(name, session.pid());

@@ -12,11 +12,16 @@ fn every_sample_opens() {
     assert!(samples.len() > 15);
     for golden in samples {
         let text = golden.text();
-        let (_, level) =
-            text.split_once("/metadataVersion\",\"kind\":\"file\",\"text\":\"Optional[").expect("a metadata.version");
+        let (_, level) = text
+            .split_once("/metadataVersion\",\"kind\":\"file\",\"text\":\"Optional[")
+            .expect("a metadata.version");
         let (level, _) = level.split_once(']').unwrap();
         let mut session = Session::browse(&golden.sample);
-        session.wait_for("1 Overview").press(":features<Enter>").wait_for("Features: ").wait_for(&format!("{level} ("));
+        session
+            .wait_for("1 Overview")
+            .press(":features<Enter>")
+            .wait_for("Features: ")
+            .wait_for(&format!("{level} ("));
         session.quit();
     }
 }
@@ -62,14 +67,19 @@ fn filter_prompt_and_drill_down_work() {
     session.quit();
 }
 
-/// Navigates from a partition to the bytes of the record that removed its leader, to that record in the log, and back.
+/// Navigates from a partition to the bytes of the record that removed its leader, to that record in
+/// the log, and back.
 #[test]
 fn object_links_to_bytes_record_and_history() {
     let mut session = Session::browse(SAMPLE);
     session.press(":partitions<Enter>/orders-3").wait_for("1 found").press("<Enter>");
     session.press("b").wait_for("Kw2VS5wuTUquOQK7Rq2PBQ");
     // Wait for the whole list, not only the selected record.
-    session.press("<Enter>").wait_for("Records: ").wait_for("offset 221").wait_for("weird_name-1.2-0");
+    session
+        .press("<Enter>")
+        .wait_for("Records: ")
+        .wait_for("offset 221")
+        .wait_for("weird_name-1.2-0");
     session.press("H").wait_for("History").wait_for("2 -> none");
     session.press("<Esc>").wait_for_absence("History");
     session.press(":offset 163<Enter>").wait_for("? help").wait_for("offset 163 ").press("q");
@@ -80,7 +90,11 @@ fn object_links_to_bytes_record_and_history() {
 #[test]
 fn key_right_after_escape_is_not_lost() {
     let mut session = Session::browse(SAMPLE);
-    session.wait_for("1 Overview").press("?").wait_for("Keys that work here").send(b"\x1b:features\r");
+    session
+        .wait_for("1 Overview")
+        .press("?")
+        .wait_for("Keys that work here")
+        .send(b"\x1b:features\r");
     session.wait_for("Features: ").quit();
 }
 
@@ -97,7 +111,9 @@ fn screen_follows_terminal_size() {
     session.press("G").wait_for("weird_name-1.2");
     session.resize(30, 5).wait_for("terminal too small");
     session.resize(160, 50).wait_for("weird_name-1.2");
-    session.wait_until("lines longer than before", |screen| screen.rows(0, 160).any(|row| row.chars().count() > 100));
+    session.wait_until("lines longer than before", |screen| {
+        screen.rows(0, 160).any(|row| row.chars().count() > 100)
+    });
     session.press("q");
     assert_eq!(session.wait_for_exit(), Ok(0));
 }
@@ -133,7 +149,8 @@ fn metadata_shell_commands_work_at_prompt() {
     session.quit();
 }
 
-/// The offsets come from the sample's log, and the changes are those that `kraftlens diff` reports between them.
+/// The offsets come from the sample's log, and the changes are those that `kraftlens diff` reports
+/// between them.
 #[test]
 fn moments_can_be_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
@@ -162,7 +179,11 @@ fn several_nodes_open_as_one_cluster() {
 #[test]
 fn archive_on_stdin_takes_keys_from_terminal() {
     let mut session = Session::start("sh", |command| {
-        command.args(["-c", &format!("tar c -C {SAMPLE} . | \"$0\" -"), env!("CARGO_BIN_EXE_kraftlens")]);
+        command.args([
+            "-c",
+            &format!("tar c -C {SAMPLE} . | \"$0\" -"),
+            env!("CARGO_BIN_EXE_kraftlens"),
+        ]);
     });
     session
         .wait_for("1 Overview")
@@ -206,7 +227,10 @@ fn open_switches_to_another_path() {
 fn diff_treats_other_path_as_old() {
     let mut session = Session::browse("sample-snapshots/static-configs");
     session.wait_for("1 Overview");
-    session.press(&format!(":diff {SAMPLE}<Enter>")).wait_for("(old) to this one (new)").wait_for("4.4-IV2 -> 4.5-IV0");
+    session
+        .press(&format!(":diff {SAMPLE}<Enter>"))
+        .wait_for("(old) to this one (new)")
+        .wait_for("4.4-IV2 -> 4.5-IV0");
     session.quit();
 }
 
@@ -215,7 +239,10 @@ fn diff_treats_other_path_as_old() {
 fn command_line_includes_reading_flags() {
     for flags in [["--as-kafka"].as_slice(), &["--untrusted", "--reveal"]] {
         let mut session = Session::browse_with(SAMPLE, flags);
-        session.wait_for("1 Overview").press("$").wait_for(&format!("kraftlens info {SAMPLE} {}", flags[0]));
+        session
+            .wait_for("1 Overview")
+            .press("$")
+            .wait_for(&format!("kraftlens info {SAMPLE} {}", flags[0]));
         session.press("q");
         assert_eq!(session.wait_for_exit(), Ok(0));
     }

@@ -18,7 +18,12 @@ use std::sync::Arc;
 pub(crate) const WRITE_TIME: Timestamp = Timestamp(1_700_000_000_000);
 
 /// A batch of these records; a control batch if they are control records.
-pub(crate) fn batch(offset: Offset, epoch: Epoch, time: Timestamp, records: &[RecordBuilder]) -> BatchWriter {
+pub(crate) fn batch(
+    offset: Offset,
+    epoch: Epoch,
+    time: Timestamp,
+    records: &[RecordBuilder],
+) -> BatchWriter {
     records.iter().fold(BatchWriter::new(offset, epoch, time), |batch, record| {
         let key = record.control_key().unwrap();
         let batch = if key.is_some() { batch.control() } else { batch };
@@ -27,7 +32,12 @@ pub(crate) fn batch(offset: Offset, epoch: Epoch, time: Timestamp, records: &[Re
 }
 
 /// The bytes of a [`batch`].
-pub(crate) fn batch_bytes(offset: Offset, epoch: Epoch, time: Timestamp, records: &[RecordBuilder]) -> Vec<u8> {
+pub(crate) fn batch_bytes(
+    offset: Offset,
+    epoch: Epoch,
+    time: Timestamp,
+    records: &[RecordBuilder],
+) -> Vec<u8> {
     let mut bytes = Vec::new();
     batch(offset, epoch, time, records).write(&mut bytes);
     bytes
@@ -40,7 +50,8 @@ pub(crate) fn snapshot(
     time: Timestamp,
     records: &[RecordBuilder],
 ) -> SnapshotWriter {
-    let encoded = records.iter().map(|record| (record.control_key().unwrap(), record.to_bytes().unwrap()));
+    let encoded =
+        records.iter().map(|record| (record.control_key().unwrap(), record.to_bytes().unwrap()));
     let (control, data): (Vec<_>, Vec<_>) = encoded.partition(|(key, _)| key.is_some());
     let control: Vec<(i16, &[u8])> =
         control.iter().map(|(key, value)| (key.as_ref().unwrap()[3].into(), &value[..])).collect();
@@ -73,7 +84,9 @@ impl Default for LogBuilder {
 
 impl LogBuilder {
     /// A log with one batch for each record.
-    pub(crate) fn from_timed<'r>(records: impl IntoIterator<Item = (Timestamp, &'r RecordBuilder)>) -> Self {
+    pub(crate) fn from_timed<'r>(
+        records: impl IntoIterator<Item = (Timestamp, &'r RecordBuilder)>,
+    ) -> Self {
         let mut log = Self::default();
         for (time, record) in records {
             log.append(time, std::slice::from_ref(record));
@@ -96,7 +109,8 @@ impl LogBuilder {
         std::fs::write(dir.join(segment_name(start)), segment.concat()).unwrap();
     }
 
-    /// Opens the log from a temporary directory. A small segment is read into memory, so it outlives the directory.
+    /// Opens the log from a temporary directory. A small segment is read into memory, so it
+    /// outlives the directory.
     pub(crate) fn open(&self) -> Arc<Log> {
         let dir = tempfile::tempdir().unwrap();
         self.write(dir.path());

@@ -19,10 +19,15 @@ pub(crate) fn feature_range(name: &str, min: i16, max: i16) -> Fields {
 }
 
 fn endpoint(protocol: i16) -> Fields {
-    fields().set("Name", "EXT").set("Host", "host.example").set("Port", 9092u16).set("SecurityProtocol", protocol)
+    fields()
+        .set("Name", "EXT")
+        .set("Host", "host.example")
+        .set("Port", 9092u16)
+        .set("SecurityProtocol", protocol)
 }
 
-/// An unfenced broker with static `configs`. Protocol 3 is SASL_SSL; `level` is its highest metadata.version.
+/// An unfenced broker with static `configs`. Protocol 3 is SASL_SSL; `level` is its highest
+/// metadata.version.
 pub(crate) fn broker(
     id: i32,
     protocol: i16,
@@ -30,8 +35,10 @@ pub(crate) fn broker(
     rack: &str,
     configs: &[(&str, Option<&str>)],
 ) -> RecordBuilder {
-    let configs: Vec<Fields> =
-        configs.iter().map(|(name, value)| fields().set("Name", *name).set("Value", *value)).collect();
+    let configs: Vec<Fields> = configs
+        .iter()
+        .map(|(name, value)| fields().set("Name", *name).set("Value", *value))
+        .collect();
     record("RegisterBrokerRecord", 5)
         .set("BrokerId", id)
         .set("IncarnationId", Uuid([7; 16]))
@@ -83,9 +90,15 @@ pub(crate) fn config(kind: i8, resource: &str, key: &str, value: Option<&str>) -
         .set("Value", value)
 }
 
-pub(crate) fn quota(entity: &[(&str, Option<&str>)], key: &str, value: Option<f64>) -> RecordBuilder {
-    let entity: Vec<Fields> =
-        entity.iter().map(|(kind, name)| fields().set("EntityType", *kind).set("EntityName", *name)).collect();
+pub(crate) fn quota(
+    entity: &[(&str, Option<&str>)],
+    key: &str,
+    value: Option<f64>,
+) -> RecordBuilder {
+    let entity: Vec<Fields> = entity
+        .iter()
+        .map(|(kind, name)| fields().set("EntityType", *kind).set("EntityName", *name))
+        .collect();
     record("ClientQuotaRecord", 0)
         .set("Entity", entity)
         .set("Key", key)
@@ -93,7 +106,8 @@ pub(crate) fn quota(entity: &[(&str, Option<&str>)], key: &str, value: Option<f6
         .set("Remove", value.is_none())
 }
 
-/// An ACL on a topic: pattern 3 is literal, 4 prefixed; operation 3 reads, 4 writes; permission 2 denies.
+/// An ACL on a topic: pattern 3 is literal, 4 prefixed; operation 3 reads, 4 writes; permission 2
+/// denies.
 pub(crate) fn acl(
     id: Uuid,
     (name, pattern): (&str, i8),
@@ -149,7 +163,8 @@ pub(crate) fn voters(all: &[(i32, u8, &str)]) -> RecordBuilder {
     let voters: Vec<Fields> = all
         .iter()
         .map(|(id, directory, host)| {
-            let endpoint = fields().set("Name", "CONTROLLER").set("Host", *host).set("Port", 9093u16);
+            let endpoint =
+                fields().set("Name", "CONTROLLER").set("Host", *host).set("Port", 9093u16);
             let range = fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", 1i16);
             fields()
                 .set("VoterId", *id)

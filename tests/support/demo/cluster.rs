@@ -1,4 +1,5 @@
-//! A small model of Kafka's controller: each method writes the records that Kafka writes for that event.
+//! A small model of Kafka's controller: each method writes the records that Kafka writes for that
+//! event.
 
 use super::Edition;
 use super::disk::{MetadataLog, directory_id, uuid};
@@ -143,11 +144,15 @@ impl DemoCluster {
         records.extend(others.map(|(name, level)| feature(name, *level)));
         records.extend(self.brokers.values().map(Broker::to_record));
         records.extend(self.controllers.iter().map(|(id, controller)| controller.to_record(*id)));
-        records.extend(self.topics.iter().flat_map(|(name, partitions)| topic_records(name, partitions)));
+        records.extend(
+            self.topics.iter().flat_map(|(name, partitions)| topic_records(name, partitions)),
+        );
         records.extend(self.configs.values().chain(self.security.values()).cloned());
-        let producer_ids = record("ProducerIdsRecord", 0).set("BrokerId", -1).set("BrokerEpoch", -1i64);
+        let producer_ids =
+            record("ProducerIdsRecord", 0).set("BrokerId", -1).set("BrokerEpoch", -1i64);
         records.push(producer_ids.set("NextProducerId", self.next_producer_id));
-        let control = [record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16), self.voters_record()];
+        let control =
+            [record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16), self.voters_record()];
         self.log.snapshot(Timestamp(self.now), control, &records);
         self.next_snapshot = Some(self.now - self.now % HOUR + HOUR);
     }
@@ -157,7 +162,8 @@ impl DemoCluster {
     pub(super) fn elect(&mut self, leader: i32) {
         let voter = |id: &i32| fields().set("VoterId", *id);
         let voters: Vec<Fields> = self.voters.iter().map(voter).collect();
-        let granting: Vec<Fields> = self.voters.iter().filter(|id| **id != self.leader).map(voter).collect();
+        let granting: Vec<Fields> =
+            self.voters.iter().filter(|id| **id != self.leader).map(voter).collect();
         self.leader = leader;
         self.log.builder.epoch.0 += 1;
         let change = record("LeaderChangeMessage", 0).set("LeaderId", leader);
@@ -175,7 +181,10 @@ impl DemoCluster {
                 .set("VoterId", id)
                 .set("VoterDirectoryId", directory_id(id))
                 .set("Endpoints", [controller_endpoint(id)])
-                .set("KRaftVersionFeature", fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", 1i16))
+                .set(
+                    "KRaftVersionFeature",
+                    fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", 1i16),
+                )
         };
         record("VotersRecord", 0).set("Voters", self.voters.iter().map(voter).collect::<Vec<_>>())
     }
@@ -185,14 +194,16 @@ impl DemoCluster {
     }
 
     pub(super) fn start_controller_on(&mut self, id: i32, release: Release) {
-        let log_start = self.controllers.get(&id).map_or(self.log.newest_snapshot(), |known| known.log_start);
+        let log_start =
+            self.controllers.get(&id).map_or(self.log.newest_snapshot(), |known| known.log_start);
         let incarnation = uuid(&format!("controller {id} at {}", self.now));
         let controller = Controller { release, incarnation, decommissioned: false, log_start };
         self.append(&[controller.to_record(id)]);
         self.controllers.insert(id, controller);
     }
 
-    /// Writes the registration again, with its feature ranges unchanged plus the decommission entry.
+    /// Writes the registration again, with its feature ranges unchanged plus the decommission
+    /// entry.
     pub(super) fn decommission(&mut self, id: i32) {
         self.controllers.get_mut(&id).unwrap().decommissioned = true;
         self.append(&[self.controllers[&id].to_record(id)]);
@@ -203,7 +214,8 @@ impl DemoCluster {
         self.append(&[feature(name, level)]);
     }
 
-    /// Raises metadata.version. Running brokers then amend their registrations with what the new level can hold.
+    /// Raises metadata.version. Running brokers then amend their registrations with what the new
+    /// level can hold.
     // Kafka: BrokerRegistrationTracker. An amended registration keeps its incarnation id and epoch.
     pub(super) fn upgrade(&mut self) {
         self.set_feature("metadata.version", self.edition.level);
@@ -215,7 +227,8 @@ impl DemoCluster {
 
     // Brokers
 
-    /// Changes a broker's server.properties. The log shows this only when the broker registers again.
+    /// Changes a broker's server.properties. The log shows this only when the broker registers
+    /// again.
     pub(super) fn edit_file(&mut self, id: i32, key: &'static str, value: &str) {
         self.brokers.entry(id).or_default().file.insert(key, value.to_owned());
     }
@@ -228,12 +241,15 @@ impl DemoCluster {
 
         self.now += 2_100;
         let mut records = vec![self.set_fenced(id, false)];
-        records.extend(self.change_partitions(|p| (p.leader == NO_LEADER && p.isr == [id]).then(|| (id, vec![id]))));
+        records.extend(self.change_partitions(|p| {
+            (p.leader == NO_LEADER && p.isr == [id]).then(|| (id, vec![id]))
+        }));
         self.append(&records);
 
         self.now += 14_000;
         let lags = |p: &Partition| p.replicas.contains(&id) && !p.isr.contains(&id);
-        let records = self.change_partitions(|p| lags(p).then(|| (p.leader, [&p.isr[..], &[id]].concat())));
+        let records =
+            self.change_partitions(|p| lags(p).then(|| (p.leader, [&p.isr[..], &[id]].concat())));
         self.append(&records);
     }
 
@@ -290,17 +306,26 @@ impl DemoCluster {
 
     pub(super) fn allocate_producer_ids(&mut self, broker: i32) {
         self.next_producer_id += 1000;
-        let block = record("ProducerIdsRecord", 0).set("BrokerId", broker).set("NextProducerId", self.next_producer_id);
+        let block = record("ProducerIdsRecord", 0)
+            .set("BrokerId", broker)
+            .set("NextProducerId", self.next_producer_id);
         self.append(&[block.set("BrokerEpoch", self.brokers[&broker].epoch)]);
     }
 
     // Topics
 
     /// Creates a topic with a replica of each partition on every broker.
-    pub(super) fn create_topic(&mut self, name: &'static str, partitions: usize, configs: &[(&'static str, &str)]) {
-        const ORDERS: [[i32; 3]; 6] = [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2], [2, 1, 3], [3, 2, 1]];
+    pub(super) fn create_topic(
+        &mut self,
+        name: &'static str,
+        partitions: usize,
+        configs: &[(&'static str, &str)],
+    ) {
+        const ORDERS: [[i32; 3]; 6] =
+            [[1, 2, 3], [2, 3, 1], [3, 1, 2], [1, 3, 2], [2, 1, 3], [3, 2, 1]];
         let placed: usize = self.topics.values().map(Vec::len).sum();
-        let replicas: Vec<_> = (placed..placed + partitions).map(|n| ORDERS[n % 6].to_vec()).collect();
+        let replicas: Vec<_> =
+            (placed..placed + partitions).map(|n| ORDERS[n % 6].to_vec()).collect();
         self.create_topic_on(name, &replicas, configs);
     }
 
@@ -320,7 +345,10 @@ impl DemoCluster {
         let partitions: Vec<_> = replicas.iter().map(partition).collect();
         let mut records = topic_records(name, &partitions);
         // Kafka writes the configs between the topic and its partitions.
-        records.splice(1..1, configs.iter().map(|(key, value)| self.set_config(TOPIC, name, key, value)));
+        records.splice(
+            1..1,
+            configs.iter().map(|(key, value)| self.set_config(TOPIC, name, key, value)),
+        );
         self.topics.insert(name, partitions);
         self.append(&records);
     }
@@ -332,12 +360,14 @@ impl DemoCluster {
     }
 
     pub(super) fn elect_preferred_leaders(&mut self) {
-        let preferred = |p: &Partition| p.isr.contains(&p.replicas[0]).then(|| (p.replicas[0], p.isr.clone()));
+        let preferred =
+            |p: &Partition| p.isr.contains(&p.replicas[0]).then(|| (p.replicas[0], p.isr.clone()));
         let records = self.change_partitions(preferred);
         self.append(&records);
     }
 
-    // Kafka: PartitionChangeBuilder. Without eligible leader replicas, the last member stays in the ISR.
+    // Kafka: PartitionChangeBuilder. Without eligible leader replicas, the last member stays in the
+    // ISR.
     fn remove_from_isr(&mut self, broker: i32) -> Vec<RecordBuilder> {
         self.change_partitions(|p| {
             let isr: Vec<i32> = p.isr.iter().copied().filter(|id| *id != broker).collect();
@@ -349,15 +379,21 @@ impl DemoCluster {
         })
     }
 
-    /// Gives each partition the leader and ISR that `change` returns, and returns the records for what differs.
-    fn change_partitions(&mut self, change: impl Fn(&Partition) -> Option<(i32, Vec<i32>)>) -> Vec<RecordBuilder> {
+    /// Gives each partition the leader and ISR that `change` returns, and returns the records for
+    /// what differs.
+    fn change_partitions(
+        &mut self,
+        change: impl Fn(&Partition) -> Option<(i32, Vec<i32>)>,
+    ) -> Vec<RecordBuilder> {
         let mut records = Vec::new();
         for (name, partitions) in &mut self.topics {
             for (index, partition) in (0..).zip(partitions) {
-                let changed = change(partition).filter(|new| (new.0, &new.1) != (partition.leader, &partition.isr));
+                let changed = change(partition)
+                    .filter(|new| (new.0, &new.1) != (partition.leader, &partition.isr));
                 let Some((leader, isr)) = changed else { continue };
-                let mut record =
-                    record("PartitionChangeRecord", 2).set("PartitionId", index).set("TopicId", uuid(name));
+                let mut record = record("PartitionChangeRecord", 2)
+                    .set("PartitionId", index)
+                    .set("TopicId", uuid(name));
                 if isr != partition.isr {
                     record = record.set("Isr", isr.clone());
                 }
@@ -385,8 +421,15 @@ impl DemoCluster {
         self.append(&[record]);
     }
 
-    fn set_config(&mut self, kind: i8, resource: &'static str, key: &'static str, value: &str) -> RecordBuilder {
-        let config = record("ConfigRecord", 0).set("ResourceType", kind).set("ResourceName", resource);
+    fn set_config(
+        &mut self,
+        kind: i8,
+        resource: &'static str,
+        key: &'static str,
+        value: &str,
+    ) -> RecordBuilder {
+        let config =
+            record("ConfigRecord", 0).set("ResourceType", kind).set("ResourceName", resource);
         let config = config.set("Name", key).set("Value", value);
         self.configs.insert((resource, key), config.clone());
         config
@@ -405,7 +448,14 @@ impl DemoCluster {
         self.set_security(format!("user {name}"), credential);
     }
 
-    pub(super) fn allow(&mut self, user: &str, operation: i8, resource: i8, pattern: i8, name: &str) {
+    pub(super) fn allow(
+        &mut self,
+        user: &str,
+        operation: i8,
+        resource: i8,
+        pattern: i8,
+        name: &str,
+    ) {
         let key = format!("acl {user} {operation} {resource} {name}");
         let acl = record("AccessControlEntryRecord", 0)
             .set("Id", uuid(&key))
@@ -434,7 +484,11 @@ impl DemoCluster {
 
 impl Broker {
     fn to_record(&self) -> RecordBuilder {
-        self.registration.clone().unwrap().set("Fenced", self.fenced).set("InControlledShutdown", self.shutting_down)
+        self.registration
+            .clone()
+            .unwrap()
+            .set("Fenced", self.fenced)
+            .set("InControlledShutdown", self.shutting_down)
     }
 
     /// Every config that has a validator, defaults included (KIP-1326).
@@ -451,10 +505,15 @@ impl Broker {
             ("sasl.enabled.mechanisms", "SCRAM-SHA-512".to_owned()),
             ("metadata.max.idle.interval.ms", IDLE_INTERVAL.to_string()),
         ]);
-        let reported =
-            configs::all().iter().filter(|c| c.scope == Scope::Broker && c.has_validator && c.is_in_latest_release());
-        let value = |config: &configs::ConfigKey| file.get(config.name).map(String::as_str).or(config.default_value());
-        reported.map(|config| fields().set("Name", config.name).set("Value", value(config))).collect()
+        let reported = configs::all()
+            .iter()
+            .filter(|c| c.scope == Scope::Broker && c.has_validator && c.is_in_latest_release());
+        let value = |config: &configs::ConfigKey| {
+            file.get(config.name).map(String::as_str).or(config.default_value())
+        };
+        reported
+            .map(|config| fields().set("Name", config.name).set("Value", value(config)))
+            .collect()
     }
 }
 
@@ -471,11 +530,16 @@ impl Controller {
 }
 
 fn parse_time(time: &str) -> i64 {
-    MIDNIGHT + 1000 * time.split(':').fold(0, |seconds, part| seconds * 60 + part.parse::<i64>().unwrap())
+    MIDNIGHT
+        + 1000
+            * time.split(':').fold(0, |seconds, part| seconds * 60 + part.parse::<i64>().unwrap())
 }
 
 fn controller_endpoint(id: i32) -> Fields {
-    fields().set("Name", "CONTROLLER").set("Host", format!("controller-{id}.shop.example")).set("Port", 9093u16)
+    fields()
+        .set("Name", "CONTROLLER")
+        .set("Host", format!("controller-{id}.shop.example"))
+        .set("Port", 9093u16)
 }
 
 fn feature_ranges(release: Release) -> Vec<Fields> {
@@ -493,7 +557,10 @@ fn topic_records(name: &str, partitions: &[Partition]) -> Vec<RecordBuilder> {
             .set("Leader", partition.leader)
             .set("LeaderEpoch", partition.leader_epoch)
             .set("PartitionEpoch", partition.epoch)
-            .set("Directories", partition.replicas.iter().map(|id| directory_id(*id)).collect::<Vec<_>>())
+            .set(
+                "Directories",
+                partition.replicas.iter().map(|id| directory_id(*id)).collect::<Vec<_>>(),
+            )
     });
     std::iter::once(topic).chain(partitions).collect()
 }

@@ -57,14 +57,21 @@ impl MetadataLog {
         }
     }
 
-    /// Adds a snapshot at the end of the log. `control` is the KRaftVersionRecord and the VotersRecord.
-    pub(super) fn snapshot(&mut self, time: Timestamp, control: [RecordBuilder; 2], records: &[RecordBuilder]) {
+    /// Adds a snapshot at the end of the log. `control` is the KRaftVersionRecord and the
+    /// VotersRecord.
+    pub(super) fn snapshot(
+        &mut self,
+        time: Timestamp,
+        control: [RecordBuilder; 2],
+        records: &[RecordBuilder],
+    ) {
         let LogBuilder { end, epoch, .. } = self.builder;
         let bytes = snapshot(epoch, self.last_append, time, &[&control, records].concat()).finish();
         self.snapshots.push(Snapshot { end, epoch, bytes });
     }
 
-    /// The end offset of the newest snapshot. A node that joins now fetches it, and its log starts there.
+    /// The end offset of the newest snapshot. A node that joins now fetches it, and its log starts
+    /// there.
     pub(super) fn newest_snapshot(&self) -> Option<Offset> {
         self.snapshots.last().map(|snapshot| snapshot.end)
     }
@@ -78,8 +85,15 @@ impl MetadataLog {
         self.builder.batches.clear();
     }
 
-    /// The log directory of a controller that has the log from `start` on, except for the last `lag` batches.
-    pub(super) fn node_files(&self, node: i32, leader: i32, start: Offset, lag: usize) -> Vec<(PathBuf, Vec<u8>)> {
+    /// The log directory of a controller that has the log from `start` on, except for the last
+    /// `lag` batches.
+    pub(super) fn node_files(
+        &self,
+        node: i32,
+        leader: i32,
+        start: Offset,
+        lag: usize,
+    ) -> Vec<(PathBuf, Vec<u8>)> {
         let all = &self.builder.batches;
         let batches = all[..all.len() - lag].iter().filter(|batch| batch.offset >= start);
         let mut segment = Vec::new();
@@ -107,9 +121,13 @@ impl MetadataLog {
         files.extend(snapshots.map(|s| (snapshot_name(s.end, s.epoch), s.bytes.clone())));
 
         let dir = PathBuf::from(format!("controller-{node}"));
-        let identity =
-            format!("cluster.id={CLUSTER_ID}\ndirectory.id={}\nnode.id={node}\nversion=1\n", directory_id(node));
-        let files = files.into_iter().map(|(name, bytes)| (dir.join("__cluster_metadata-0").join(name), bytes));
+        let identity = format!(
+            "cluster.id={CLUSTER_ID}\ndirectory.id={}\nnode.id={node}\nversion=1\n",
+            directory_id(node)
+        );
+        let files = files
+            .into_iter()
+            .map(|(name, bytes)| (dir.join("__cluster_metadata-0").join(name), bytes));
         files.chain([(dir.join("meta.properties"), identity.into())]).collect()
     }
 }

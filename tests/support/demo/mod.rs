@@ -20,10 +20,12 @@ pub(crate) struct Edition {
 }
 
 /// The sample: a patched Kafka 4.5 whose brokers report their static configs.
-pub(crate) const SAMPLE: Edition = Edition { release: Release::new(4, 5), level: 34, reports_static_configs: true };
+pub(crate) const SAMPLE: Edition =
+    Edition { release: Release::new(4, 5), level: 34, reports_static_configs: true };
 
 /// The same day, with only the records and levels that Kafka 4.4.0 can read.
-pub(crate) const KAFKA_4_4: Edition = Edition { release: Release::new(4, 4), level: 33, reports_static_configs: false };
+pub(crate) const KAFKA_4_4: Edition =
+    Edition { release: Release::new(4, 4), level: 33, reports_static_configs: false };
 
 /// The files of controllers 3001 to 3003 at the end of the day, by relative path.
 pub(crate) fn files(edition: Edition) -> BTreeMap<PathBuf, Vec<u8>> {

@@ -99,11 +99,15 @@ pub(super) fn all() -> Vec<HostileFile> {
             gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Regular, "", &[]))
         }),
         tar("tar-of-segments", || {
-            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Regular, "", &batch()))
+            gzipped_tar(MAX_MEMBERS, |tar, n| {
+                member(tar, &segment(n), EntryType::Regular, "", &batch())
+            })
         }),
         tar("tar-of-folders", || {
             let name = |n| format!("{n}/{}", segment(0));
-            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &name(n), EntryType::Regular, "", &batch()))
+            gzipped_tar(MAX_MEMBERS, |tar, n| {
+                member(tar, &name(n), EntryType::Regular, "", &batch())
+            })
         }),
         tar("tar-of-links-to-one", || {
             gzipped_tar(MAX_MEMBERS, |tar, n| match n {
@@ -112,7 +116,9 @@ pub(super) fn all() -> Vec<HostileFile> {
             })
         }),
         tar("tar-of-links-in-a-row", || {
-            gzipped_tar(MAX_MEMBERS, |tar, n| member(tar, &segment(n), EntryType::Link, &segment(n + 1), &[]))
+            gzipped_tar(MAX_MEMBERS, |tar, n| {
+                member(tar, &segment(n), EntryType::Link, &segment(n + 1), &[])
+            })
         }),
         tar("tar-of-long-names", || {
             let deep = "a/".repeat(30_000);
@@ -129,7 +135,11 @@ pub(super) fn all() -> Vec<HostileFile> {
             }
             gzip.finish().unwrap()
         }),
-        HostileFile::new("zip-of-one-content", "backup.zip", || zip_with_shared_content(&batch().repeat(200_000))),
-        HostileFile::new("zip-of-one-small-content", "backup.zip", || zip_with_shared_content(&batch())),
+        HostileFile::new("zip-of-one-content", "backup.zip", || {
+            zip_with_shared_content(&batch().repeat(200_000))
+        }),
+        HostileFile::new("zip-of-one-small-content", "backup.zip", || {
+            zip_with_shared_content(&batch())
+        }),
     ]
 }

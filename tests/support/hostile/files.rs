@@ -39,8 +39,8 @@ fn batch(base: i64) -> BatchWriter {
     BatchWriter::new(Offset(base), Epoch(7), Timestamp(1_700_000_000_000))
 }
 
-/// A record that is encoded once and then patched wherever its number occurs: in a UUID, as a node id, or as eight hex
-/// digits in a name.
+/// A record that is encoded once and then patched wherever its number occurs: in a UUID, as a node
+/// id, or as eight hex digits in a name.
 struct Template {
     bytes: Vec<u8>,
     slots: Vec<(usize, usize)>,
@@ -127,8 +127,16 @@ fn kinds() -> Vec<(&'static str, Values)> {
             .set("Leader", -1)
     };
     vec![
-        ("topics", templated(move |n| record("TopicRecord", 0).set("Name", named(n)).set("TopicId", uuid(n)))),
-        ("topics-of-one-name", templated(|n| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(n)))),
+        (
+            "topics",
+            templated(move |n| {
+                record("TopicRecord", 0).set("Name", named(n)).set("TopicId", uuid(n))
+            }),
+        ),
+        (
+            "topics-of-one-name",
+            templated(|n| record("TopicRecord", 0).set("Name", "x").set("TopicId", uuid(n))),
+        ),
         ("partitions", with_topic(vec![templated(partition)])),
         ("partitions-without-topic", templated(partition)),
         (
@@ -150,18 +158,26 @@ fn kinds() -> Vec<(&'static str, Values)> {
             "quotas",
             templated(move |n| {
                 record("ClientQuotaRecord", 0)
-                    .set("Entity", vec![fields().set("EntityType", "user").set("EntityName", named(n))])
+                    .set(
+                        "Entity",
+                        vec![fields().set("EntityType", "user").set("EntityName", named(n))],
+                    )
                     .set("Key", "x")
                     .set("Value", -0.0)
             }),
         ),
         (
             "scram-users",
-            templated(move |n| record("UserScramCredentialRecord", 0).set("Name", named(n)).set("Mechanism", 1)),
+            templated(move |n| {
+                record("UserScramCredentialRecord", 0).set("Name", named(n)).set("Mechanism", 1)
+            }),
         ),
         ("tokens", templated(move |n| record("DelegationTokenRecord", 0).set("TokenId", named(n)))),
         ("brokers", templated(|n| record("RegisterBrokerRecord", 0).set("BrokerId", n as i32))),
-        ("controllers", templated(|n| record("RegisterControllerRecord", 0).set("ControllerId", n as i32))),
+        (
+            "controllers",
+            templated(|n| record("RegisterControllerRecord", 0).set("ControllerId", n as i32)),
+        ),
         (
             "marked-controllers",
             templated(|n| {
@@ -169,10 +185,17 @@ fn kinds() -> Vec<(&'static str, Values)> {
                     .set("Name", "__decommissioned_controller")
                     .set("MinSupportedVersion", 1)
                     .set("MaxSupportedVersion", 1);
-                record("RegisterControllerRecord", 0).set("ControllerId", n as i32).set("Features", vec![mark])
+                record("RegisterControllerRecord", 0)
+                    .set("ControllerId", n as i32)
+                    .set("Features", vec![mark])
             }),
         ),
-        ("features", templated(move |n| record("FeatureLevelRecord", 0).set("Name", named(n)).set("FeatureLevel", 1))),
+        (
+            "features",
+            templated(move |n| {
+                record("FeatureLevelRecord", 0).set("Name", named(n)).set("FeatureLevel", 1)
+            }),
+        ),
         (
             "transactions",
             round_robin(vec![
@@ -261,7 +284,8 @@ fn conflicts(named: fn(u64) -> String) -> Vec<Values> {
 fn controller_of_many_features() -> Vec<u8> {
     let feature = |n: i32| fields().set("Name", format!("{n:x}"));
     let features: Vec<_> = (0..80_000).map(feature).collect();
-    let value = record("RegisterControllerRecord", 0).set("ControllerId", 1).set("Features", features);
+    let value =
+        record("RegisterControllerRecord", 0).set("ControllerId", 1).set("Features", features);
     single_record_batch(&value.to_bytes().unwrap())
 }
 
@@ -304,7 +328,11 @@ fn compressed_voters() -> Vec<u8> {
     }
     value.push(0);
     let mut out = Vec::new();
-    batch(0).control().record(Some(&control_key(6)), Some(&value)).compressed(4, zstd).write(&mut out);
+    batch(0)
+        .control()
+        .record(Some(&control_key(6)), Some(&value))
+        .compressed(4, zstd)
+        .write(&mut out);
     out
 }
 
@@ -362,7 +390,8 @@ type Compressor = fn(&[u8]) -> Vec<u8>;
 const CODECS: [(&str, i16, Compressor); 4] =
     [("gzip", 1, gzip), ("snappy", 2, snappy), ("lz4", 3, lz4), ("zstd", 4, zstd)];
 
-/// Compressed batches of `expanded` uncompressed bytes each, until the file is full or has `records` records.
+/// Compressed batches of `expanded` uncompressed bytes each, until the file is full or has
+/// `records` records.
 fn compressed_batches(values: &Values, expanded: usize, records: u64) -> Vec<u8> {
     let mut out = Vec::new();
     let mut n = 0;
@@ -472,7 +501,10 @@ fn terminal_names() -> Vec<u8> {
             .set("Value", *name);
         let user = record("UserScramCredentialRecord", 0).set("Name", *name).set("Mechanism", 1);
         let entity = fields().set("EntityType", *name).set("EntityName", *name);
-        let quota = record("ClientQuotaRecord", 0).set("Entity", vec![entity]).set("Key", *name).set("Value", f64::NAN);
+        let quota = record("ClientQuotaRecord", 0)
+            .set("Entity", vec![entity])
+            .set("Key", *name)
+            .set("Value", f64::NAN);
         let acl = record("AccessControlEntryRecord", 0)
             .set("Id", uuid(n as u64))
             .set("ResourceName", *name)
@@ -513,7 +545,11 @@ pub(super) fn all(records: u64) -> Vec<HostileFile> {
         let named = |way: &str| format!("{name}-{way}");
         add(named("plain"), LOG, Box::new(|| plain(values, 1 << 16)));
         add(named("a-batch-each"), LOG, Box::new(|| plain(values, 1)));
-        add(named("checkpoint"), SNAPSHOT, Box::new(move || compressed_batches(values, 1 << 20, records)));
+        add(
+            named("checkpoint"),
+            SNAPSHOT,
+            Box::new(move || compressed_batches(values, 1 << 20, records)),
+        );
         add(named("zstd"), LOG, Box::new(move || compressed_batches(values, 8 << 20, records)));
     }
     for (name, codec, compress) in CODECS {

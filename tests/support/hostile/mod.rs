@@ -1,4 +1,5 @@
-//! Runs the program on files built to be as expensive as possible, and checks its memory, CPU time and exit status.
+//! Runs the program on files built to be as expensive as possible, and checks its memory, CPU time
+//! and exit status.
 
 mod archives;
 mod files;
@@ -62,10 +63,12 @@ struct RunResult {
     stderr_text: String,
 }
 
-/// The memory of a process in KiB: the peak RSS in optimized builds. Unoptimized builds have about 18 MiB of resident
-/// code regardless of the input, so only their current anonymous memory is counted.
+/// The memory of a process in KiB: the peak RSS in optimized builds. Unoptimized builds have about
+/// 18 MiB of resident code regardless of the input, so only their current anonymous memory is
+/// counted.
 fn memory_kib(id: u32) -> Option<u64> {
-    static OURS: LazyLock<PathBuf> = LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
+    static OURS: LazyLock<PathBuf> =
+        LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
     // Until it calls exec, the child still has the memory of this process.
     let program = std::fs::read_link(format!("/proc/{id}/exe")).ok()?;
     if program != *OURS {
@@ -122,8 +125,9 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// The memory limit of a run.
 const MAX_MEMORY_KIB: u64 = 64 << 10;
 
-/// The CPU time limit per run in optimized builds. The target is two seconds, which benches/hostile.rs measures. A busy
-/// machine can take several times as long, so this limit only catches unbounded growth.
+/// The CPU time limit per run in optimized builds. The target is two seconds, which
+/// benches/hostile.rs measures. A busy machine can take several times as long, so this limit only
+/// catches unbounded growth.
 const MAX_CPU_TIME: Duration = Duration::from_secs(20);
 
 /// All files and archives. The compressed files have up to `records` records.
@@ -133,9 +137,13 @@ fn all(records: u64) -> Vec<files::HostileFile> {
     all
 }
 
-/// Runs the commands on a file. Returns the failures, the peak memory in KiB, and the longest CPU time with its
-/// command.
-fn read(hostile: &files::HostileFile, dir: &Path, commands: &[&[&str]]) -> (Vec<String>, u64, (Duration, String)) {
+/// Runs the commands on a file. Returns the failures, the peak memory in KiB, and the longest CPU
+/// time with its command.
+fn read(
+    hostile: &files::HostileFile,
+    dir: &Path,
+    commands: &[&[&str]],
+) -> (Vec<String>, u64, (Duration, String)) {
     let path = dir.join(&hostile.name).join(hostile.file);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     let bytes = hostile.bytes();
@@ -212,4 +220,5 @@ fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
 }
 
 #[cfg(not(feature = "exhaustive"))]
-const WORST: &[&str] = &["quotas-zstd", "bombs-of-31-mib-zstd", "every-conflict-plain", "tar-of-segments"];
+const WORST: &[&str] =
+    &["quotas-zstd", "bombs-of-31-mib-zstd", "every-conflict-plain", "tar-of-segments"];

@@ -21,7 +21,8 @@ pub(crate) fn topic_id(topic: u32) -> Uuid {
     uuid(0x5ca1_ab1e, u64::from(topic) + 1000)
 }
 
-/// Points an encoded PartitionRecord or PartitionChangeRecord at a partition: far faster than encoding it again.
+/// Points an encoded PartitionRecord or PartitionChangeRecord at a partition: far faster than
+/// encoding it again.
 fn set_partition(value: &mut [u8], topic: Uuid, partition: u32) {
     value[3..7].copy_from_slice(&partition.to_be_bytes());
     value[7..23].copy_from_slice(&topic.0);
@@ -30,7 +31,8 @@ fn set_partition(value: &mut [u8], topic: Uuid, partition: u32) {
 /// A PartitionRecord with replicas on the leader and the next two brokers.
 fn partition_led_by(leader: i32, in_sync: usize) -> Vec<u8> {
     let brokers: Vec<i32> = (0..3).map(|n| (leader + n) % 100).collect();
-    let dirs: Vec<OwnedValue> = brokers.iter().map(|&b| uuid(0xd12, b as u64 + 1000).into()).collect();
+    let dirs: Vec<OwnedValue> =
+        brokers.iter().map(|&b| uuid(0xd12, b as u64 + 1000).into()).collect();
     let value = record("PartitionRecord", 1)
         .set("Isr", brokers[..in_sync].to_vec())
         .set("Replicas", brokers)
@@ -41,19 +43,25 @@ fn partition_led_by(leader: i32, in_sync: usize) -> Vec<u8> {
     value.to_bytes().unwrap()
 }
 
-/// Writes the snapshot into `dir` and returns its path. Each partition has three replicas among 100 brokers, with
-/// directories, as a cluster at 4.0-IV0 writes them.
+/// Writes the snapshot into `dir` and returns its path. Each partition has three replicas among 100
+/// brokers, with directories, as a cluster at 4.0-IV0 writes them.
 pub(crate) fn write_snapshot(dir: &Path, topics: u32, partitions: u32) -> PathBuf {
     write_snapshot_with_shrunk_isr(dir, topics, partitions, 0)
 }
 
-/// Like [`write_snapshot`], but `shrunk` partitions, spread over all topics, have one replica fewer in their ISR.
-pub(crate) fn write_snapshot_with_shrunk_isr(dir: &Path, topics: u32, partitions: u32, shrunk: u32) -> PathBuf {
+/// Like [`write_snapshot`], but `shrunk` partitions, spread over all topics, have one replica fewer
+/// in their ISR.
+pub(crate) fn write_snapshot_with_shrunk_isr(
+    dir: &Path,
+    topics: u32,
+    partitions: u32,
+    shrunk: u32,
+) -> PathBuf {
     write_snapshot_with_changes(dir, topics, partitions, shrunk, 0)
 }
 
-/// Like [`write_snapshot_with_shrunk_isr`], but the shrunk partitions also have their replicas and leader moved by
-/// `shift` brokers.
+/// Like [`write_snapshot_with_shrunk_isr`], but the shrunk partitions also have their replicas and
+/// leader moved by `shift` brokers.
 pub(crate) fn write_snapshot_with_changes(
     dir: &Path,
     topics: u32,
@@ -65,15 +73,17 @@ pub(crate) fn write_snapshot_with_changes(
     let mut writer = SnapshotWriter::new(Epoch(3), TIME, TIME, &[]);
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     writer.push(&feature.set("FeatureLevel", 22).to_bytes().unwrap());
-    let mut values: Vec<_> =
-        (0..100).map(|leader| [partition_led_by(leader, 3), partition_led_by((leader + shift) % 100, 2)]).collect();
+    let mut values: Vec<_> = (0..100)
+        .map(|leader| [partition_led_by(leader, 3), partition_led_by((leader + shift) % 100, 2)])
+        .collect();
     for topic in 0..topics {
         let id = topic_id(topic);
         let name = format!("team-{:02}.topic-{topic:06}", topic % 50);
         // A TopicRecord: frame, type, version, name, id, no tags.
         writer.push(&[&[1, 2, 0, name.len() as u8 + 1], name.as_bytes(), &id.0, &[0]].concat());
         for partition in 0..partitions {
-            let is_shrunk = interval.is_some_and(|interval| (topic * partitions + partition).is_multiple_of(interval));
+            let is_shrunk = interval
+                .is_some_and(|interval| (topic * partitions + partition).is_multiple_of(interval));
             let value = &mut values[(topic + partition) as usize % 100][usize::from(is_shrunk)];
             set_partition(value, id, partition);
             writer.push(value);
@@ -84,8 +94,9 @@ pub(crate) fn write_snapshot_with_changes(
     path
 }
 
-/// Writes a log after the snapshot in which each partition changes up to three times, as when its leader restarts: the
-/// leader leaves, rejoins the ISR, and is elected again. Consecutive changes belong to different topics.
+/// Writes a log after the snapshot in which each partition changes up to three times, as when its
+/// leader restarts: the leader leaves, rejoins the ISR, and is elected again. Consecutive changes
+/// belong to different topics.
 #[allow(dead_code, reason = "most users of this module need only the snapshot")]
 pub(crate) fn write_partition_changes(dir: &Path, topics: &[Uuid], partitions: u32, times: u32) {
     let all = topics.len() as u32 * partitions;
@@ -102,7 +113,8 @@ pub(crate) fn write_partition_changes(dir: &Path, topics: &[Uuid], partitions: u
         let value = &mut values[(n / all) as usize];
         let partition = (u64::from(n) * 997 % u64::from(all)) as u32;
         set_partition(value, topics[(partition / partitions) as usize], partition % partitions);
-        let open_batch = batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
+        let open_batch =
+            batch.take().unwrap_or_else(|| BatchWriter::new(END.plus(n.into()), Epoch(40), TIME));
         let extended = open_batch.record(None, Some(value));
         match n % 1000 == 999 || n + 1 == all * times {
             true => extended.write(&mut log),

@@ -1,5 +1,6 @@
-//! The state of the simulated controller. It holds only what is needed to make the next record valid, and is no model
-//! of the image, so a bug in kraftlens cannot be hidden by the same bug here.
+//! The state of the simulated controller. It holds only what is needed to make the next record
+//! valid, and is no model of the image, so a bug in kraftlens cannot be hidden by the same bug
+//! here.
 
 use super::random::Random;
 use kraftlens::internal::base::ids::Uuid;
@@ -57,9 +58,9 @@ impl Partition {
     }
 }
 
-/// Changes since the state was last published, at the end of a batch or transaction. Kafka compares some records with
-/// the last published state, not with the preceding record. Like a real controller, this one avoids that case by
-/// writing related records in one batch.
+/// Changes since the state was last published, at the end of a batch or transaction. Kafka compares
+/// some records with the last published state, not with the preceding record. Like a real
+/// controller, this one avoids that case by writing related records in one batch.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unpublished {
     /// Topics whose configuration changed.
@@ -109,7 +110,8 @@ pub(super) fn partition_version(level: i16) -> i16 {
 impl Cluster {
     /// Whether partitions keep eligible leader replicas.
     pub(super) fn elr(&self) -> bool {
-        self.level >= 23 && self.features.get("eligible.leader.replicas.version").is_some_and(|l| *l > 0)
+        self.level >= 23
+            && self.features.get("eligible.leader.replicas.version").is_some_and(|l| *l > 0)
     }
 
     pub(super) fn broker_ids(&self) -> Vec<i32> {

@@ -1,8 +1,9 @@
 //! Random valid histories of a cluster, as the files that its controllers would have written.
 //!
-//! A history obeys the controller's rules: no unknown topics, partitions or brokers, matching epochs, records only at
-//! levels that allow them, and well-formed transactions. It uses the encoder and writer of kraftlens, but none of its
-//! reading code. The same seed gives the same bytes.
+//! A history obeys the controller's rules: no unknown topics, partitions or brokers, matching
+//! epochs, records only at levels that allow them, and well-formed transactions. It uses the
+//! encoder and writer of kraftlens, but none of its reading code. The same seed gives the same
+//! bytes.
 
 mod cluster;
 mod nodes;
@@ -46,7 +47,8 @@ impl History {
     pub(crate) fn new(seed: u64) -> Self {
         let levels = LEVELS.count() as u64;
         let level = LEVELS.start() + (seed % levels) as i16;
-        let mut writer = HistoryWriter::begin(Random::new(seed.wrapping_mul(0x2545_f491_4f6c_dd1d)), level);
+        let mut writer =
+            HistoryWriter::begin(Random::new(seed.wrapping_mul(0x2545_f491_4f6c_dd1d)), level);
         let batches = 5 + writer.random.below(80);
         for _ in 0..batches {
             writer.random_event();
@@ -87,7 +89,8 @@ struct HistoryWriter {
 }
 
 impl HistoryWriter {
-    /// Writes the first batches: a leader change, the bootstrap records and some broker registrations.
+    /// Writes the first batches: a leader change, the bootstrap records and some broker
+    /// registrations.
     fn begin(mut random: Random, level: i16) -> Self {
         let clock = random.within(1_500_000_000_000, 1_900_000_000_000);
         let voters = vec![3000, 3001, 3002];
@@ -143,7 +146,11 @@ impl HistoryWriter {
         }
     }
 
-    fn request_records(&mut self, handle: fn(&mut Cluster, &mut Step<'_>), after: usize) -> Vec<RecordBuilder> {
+    fn request_records(
+        &mut self,
+        handle: fn(&mut Cluster, &mut Step<'_>),
+        after: usize,
+    ) -> Vec<RecordBuilder> {
         let mut records = Vec::new();
         for _ in 0..1 + self.random.below(4) {
             let mut step = Step {
@@ -179,11 +186,20 @@ impl HistoryWriter {
                 self.open = None;
             }
             self.data(records);
-        } else if self.open.as_ref().is_some_and(|open| open.must_abort) || self.random.percent(35) {
-            let records = if self.random.percent(40) { self.request_records(Cluster::step, 0) } else { Vec::new() };
+        } else if self.open.as_ref().is_some_and(|open| open.must_abort) || self.random.percent(35)
+        {
+            let records = if self.random.percent(40) {
+                self.request_records(Cluster::step, 0)
+            } else {
+                Vec::new()
+            };
             self.abort(records);
         } else {
-            let mut records = if self.random.percent(40) { self.request_records(Cluster::step, 0) } else { Vec::new() };
+            let mut records = if self.random.percent(40) {
+                self.request_records(Cluster::step, 0)
+            } else {
+                Vec::new()
+            };
             records.push(record("EndTransactionRecord", 0));
             self.open = None;
             if self.random.percent(40) {
@@ -194,8 +210,8 @@ impl HistoryWriter {
         }
     }
 
-    /// Aborts the open transaction. The record is the last of its batch, because Kafka's loader forgets the abort if an
-    /// ordinary record follows in the same batch.
+    /// Aborts the open transaction. The record is the last of its batch, because Kafka's loader
+    /// forgets the abort if an ordinary record follows in the same batch.
     fn abort(&mut self, mut records: Vec<RecordBuilder>) {
         let reason = self.random.percent(70).then(|| self.random.odd_text());
         records.push(record("AbortTransactionRecord", 0).set("Reason", reason));
@@ -206,7 +222,12 @@ impl HistoryWriter {
     }
 
     fn data(&mut self, records: Vec<RecordBuilder>) {
-        let batch = self.codec(batch(Offset(self.next), Epoch(self.epoch), Timestamp(self.clock), &records));
+        let batch = self.codec(batch(
+            Offset(self.next),
+            Epoch(self.epoch),
+            Timestamp(self.clock),
+            &records,
+        ));
         self.append(batch);
         if self.open.is_none() {
             self.unpublished = Unpublished::default();
@@ -214,15 +235,19 @@ impl HistoryWriter {
         }
     }
 
-    /// Compresses a few batches. Controllers do not compress, but compressed batches must still be readable.
+    /// Compresses a few batches. Controllers do not compress, but compressed batches must still be
+    /// readable.
     fn codec(&mut self, batch: BatchWriter) -> BatchWriter {
         match self.random.below(40) {
             0 => batch.compressed(GZIP, |records| {
-                let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+                let mut gzip =
+                    flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
                 gzip.write_all(records).expect("writing to memory");
                 gzip.finish().expect("writing to memory")
             }),
-            1 => batch.compressed(ZSTD, |records| zstd::bulk::compress(records, 1).expect("writing to memory")),
+            1 => batch.compressed(ZSTD, |records| {
+                zstd::bulk::compress(records, 1).expect("writing to memory")
+            }),
             _ => batch,
         }
     }
@@ -233,7 +258,8 @@ impl HistoryWriter {
             open.must_abort = true;
         }
         let leader = *self.random.pick(&self.voters);
-        let voters: Vec<Fields> = self.voters.iter().map(|id| fields().set("VoterId", *id)).collect();
+        let voters: Vec<Fields> =
+            self.voters.iter().map(|id| fields().set("VoterId", *id)).collect();
         let granting = voters.iter().take(2).cloned().collect::<Vec<_>>();
         let mut records = vec![
             record("LeaderChangeMessage", 0)
@@ -269,7 +295,8 @@ impl HistoryWriter {
                     .set("Name", "CONTROLLER")
                     .set("Host", format!("controller-{id}.example"))
                     .set("Port", 9093u16);
-                let range = fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", 1i16);
+                let range =
+                    fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", 1i16);
                 fields()
                     .set("VoterId", *id)
                     .set("VoterDirectoryId", self.random.uuid())

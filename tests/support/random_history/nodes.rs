@@ -38,7 +38,11 @@ impl Cluster {
         });
         let highest = broker_version(self.level);
         // An older release at the same level would have used a lower record version.
-        let version = if step.random.percent(90) { highest } else { step.random.within(1, highest.into()) as i16 };
+        let version = if step.random.percent(90) {
+            highest
+        } else {
+            step.random.within(1, highest.into()) as i16
+        };
         let mut new = record("RegisterBrokerRecord", version)
             .set("BrokerId", id)
             .set("IncarnationId", broker.incarnation)
@@ -78,17 +82,21 @@ impl Cluster {
             0..4 if !broker.fenced => {
                 broker.fenced = true;
                 self.leave_every_isr(step, id);
-                let new = self.fencing(step.random.percent(80), id, &broker, 1, "FenceBrokerRecord");
+                let new =
+                    self.fencing(step.random.percent(80), id, &broker, 1, "FenceBrokerRecord");
                 step.push(new);
             }
             0..5 if broker.fenced => {
                 broker.fenced = false;
-                let new = self.fencing(step.random.percent(80), id, &broker, -1, "UnfenceBrokerRecord");
+                let new =
+                    self.fencing(step.random.percent(80), id, &broker, -1, "UnfenceBrokerRecord");
                 step.push(new);
             }
             5 | 6 => {
                 broker.shutdown = true;
-                step.push(self.registration_change(id, &broker, 1).set("InControlledShutdown", 1i8));
+                step.push(
+                    self.registration_change(id, &broker, 1).set("InControlledShutdown", 1i8),
+                );
             }
             7 if self.level >= 17 => {
                 let more = step.random.uuid();
@@ -114,8 +122,8 @@ impl Cluster {
         self.brokers.insert(id, broker);
     }
 
-    /// Fences or unfences a broker. The old form has one record type for each; it was written below 3.3-IV2 and is
-    /// still applied.
+    /// Fences or unfences a broker. The old form has one record type for each; it was written below
+    /// 3.3-IV2 and is still applied.
     fn fencing(&self, new: bool, id: i32, broker: &Broker, value: i8, old: &str) -> RecordBuilder {
         if new {
             self.registration_change(id, broker, 0).set("Fenced", value)
@@ -125,7 +133,9 @@ impl Cluster {
     }
 
     fn registration_change(&self, id: i32, broker: &Broker, needs: i16) -> RecordBuilder {
-        record("BrokerRegistrationChangeRecord", needs).set("BrokerId", id).set("BrokerEpoch", broker.epoch)
+        record("BrokerRegistrationChangeRecord", needs)
+            .set("BrokerId", id)
+            .set("BrokerEpoch", broker.epoch)
     }
 
     pub(super) fn unregister_broker(&mut self, step: &mut Step<'_>) {
@@ -136,7 +146,11 @@ impl Cluster {
         let id = *step.random.pick(&ids);
         self.leave_every_isr(step, id);
         let broker = self.brokers.remove(&id).expect("the key was picked from this map");
-        step.push(record("UnregisterBrokerRecord", 0).set("BrokerId", id).set("BrokerEpoch", broker.epoch));
+        step.push(
+            record("UnregisterBrokerRecord", 0)
+                .set("BrokerId", id)
+                .set("BrokerEpoch", broker.epoch),
+        );
     }
 
     pub(super) fn change_controller(&mut self, step: &mut Step<'_>) {

@@ -15,7 +15,8 @@ impl Cluster {
             return;
         }
         let id = step.random.uuid();
-        let resource = if step.random.percent(50) { "*".to_owned() } else { step.random.odd_text() };
+        let resource =
+            if step.random.percent(50) { "*".to_owned() } else { step.random.odd_text() };
         let mut hosts = vec!["*", "10.0.0.1", "::1"];
         if self.level >= 32 {
             hosts.push("10.0.0.0/8");
@@ -43,7 +44,11 @@ impl Cluster {
             if !try_note_scram_change(step, mechanism, false) {
                 return;
             }
-            step.push(record("RemoveUserScramCredentialRecord", 0).set("Name", &user).set("Mechanism", mechanism));
+            step.push(
+                record("RemoveUserScramCredentialRecord", 0)
+                    .set("Name", &user)
+                    .set("Mechanism", mechanism),
+            );
             self.scram.remove(&(mechanism, user));
             return;
         }
@@ -75,7 +80,11 @@ impl Cluster {
             return;
         }
         let renewed = !self.tokens.is_empty() && step.random.percent(30);
-        let id = if renewed { step.random.pick(&self.tokens).clone() } else { step.random.uuid().to_string() };
+        let id = if renewed {
+            step.random.pick(&self.tokens).clone()
+        } else {
+            step.random.uuid().to_string()
+        };
         let count = step.random.below(4);
         let renewers = step.random.sample(PRINCIPALS, count);
         let new = record("DelegationTokenRecord", 0)
@@ -93,9 +102,10 @@ impl Cluster {
     }
 }
 
-/// Records that a user of a mechanism is set or removed. Returns false if the opposite is also unpublished.
-// Kafka: ScramDelta.apply drops the mechanism with its last user and keeps filling the dropped map, so whether a user
-// set in the same flush is lost depends on the hash order.
+/// Records that a user of a mechanism is set or removed. Returns false if the opposite is also
+/// unpublished.
+// Kafka: ScramDelta.apply drops the mechanism with its last user and keeps filling the dropped map,
+// so whether a user set in the same flush is lost depends on the hash order.
 fn try_note_scram_change(step: &mut Step<'_>, mechanism: i8, set: bool) -> bool {
     step.unpublished.scram.insert((mechanism, set));
     !step.unpublished.scram.contains(&(mechanism, !set))

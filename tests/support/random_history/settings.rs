@@ -1,5 +1,5 @@
-//! What administrators set: features, configurations, quotas, and the producer id blocks that brokers ask
-//! for.
+//! What administrators set: features, configurations, quotas, and the producer id blocks that
+//! brokers ask for.
 
 use super::cluster::{Cluster, Step};
 use crate::support::builder::feature;
@@ -11,7 +11,8 @@ const BROKER_LOGGER: i8 = 8;
 const CLIENT_METRICS: i8 = 16;
 const GROUP: i8 = 32;
 
-/// Level ranges within which a downgrade is allowed. It must not cross a level that changed the records.
+/// Level ranges within which a downgrade is allowed. It must not cross a level that changed the
+/// records.
 const DOWNGRADES: &[(i16, i16)] = &[(8, 10), (11, 12), (15, 16), (17, 22), (23, 29), (30, 31)];
 
 impl Cluster {
@@ -62,18 +63,32 @@ impl Cluster {
                 let Some(name) = self.random_topic(step) else {
                     return;
                 };
-                (TOPIC, name, &["retention.ms", "cleanup.policy", "message.format.version", "min.insync.replicas"])
+                (
+                    TOPIC,
+                    name,
+                    &[
+                        "retention.ms",
+                        "cleanup.policy",
+                        "message.format.version",
+                        "min.insync.replicas",
+                    ],
+                )
             }
             4..7 => {
                 let id = step.random.below(10).to_string();
-                let keys =
-                    &["num.io.threads", "ssl.keystore.password", "listener.name.x.ssl.key.password", "my.own.key"];
+                let keys = &[
+                    "num.io.threads",
+                    "ssl.keystore.password",
+                    "listener.name.x.ssl.key.password",
+                    "my.own.key",
+                ];
                 (BROKER, if step.random.percent(30) { String::new() } else { id }, keys)
             }
             7 => (BROKER_LOGGER, step.random.below(10).to_string(), &["kafka.Log", "ROOT"]),
             8 | 9 => (CLIENT_METRICS, step.random.odd_text(), &["metrics", "interval.ms", "match"]),
             _ => {
-                let name = if step.random.percent(20) { String::new() } else { step.random.odd_text() };
+                let name =
+                    if step.random.percent(20) { String::new() } else { step.random.odd_text() };
                 (GROUP, name, &["consumer.session.timeout.ms", "share.heartbeat.interval.ms"])
             }
         };
@@ -135,11 +150,18 @@ impl Cluster {
         let mut name = || (!step.random.percent(30)).then(|| step.random.odd_text());
         let (one, two) = (name(), name());
         let (entity, keys): (Vec<_>, &[&'static str]) = match step.random.below(4) {
-            0 => (vec![("user", one)], &["producer_byte_rate", "consumer_byte_rate", "controller_mutation_rate"]),
+            0 => (
+                vec![("user", one)],
+                &["producer_byte_rate", "consumer_byte_rate", "controller_mutation_rate"],
+            ),
             1 => (vec![("client-id", one)], &["producer_byte_rate", "request_percentage"]),
-            2 => (vec![("user", one), ("client-id", two)], &["consumer_byte_rate", "request_percentage"]),
+            2 => (
+                vec![("user", one), ("client-id", two)],
+                &["consumer_byte_rate", "request_percentage"],
+            ),
             _ => {
-                let ip = step.random.pick(&[None, Some("10.0.0.1"), Some("::1"), Some("fe80::1%eth0")]);
+                let ip =
+                    step.random.pick(&[None, Some("10.0.0.1"), Some("::1"), Some("fe80::1%eth0")]);
                 (vec![("ip", ip.map(str::to_owned))], &["connection_creation_rate"])
             }
         };
@@ -161,7 +183,10 @@ impl Cluster {
             9_007_199_254_740_991.0,
         ]);
         step.push(
-            record("ClientQuotaRecord", 0).set("Entity", entity_fields(&entity)).set("Key", key).set("Value", value),
+            record("ClientQuotaRecord", 0)
+                .set("Entity", entity_fields(&entity))
+                .set("Key", key)
+                .set("Value", value),
         );
         self.quotas.insert((entity, key));
     }
@@ -190,5 +215,8 @@ impl Cluster {
 }
 
 fn entity_fields(entity: &[(&'static str, Option<String>)]) -> Vec<Fields> {
-    entity.iter().map(|(kind, name)| fields().set("EntityType", *kind).set("EntityName", name.clone())).collect()
+    entity
+        .iter()
+        .map(|(kind, name)| fields().set("EntityType", *kind).set("EntityName", name.clone()))
+        .collect()
 }

@@ -33,7 +33,8 @@ impl Cluster {
         let id = step.random.uuid();
         step.push(record("TopicRecord", 0).set("Name", &name).set("TopicId", id));
         if step.random.percent(30) {
-            // Like Kafka's controller, write a new topic's configs between the topic and its partitions.
+            // Like Kafka's controller, write a new topic's configs between the topic and its
+            // partitions.
             self.set_config(step, 2, &name, "retention.ms");
         }
         self.topics.insert(name.clone(), Topic { id, partitions: Vec::new() });
@@ -76,7 +77,8 @@ impl Cluster {
         topic.partitions.push(partition);
     }
 
-    /// Picks each replica's directory: unassigned, lost, migrating from a level without directories, or a real one.
+    /// Picks each replica's directory: unassigned, lost, migrating from a level without
+    /// directories, or a real one.
     fn directories(&self, step: &mut Step<'_>, replicas: &[i32]) -> Vec<Uuid> {
         let same = step.random.below(10);
         replicas
@@ -87,7 +89,9 @@ impl Cluster {
                 Some(directories) if !directories.is_empty() && step.random.percent(60) => {
                     *step.random.pick(directories)
                 }
-                _ => *step.random.pick(&[Uuid::UNASSIGNED, Uuid::UNASSIGNED, Uuid::LOST, Uuid::ZERO]),
+                _ => {
+                    *step.random.pick(&[Uuid::UNASSIGNED, Uuid::UNASSIGNED, Uuid::LOST, Uuid::ZERO])
+                }
             })
             .collect()
     }
@@ -149,12 +153,15 @@ impl Cluster {
                 self.leave_isr(partition, leaving, change)
             }
             2 | 3 if partition.isr.len() < partition.replicas.len() && partition.leader >= 0 => {
-                let joining = partition.replicas.iter().find(|id| !partition.isr.contains(id)).copied()?;
+                let joining =
+                    partition.replicas.iter().find(|id| !partition.isr.contains(id)).copied()?;
                 partition.isr.push(joining);
                 partition.eligible.clear();
                 let change = change.set("Isr", partition.isr.clone());
                 if self.elr() {
-                    change.set("EligibleLeaderReplicas", Vec::<i32>::new()).set("LastKnownElr", Vec::<i32>::new())
+                    change
+                        .set("EligibleLeaderReplicas", Vec::<i32>::new())
+                        .set("LastKnownElr", Vec::<i32>::new())
                 } else {
                     change
                 }
@@ -168,7 +175,9 @@ impl Cluster {
             6 if partition.leader >= 0 => change.set("Leader", partition.leader),
             7 if !partition.reassigned() => self.reassign(step, partition, change)?,
             8 | 9 if partition.reassigned() => self.end_reassignment(step, partition, change),
-            10 if self.level >= 17 => change.set("Directories", self.directories(step, &partition.replicas)),
+            10 if self.level >= 17 => {
+                change.set("Directories", self.directories(step, &partition.replicas))
+            }
             11 if partition.recovering => {
                 partition.recovering = false;
                 change.set("LeaderRecoveryState", 0i8)
@@ -178,7 +187,12 @@ impl Cluster {
     }
 
     /// Removes a broker from the ISR, and moves the leadership if it was the leader.
-    fn leave_isr(&self, partition: &mut Partition, id: i32, mut change: RecordBuilder) -> RecordBuilder {
+    fn leave_isr(
+        &self,
+        partition: &mut Partition,
+        id: i32,
+        mut change: RecordBuilder,
+    ) -> RecordBuilder {
         if partition.isr == [id] {
             return self.lose_leader(partition, change);
         }
@@ -214,9 +228,14 @@ impl Cluster {
         change
     }
 
-    /// Elects a leader for an offline partition: an ISR member, an eligible replica, or any replica, which then has to
-    /// recover.
-    fn elect_again(&self, step: &mut Step<'_>, partition: &mut Partition, mut change: RecordBuilder) -> RecordBuilder {
+    /// Elects a leader for an offline partition: an ISR member, an eligible replica, or any
+    /// replica, which then has to recover.
+    fn elect_again(
+        &self,
+        step: &mut Step<'_>,
+        partition: &mut Partition,
+        mut change: RecordBuilder,
+    ) -> RecordBuilder {
         let clean = [&partition.isr[..], &partition.eligible[..]].concat();
         let unclean = clean.is_empty() || step.random.percent(40);
         let from = if unclean { &partition.replicas } else { &clean };
@@ -229,17 +248,25 @@ impl Cluster {
         }
         if self.elr() {
             partition.eligible.retain(|id| *id != partition.leader);
-            change =
-                change.set("EligibleLeaderReplicas", partition.eligible.clone()).set("LastKnownElr", Vec::<i32>::new());
+            change = change
+                .set("EligibleLeaderReplicas", partition.eligible.clone())
+                .set("LastKnownElr", Vec::<i32>::new());
         }
         change
     }
 
-    fn reassign(&self, step: &mut Step<'_>, partition: &mut Partition, change: RecordBuilder) -> Option<RecordBuilder> {
+    fn reassign(
+        &self,
+        step: &mut Step<'_>,
+        partition: &mut Partition,
+        change: RecordBuilder,
+    ) -> Option<RecordBuilder> {
         let count = 1 + step.random.below(3);
         let target = step.random.sample(&self.broker_ids(), count);
-        let adding: Vec<i32> = target.iter().filter(|id| !partition.replicas.contains(id)).copied().collect();
-        let removing: Vec<i32> = partition.replicas.iter().filter(|id| !target.contains(id)).copied().collect();
+        let adding: Vec<i32> =
+            target.iter().filter(|id| !partition.replicas.contains(id)).copied().collect();
+        let removing: Vec<i32> =
+            partition.replicas.iter().filter(|id| !target.contains(id)).copied().collect();
         if adding.is_empty() && removing.is_empty() || target.is_empty() {
             return None;
         }
@@ -263,7 +290,11 @@ impl Cluster {
         partition: &mut Partition,
         mut change: RecordBuilder,
     ) -> RecordBuilder {
-        let gone = if step.random.percent(70) { partition.removing.clone() } else { partition.adding.clone() };
+        let gone = if step.random.percent(70) {
+            partition.removing.clone()
+        } else {
+            partition.adding.clone()
+        };
         let mut replicas = partition.replicas.clone();
         replicas.retain(|id| !gone.contains(id));
         if replicas.is_empty() {
@@ -277,8 +308,10 @@ impl Cluster {
         if !partition.isr.contains(&partition.leader) && partition.leader >= 0 {
             partition.leader = partition.isr[0];
         }
-        change =
-            change.set("Isr", partition.isr.clone()).set("Replicas", replicas.clone()).set("Leader", partition.leader);
+        change = change
+            .set("Isr", partition.isr.clone())
+            .set("Replicas", replicas.clone())
+            .set("Leader", partition.leader);
         if !partition.adding.is_empty() {
             change = change.set("AddingReplicas", Vec::<i32>::new());
         }
@@ -294,8 +327,17 @@ impl Cluster {
         self.with_directories(step, partition, change)
     }
 
-    fn with_directories(&self, step: &mut Step<'_>, partition: &Partition, change: RecordBuilder) -> RecordBuilder {
-        if self.level >= 17 { change.set("Directories", self.directories(step, &partition.replicas)) } else { change }
+    fn with_directories(
+        &self,
+        step: &mut Step<'_>,
+        partition: &Partition,
+        change: RecordBuilder,
+    ) -> RecordBuilder {
+        if self.level >= 17 {
+            change.set("Directories", self.directories(step, &partition.replicas))
+        } else {
+            change
+        }
     }
 
     /// Removes a departing broker from every ISR.

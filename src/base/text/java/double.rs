@@ -27,8 +27,9 @@ impl fmt::Display for JavaDouble {
             return write!(f, "{magnitude:?}");
         }
         let shortest = format!("{magnitude:e}");
-        // Kafka: Double.toString prints at least two digits. Among the shortest representations it picks the nearest,
-        // ties to even: 4.9E-324 rather than 5.0E-324, and 1.4978982117220732E15 for the number that ends in .25.
+        // Kafka: Double.toString prints at least two digits. Among the shortest representations it
+        // picks the nearest, ties to even: 4.9E-324 rather than 5.0E-324, and 1.4978982117220732E15
+        // for the number that ends in .25.
         let digits = shortest.bytes().take_while(|b| *b != b'e').filter(u8::is_ascii_digit).count();
         let nearest = format!("{magnitude:.*e}", digits.saturating_sub(1).max(1));
         let text = match nearest.parse::<f64>() {
@@ -44,7 +45,8 @@ impl fmt::Display for JavaDouble {
 mod tests {
     use super::*;
 
-    /// The fixture comes from Java 17, for values where it prints the shortest digits. Its header has the program.
+    /// The fixture comes from Java 17, for values where it prints the shortest digits. Its header
+    /// has the program.
     #[test]
     fn prints_as_java_does() {
         let mut seen = 0;
@@ -72,7 +74,8 @@ mod tests {
         }
     }
 
-    // 1497898211722073.25: both neighbours with 17 digits are equally near, Java takes the even one.
+    // 1497898211722073.25: both neighbours with 17 digits are equally near, Java takes the even
+    // one.
     #[test]
     fn ties_round_to_even() {
         let value = f64::from_bits(0x4315_4952_6b47_0d65);

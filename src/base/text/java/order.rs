@@ -3,8 +3,8 @@
 use std::cmp::Ordering;
 
 /// The order of `java.lang.String.compareTo`, by UTF-16 code units, in which Kafka's shell lists
-/// names. It differs from the order of code points only between the characters from U+E000 to U+FFFF
-/// and those above, which Java writes as surrogates below them.
+/// names. It differs from the order of code points only between the characters from U+E000 to
+/// U+FFFF and those above, which Java writes as surrogates below them.
 #[inline]
 pub(crate) fn java_cmp(a: &str, b: &str) -> Ordering {
     // Names often share a prefix, so skip it eight bytes at a time.
@@ -38,7 +38,8 @@ mod tests {
 
     #[test]
     fn numbers_sort_like_decimal_strings() {
-        let mut all = [i32::MIN, -20, -3, -2, -1, 0, 1, 2, 9, 10, 11, 19, 20, 100, 101, 1_000_000, i32::MAX];
+        let mut all =
+            [i32::MIN, -20, -3, -2, -1, 0, 1, 2, 9, 10, 11, 19, 20, 100, 101, 1_000_000, i32::MAX];
         all.sort_by_key(|number| lexicographic_sort_key(*number));
         let texts: Vec<String> = all.iter().map(i32::to_string).collect();
         assert!(texts.is_sorted_by(|a, b| java_cmp(a, b).is_lt()), "{texts:?}");

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-/// Parses properties, with comments, escapes, backslash continuations, and `=`, `:` or whitespace as the separator. The
-/// last value of a repeated key wins.
+/// Parses properties, with comments, escapes, backslash continuations, and `=`, `:` or whitespace
+/// as the separator. The last value of a repeated key wins.
 ///
 /// # Errors
 /// When an escape is invalid.
@@ -30,7 +30,10 @@ pub fn parse_properties(text: &str) -> Result<BTreeMap<String, String>, String> 
 }
 
 /// Unescapes up to the first unescaped terminator.
-fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Result<(String, &str), String> {
+fn unescape_until(
+    text: &str,
+    is_terminator: impl Fn(char) -> bool,
+) -> Result<(String, &str), String> {
     if !text.contains('\\') {
         let (plain, rest) = text.split_at(text.find(is_terminator).unwrap_or(text.len()));
         return Ok((plain.to_owned(), rest));
@@ -44,7 +47,8 @@ fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Result<(S
             Some(c) if is_terminator(c) => return Ok((String::from_utf16_lossy(&out), rest)),
             Some('\\') => match chars.next() {
                 Some('u') => {
-                    let (hex, after) = chars.as_str().split_at_checked(4).ok_or("a cut \\u escape")?;
+                    let (hex, after) =
+                        chars.as_str().split_at_checked(4).ok_or("a cut \\u escape")?;
                     let unit = u16::from_str_radix(hex, 16).map_err(|_| "a bad \\u escape")?;
                     out.push(unit);
                     chars = after.chars();
@@ -67,7 +71,8 @@ mod tests {
 
     #[test]
     fn properties_parse_like_java() {
-        let text = "# a comment\n! another\r\n  a = 1\nb\\:c:2\\\n   3\nd e\\u0041\\t\\\\\n\nempty\n";
+        let text =
+            "# a comment\n! another\r\n  a = 1\nb\\:c:2\\\n   3\nd e\\u0041\\t\\\\\n\nempty\n";
         let entries = parse_properties(text).unwrap();
         let pair = |key: &str| entries.get(key).map(String::as_str);
         assert_eq!(pair("a"), Some("1"));

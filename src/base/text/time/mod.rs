@@ -27,9 +27,13 @@ impl CivilTime {
         const DAYS_PER_CYCLE: i64 = 146_097;
         // Days from 0000-03-01 to 1970-01-01.
         let days = timestamp.0.div_euclid(DAY_MS) + 719_468;
-        let (cycle, day_of_cycle) = (days.div_euclid(DAYS_PER_CYCLE), days.rem_euclid(DAYS_PER_CYCLE));
-        let year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524 - day_of_cycle / 146_096) / 365;
-        let day_of_year = day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
+        let (cycle, day_of_cycle) =
+            (days.div_euclid(DAYS_PER_CYCLE), days.rem_euclid(DAYS_PER_CYCLE));
+        let year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524
+            - day_of_cycle / 146_096)
+            / 365;
+        let day_of_year =
+            day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
         let month_from_march = (5 * day_of_year + 2) / 153;
         let month = if month_from_march < 10 { month_from_march + 3 } else { month_from_march - 9 };
         Self {
@@ -41,8 +45,8 @@ impl CivilTime {
     }
 }
 
-/// A time in RFC 3339, with milliseconds only if nonzero: `2026-01-01T00:00:03.250Z`. Outside the years 0 to 9999 that
-/// RFC 3339 supports, prints the raw number: `253402300800000 ms`.
+/// A time in RFC 3339, with milliseconds only if nonzero: `2026-01-01T00:00:03.250Z`. Outside the
+/// years 0 to 9999 that RFC 3339 supports, prints the raw number: `253402300800000 ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rfc3339(pub Timestamp);
 
@@ -68,8 +72,8 @@ impl fmt::Display for Utc {
 }
 
 impl Rfc3339 {
-    /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and write! is ten times
-    /// slower.
+    /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and
+    /// write! is ten times slower.
     pub(super) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
         let CivilTime { year, month, day, millis_of_day } = CivilTime::from_timestamp(self.0);
         if !(0..=9999).contains(&year) {
@@ -107,7 +111,8 @@ impl fmt::Display for Rfc3339 {
     }
 }
 
-/// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time of day alone.
+/// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time
+/// of day alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct UtcNoSuffix(pub Timestamp);
 
@@ -137,26 +142,42 @@ impl fmt::Display for JavaTime {
             0..=9999 => "",
             _ => "+",
         };
-        write!(f, "{sign}{:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}", year.unsigned_abs())?;
+        write!(
+            f,
+            "{sign}{:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}",
+            year.unsigned_abs()
+        )?;
         let fraction = format!(".{:03}", time % 1000);
         write!(f, "{}Z[UTC]", fraction.trim_end_matches(['0', '.']))
     }
 }
 
-/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day to midnight.
+/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day
+/// to midnight.
 pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
-    // Java adds the name of the zone after its offset, and log4j has a comma before the milliseconds.
-    let (bare, zone_name) = text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "UTC"));
+    // Java adds the name of the zone after its offset, and log4j has a comma before the
+    // milliseconds.
+    let (bare, zone_name) =
+        text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "UTC"));
     let bare = bare.to_ascii_uppercase().replacen(' ', "T", 1).replacen(',', ".", 1);
     let parse = |clock: &str, offset: &str| {
         let mut parsed = Parsed::new();
-        chrono::format::parse(&mut parsed, &bare, StrftimeItems::new(&format!("%Y-%m-%d{clock}{offset}"))).ok()?;
+        chrono::format::parse(
+            &mut parsed,
+            &bare,
+            StrftimeItems::new(&format!("%Y-%m-%d{clock}{offset}")),
+        )
+        .ok()?;
         let time = if clock.is_empty() { NaiveTime::MIN } else { parsed.to_naive_time().ok()? };
         let offset = parsed.offset().or((zone_name == "UTC").then_some(0))?;
-        Some(parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis() - i64::from(offset) * 1000)
+        Some(
+            parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis()
+                - i64::from(offset) * 1000,
+        )
     };
     let with_clock = |clock| parse(clock, "%#z").or_else(|| parse(clock, ""));
-    let millis = ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock).or_else(|| parse("", ""));
+    let millis =
+        ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock).or_else(|| parse("", ""));
     // chrono would take 26-01-02 for the year 26.
     millis.filter(|_| text.find('-') == Some(4)).map(Timestamp)
 }
@@ -223,7 +244,15 @@ mod tests {
         ] {
             assert_eq!(parse_time(text).map(|t| Rfc3339(t).to_string()), Some(full.to_owned()));
         }
-        for bad in ["", "yesterday", "2026-13-01", "14:00", "2026-02-30T00:00:00Z", "1767225600000", "26-01-02"] {
+        for bad in [
+            "",
+            "yesterday",
+            "2026-13-01",
+            "14:00",
+            "2026-02-30T00:00:00Z",
+            "1767225600000",
+            "26-01-02",
+        ] {
             assert!(parse_time(bad).is_none(), "{bad}");
         }
         assert!(parse_time("2026-01-01T14:00[Europe/Berlin]").is_none());

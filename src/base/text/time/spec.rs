@@ -9,7 +9,9 @@ const HOUR_MS: i64 = 60 * MINUTE_MS;
 
 /// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z")]
+#[error(
+    "expected a time such as 14:00, yesterday 14:00, 2026-01-01 14:00, -2h or 2026-01-01T14:00:00Z"
+)]
 pub(crate) struct ParseTimeSpecError;
 
 /// A time as typed, which may be relative to the log. The numbers are milliseconds.
@@ -35,7 +37,11 @@ impl std::str::FromStr for TimeSpec {
         }
         if let Some(span) = text.strip_prefix(['-', '+']) {
             let span = parse_duration_ms(span)?;
-            return Ok(Self::RelativeMs(if text.starts_with('-') { span.saturating_neg() } else { span }));
+            return Ok(Self::RelativeMs(if text.starts_with('-') {
+                span.saturating_neg()
+            } else {
+                span
+            }));
         }
         let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
         let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day_ms(clock.trim())? };
@@ -49,8 +55,8 @@ impl std::str::FromStr for TimeSpec {
 }
 
 impl TimeSpec {
-    /// Resolves relative to `reference_time`, in a log that ends at `log_end`. A time of day past the end means the day
-    /// before.
+    /// Resolves relative to `reference_time`, in a log that ends at `log_end`. A time of day past
+    /// the end means the day before.
     pub(crate) fn resolve(self, reference_time: Timestamp, log_end: Timestamp) -> Timestamp {
         let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY_MS));
         Timestamp(match self {
@@ -68,7 +74,8 @@ impl TimeSpec {
 /// `14:00`, `14:00:05.250`: milliseconds since midnight.
 fn parse_time_of_day_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
     let (hour, rest) = text.split_once(':').ok_or(ParseTimeSpecError)?;
-    let padded = format!("1970-01-01T{hour:0>2}:{rest}{}Z", if rest.contains(':') { "" } else { ":00" });
+    let padded =
+        format!("1970-01-01T{hour:0>2}:{rest}{}Z", if rest.contains(':') { "" } else { ":00" });
     parse_time(&padded).map(|time| time.0).ok_or(ParseTimeSpecError)
 }
 
@@ -78,7 +85,10 @@ fn parse_duration_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
     let mut total = 0i64;
     while !rest.is_empty() {
         let after = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        let number: i64 = rest.strip_suffix(after).and_then(|number| number.parse().ok()).ok_or(ParseTimeSpecError)?;
+        let number: i64 = rest
+            .strip_suffix(after)
+            .and_then(|number| number.parse().ok())
+            .ok_or(ParseTimeSpecError)?;
         let after = after.trim_start();
         let next = after.trim_start_matches(|c: char| c.is_ascii_alphabetic());
         let unit = match after.strip_suffix(next).unwrap_or_default() {
@@ -119,7 +129,9 @@ mod tests {
             ("-2h30m", "2026-03-02T06:30:00Z"),
             ("+90 s", "2026-03-02T09:01:30Z"),
         ] {
-            let found = text.parse::<TimeSpec>().map(|spec| Rfc3339(spec.resolve(current, last)).to_string());
+            let found = text
+                .parse::<TimeSpec>()
+                .map(|spec| Rfc3339(spec.resolve(current, last)).to_string());
             assert_eq!(found.as_deref(), Ok(expected), "{text}");
         }
         for text in ["", "x", "14", "25:00", "2026-13-01", "-", "-2", "+2x", "12:00 noon", "日"] {

@@ -62,10 +62,12 @@ pub(super) enum CheckFormat {
 
 /// Summarize the cluster's health, and what to do about it
 ///
-/// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. Give the directories of
-/// all nodes if you can. -v adds their files, the quorum and counts of objects and records.
+/// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. Give
+/// the directories of all nodes if you can. -v adds their files, the quorum and counts of objects
+/// and records.
 ///
-/// The exit status is 0 whenever there is an answer. For monitoring, use --fail-on or `kraftlens audit`.
+/// The exit status is 0 whenever there is an answer. For monitoring, use --fail-on or
+/// `kraftlens audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -83,15 +85,18 @@ pub(crate) struct InfoArgs {
 impl InfoArgs {
     /// The default arguments for these paths.
     pub(crate) fn new(paths: Vec<PathBuf>, server_properties: Vec<PathBuf>) -> Self {
-        Self { check_args: CheckArgs { paths, server_properties, ..CheckArgs::default() }, at: AtArg::default() }
+        Self {
+            check_args: CheckArgs { paths, server_properties, ..CheckArgs::default() },
+            at: AtArg::default(),
+        }
     }
 }
 
 /// Check whether these files and log directories will start
 ///
-/// Reads every byte of the metadata, and compares the partition directories with it: who owns them, which replicas are
-/// missing or stray, and what Kafka will do at startup. For a broker, give all its log directories. This is the part of
-/// `audit` that is about files.
+/// Reads every byte of the metadata, and compares the partition directories with it: who owns them,
+/// which replicas are missing or stray, and what Kafka will do at startup. For a broker, give all
+/// its log directories. This is the part of `audit` that is about files.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -105,8 +110,9 @@ pub(crate) struct VerifyArgs {
 
 /// Show whether copies of a log agree, and which one to keep
 ///
-/// Give the metadata of several nodes, or backups. Include all voters, because the files do not record what was
-/// committed. Exits with 1 if copies diverge or cannot safely be started; a copy that only lags is fine.
+/// Give the metadata of several nodes, or backups. Include all voters, because the files do not
+/// record what was committed. Exits with 1 if copies diverge or cannot safely be started; a copy
+/// that only lags is fine.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -119,8 +125,8 @@ pub(crate) struct CompareArgs {
 
 /// Show what is wrong, causes first, and what to do
 ///
-/// If the cluster was shut down, its state before the shutdown is checked. -v adds the evidence for each problem, and
-/// info-level notes. `kraftlens explain CODE` describes a problem in detail.
+/// If the cluster was shut down, its state before the shutdown is checked. -v adds the evidence for
+/// each problem, and info-level notes. `kraftlens explain CODE` describes a problem in detail.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -164,15 +170,24 @@ pub(crate) struct AuditArgs {
 }
 
 impl AuditArgs {
-    pub(super) fn apply_to(&self, rules: &mut AuditOptions, filter: &mut CauseFilter) -> Result<(), Failure> {
+    pub(super) fn apply_to(
+        &self,
+        rules: &mut AuditOptions,
+        filter: &mut CauseFilter,
+    ) -> Result<(), Failure> {
         let check = |codes: &[String]| -> Result<BTreeSet<String>, Failure> {
-            codes.iter().map(|code| explain::check_code_exists(code).map(|()| code.clone())).collect()
+            codes
+                .iter()
+                .map(|code| explain::check_code_exists(code).map(|()| code.clone()))
+                .collect()
         };
         (filter.only_codes, filter.ignored_codes) = (check(&self.rule)?, check(&self.ignore)?);
-        filter.baseline = self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
+        filter.baseline =
+            self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
         (rules.now, rules.baseline) = (self.now, filter.baseline.clone());
         rules.overrides.active_controller_release = self.release;
-        rules.overrides.static_voters = self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
+        rules.overrides.static_voters =
+            self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
         if self.write_baseline.is_some() {
             rules.max_listed_objects = Baseline::MAX_OBJECTS_PER_PROBLEM;
         }
@@ -182,11 +197,17 @@ impl AuditArgs {
     pub(super) fn save_baseline(&self, report: &CheckReport<'_>) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
         // Never overwrite anything but a baseline: it could be the log.
-        if Storage::Disk.size(path).is_some() && (!Storage::Disk.is_file(path) || read_baseline(path).is_err()) {
-            return Err(usage_error(format!("{} exists and is not a baseline: choose another name", path.display())));
+        if Storage::Disk.size(path).is_some()
+            && (!Storage::Disk.is_file(path) || read_baseline(path).is_err())
+        {
+            return Err(usage_error(format!(
+                "{} exists and is not a baseline: choose another name",
+                path.display()
+            )));
         }
         let text = to_baseline(report.all_selected_causes()).to_json().map_err(io::Error::from)?;
-        let mut file = OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;
+        let mut file =
+            OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;
         writeln!(file, "{text}").map_err(|error| file.error_with_path(error))?;
         Ok(file.commit()?)
     }

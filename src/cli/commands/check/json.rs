@@ -122,13 +122,22 @@ impl<'a> ClusterEntry<'a> {
     fn new(report: &'a CheckReport<'_>, assessment: &'a Assessment) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
         let causes = report.selected_causes(assessment).map(|(_, cause)| cause);
-        let steps = plan.steps.iter().map(|step| StepEntry { text: step.describe(cluster), step }).collect();
+        let steps = plan
+            .steps
+            .iter()
+            .map(|step| StepEntry { text: step.describe(cluster), step })
+            .collect();
         Self {
             id: cluster.id(),
             headline: assessment.headline(),
-            severity: causes.clone().filter(|cause| cause.needs_action()).map(|cause| cause.problem.severity).max(),
+            severity: causes
+                .clone()
+                .filter(|cause| cause.needs_action())
+                .map(|cause| cause.problem.severity)
+                .max(),
             situation: &diagnosis.situation,
-            hidden: diagnosis.actionable_causes().count() - causes.clone().filter(|cause| cause.needs_action()).count(),
+            hidden: diagnosis.actionable_causes().count()
+                - causes.clone().filter(|cause| cause.needs_action()).count(),
             accepted: report.baseline_accepted_count(assessment),
             problems: causes.collect(),
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
@@ -145,26 +154,32 @@ impl<'a> ClusterEntry<'a> {
 
 impl<'a> NodeEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeIndex) -> Self {
-        let (node, disks, startup) = (&cluster.nodes[index], &diagnosis.inventories[index], &diagnosis.startups[index]);
-        let log_dirs = node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
-            let partitions =
-                dir.partitions.iter().zip(classifications).map(|(partition_dir, classification)| PartitionDirEntry {
-                    name: &partition_dir.name,
-                    topic_id: partition_dir.valid_topic_id(),
-                    class: classification.class.name(),
-                    at_start: classification.action.name(),
-                });
-            LogDirEntry {
-                path: dir.path.to_string_lossy().into_owned(),
-                cluster_id: dir.properties().and_then(|file| file.cluster_id.as_deref()),
-                node_id: dir.node_id(),
-                directory_id: dir.directory_id(),
-                partitions: partitions.collect(),
-            }
-        });
+        let (node, disks, startup) =
+            (&cluster.nodes[index], &diagnosis.inventories[index], &diagnosis.startups[index]);
+        let log_dirs =
+            node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
+                let partitions = dir.partitions.iter().zip(classifications).map(
+                    |(partition_dir, classification)| PartitionDirEntry {
+                        name: &partition_dir.name,
+                        topic_id: partition_dir.valid_topic_id(),
+                        class: classification.class.name(),
+                        at_start: classification.action.name(),
+                    },
+                );
+                LogDirEntry {
+                    path: dir.path.to_string_lossy().into_owned(),
+                    cluster_id: dir.properties().and_then(|file| file.cluster_id.as_deref()),
+                    node_id: dir.node_id(),
+                    directory_id: dir.directory_id(),
+                    partitions: partitions.collect(),
+                }
+            });
         let has_partitions = node.log_dirs.iter().any(|dir| !dir.partitions.is_empty());
         Self {
-            subject: CopyIdentity { node_id: node.id(), ..CopyIdentity::new(node.state(), node.path()) },
+            subject: CopyIdentity {
+                node_id: node.id(),
+                ..CopyIdentity::new(node.state(), node.path())
+            },
             roles: roles(node, cluster.best_node().state().image()),
             log_end: startup.recovered_log_end.1,
             at_start: &startup.events,
@@ -177,7 +192,8 @@ impl<'a> NodeEntry<'a> {
 }
 
 pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let clusters = report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
+    let clusters =
+        report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.read_errors.iter().map(ToString::to_string).collect();
     json::print(&Document { clusters, collisions: &report.cluster_id_collisions, unreadable }, out)
 }
@@ -205,7 +221,11 @@ fn rows<'a>(report: &'a CheckReport<'_>) -> impl Iterator<Item = ProblemRow<'a>>
     })
 }
 
-pub(super) fn print_rows(report: &CheckReport<'_>, format: RowFormat, out: &mut dyn Write) -> io::Result<()> {
+pub(super) fn print_rows(
+    report: &CheckReport<'_>,
+    format: RowFormat,
+    out: &mut dyn Write,
+) -> io::Result<()> {
     const CSV_HEADER: &str = "cluster,nodes,severity,code,cause,summary,file,offset";
     let mut writer = RowWriter::begin(format, (&(), ""), CSV_HEADER, out)?;
     rows(report).try_for_each(|row| writer.write(&row, out))
@@ -214,5 +234,8 @@ pub(super) fn print_rows(report: &CheckReport<'_>, format: RowFormat, out: &mut 
 #[cfg(test)]
 #[test]
 fn schema_matches_types() {
-    crate::cli::json_schemas::check_shared_schema::<Document<'static>>("audit", "info|audit|verify|compare");
+    crate::cli::json_schemas::check_shared_schema::<Document<'static>>(
+        "audit",
+        "info|audit|verify|compare",
+    );
 }

@@ -16,23 +16,32 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
             && !filter.ignored_codes.contains(code.as_str())
     };
     let has_rules = filter.scopes.is_empty() || filter.scopes.contains(&Scope::State);
-    let rules = RULES.iter().filter(|_| has_rules).map(|rule| Code::Rule(rule.code)).filter(is_wanted);
+    let rules =
+        RULES.iter().filter(|_| has_rules).map(|rule| Code::Rule(rule.code)).filter(is_wanted);
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
     for assessment in &report.clusters {
-        let causes: Vec<&Cause> = report.selected_causes(assessment).map(|(_, cause)| cause).collect();
+        let causes: Vec<&Cause> =
+            report.selected_causes(assessment).map(|(_, cause)| cause).collect();
         let problems = causes.iter().flat_map(|cause| cause.problems());
-        let codes: BTreeSet<Code> = problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
+        let codes: BTreeSet<Code> =
+            problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
         let (mut cases, mut failures) = (String::new(), 0);
         for &code in &codes {
-            let matching: Vec<&Problem> = problems.clone().filter(|problem| problem.code == code).collect();
-            let failed =
-                causes.iter().any(|cause| cause.problem.code == code && fail_on.includes(cause.problem.severity));
+            let matching: Vec<&Problem> =
+                problems.clone().filter(|problem| problem.code == code).collect();
+            let failed = causes.iter().any(|cause| {
+                cause.problem.code == code && fail_on.includes(cause.problem.severity)
+            });
             failures += usize::from(failed);
             write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
         }
         let (name, tests) = (cluster_label(assessment, &report.clusters), codes.len());
-        writeln!(out, r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#, XmlEscaped(&name))?;
+        writeln!(
+            out,
+            r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#,
+            XmlEscaped(&name)
+        )?;
         writeln!(out, "{cases}  </testsuite>")?;
     }
     writeln!(out, "</testsuites>")
@@ -46,7 +55,11 @@ fn write_case(code: Code, matching: &[&Problem], failed: bool, out: &mut String)
         None => return writeln!(out, "/>"),
         Some(first) if failed => {
             let summary = XmlEscaped(&first.summary);
-            write!(out, r#"><failure message="{summary}" type="{code}">{}</failure>"#, XmlEscaped(&text))?;
+            write!(
+                out,
+                r#"><failure message="{summary}" type="{code}">{}</failure>"#,
+                XmlEscaped(&text)
+            )?;
         }
         Some(_) => write!(out, "><system-out>{}</system-out>", XmlEscaped(&text))?,
     }

@@ -1,4 +1,5 @@
-//! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they select and show.
+//! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they
+//! select and show.
 
 mod args;
 mod json;
@@ -12,7 +13,9 @@ use crate::base::problem::Severity;
 use crate::base::text::Escaped;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
+use crate::cli::exit_status::{
+    CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error,
+};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Diagnosis, Scope, diagnose};
@@ -58,17 +61,28 @@ impl<'a> CheckRequest<'a> {
             always_reads_every_record: command == CheckCommand::Verify,
             ..DiagnoseOptions::default()
         };
-        let fail_on =
-            check_args.fail_on.unwrap_or(if command == CheckCommand::Info { FailOn::Never } else { FailOn::Warning });
+        let fail_on = check_args.fail_on.unwrap_or(if command == CheckCommand::Info {
+            FailOn::Never
+        } else {
+            FailOn::Warning
+        });
         let is_about_files = matches!(command, CheckCommand::Verify | CheckCommand::Compare);
-        let scopes = if is_about_files { vec![Scope::Quorum, Scope::Files, Scope::Node] } else { Vec::new() };
+        let scopes = if is_about_files {
+            vec![Scope::Quorum, Scope::Files, Scope::Node]
+        } else {
+            Vec::new()
+        };
         let filter = CauseFilter { scopes, ..CauseFilter::default() };
         Self { command, check_args, options, filter, fail_on }
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
-            assess_paths(&self.check_args.paths, &self.check_args.server_properties, &self.options, global)?;
+        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } = assess_paths(
+            &self.check_args.paths,
+            &self.check_args.server_properties,
+            &self.options,
+            global,
+        )?;
         Ok(CheckReport { request: self, clusters, cluster_id_collisions, read_errors })
     }
 
@@ -93,48 +107,63 @@ pub(crate) fn assess_paths(
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
-    let server_properties = crate::cli::args::server_properties::read_all_server_properties(properties_paths)?;
+    let server_properties =
+        crate::cli::args::server_properties::read_all_server_properties(properties_paths)?;
     let Evidence { clusters, cluster_id_collisions, mut read_errors, non_kafka_path_errors } =
         collect_evidence(paths, &server_properties, options, global)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
     non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
-    let dirs = clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
-    let is_given = |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
+    let dirs =
+        clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
+    let is_given =
+        |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-        global.queue_note(format!("the metadata of this node is in {}, which was read too", dir.path.display()));
+        global.queue_note(format!(
+            "the metadata of this node is in {}, which was read too",
+            dir.path.display()
+        ));
     }
     let progress = TerminalProgress::new("checking", &global.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
-    let mut clusters: Vec<Assessment> = clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
+    let mut clusters: Vec<Assessment> =
+        clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     // What could not be read may contradict an all-clear, so that is no reason to start anything.
-    for assessment in clusters
-        .iter_mut()
-        .filter(|assessment| !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none())
-    {
-        assessment.plan =
-            Plan { safety: Safety::DependsOnAbsentVoters, steps: Vec::new(), ..std::mem::take(&mut assessment.plan) };
+    for assessment in clusters.iter_mut().filter(|assessment| {
+        !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none()
+    }) {
+        assessment.plan = Plan {
+            safety: Safety::DependsOnAbsentVoters,
+            steps: Vec::new(),
+            ..std::mem::take(&mut assessment.plan)
+        };
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
 }
 
-/// Checks what a prediction takes for granted. Fails if `prevents_answer`, and warns if `audit` finds another error.
+/// Checks what a prediction takes for granted. Fails if `prevents_answer`, and warns if `audit`
+/// finds another error.
 pub(crate) fn audit_before_prediction(
     path: &Path,
     prevents_answer: impl Fn(&Diagnosis) -> bool,
     global: &GlobalArgs,
 ) -> Result<(), Failure> {
-    // Here --server-properties may be any node's file, but `audit` would check it against the node at PATH.
+    // Here --server-properties may be any node's file, but `audit` would check it against the node
+    // at PATH.
     let mut global = global.clone();
     global.properties_paths.clear();
     let all = assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), &global)?.clusters;
     let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
-    if let Some(first) = all.first().filter(|_| all.iter().all(|each| prevents_answer(&each.diagnosis))) {
+    if let Some(first) =
+        all.first().filter(|_| all.iter().all(|each| prevents_answer(&each.diagnosis)))
+    {
         let message = format!("no prediction is possible. {}", Escaped(&first.headline()));
         return Err(Failure::Other { message, hint: Some(format!("see `{audit}`")) });
     }
-    for assessment in all.iter().filter(|each| each.diagnosis.worst_severity() == Some(Severity::Error)) {
+    for assessment in
+        all.iter().filter(|each| each.diagnosis.worst_severity() == Some(Severity::Error))
+    {
         global.warnings.push_unique(format!("`{audit}` finds an error: {}", assessment.headline()));
     }
     Ok(())
@@ -147,8 +176,10 @@ fn collect_evidence(
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<Evidence, Failure> {
-    let log_options =
-        crate::log::LogOptions { reads_all_partition_tails: options.always_reads_every_record, ..global.log_options() };
+    let log_options = crate::log::LogOptions {
+        reads_all_partition_tails: options.always_reads_every_record,
+        ..global.log_options()
+    };
     let path = match paths {
         _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),
@@ -159,23 +190,31 @@ fn collect_evidence(
 
 impl CheckReport<'_> {
     /// The causes of a cluster that the command shows, each with its index.
-    fn selected_causes<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
+    fn selected_causes<'a>(
+        &'a self,
+        assessment: &'a Assessment,
+    ) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
         let causes = assessment.diagnosis.causes.iter().enumerate();
         causes.filter(|(_, cause)| self.request.filter.selects(cause, &assessment.cluster))
     }
 
     /// The same for all clusters.
     fn all_selected_causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
-        self.clusters
-            .iter()
-            .flat_map(|assessment| self.selected_causes(assessment).map(move |(_, cause)| (&assessment.cluster, cause)))
+        self.clusters.iter().flat_map(|assessment| {
+            self.selected_causes(assessment).map(move |(_, cause)| (&assessment.cluster, cause))
+        })
     }
 
-    /// The warnings and errors that the command leaves out, although the user has not dismissed them.
-    fn causes_hidden_by_filter<'a>(&'a self, assessment: &'a Assessment) -> impl Iterator<Item = &'a Cause> {
+    /// The warnings and errors that the command leaves out, although the user has not dismissed
+    /// them.
+    fn causes_hidden_by_filter<'a>(
+        &'a self,
+        assessment: &'a Assessment,
+    ) -> impl Iterator<Item = &'a Cause> {
         let filter = &self.request.filter;
         assessment.diagnosis.actionable_causes().filter(|cause| {
-            !filter.selects(cause, &assessment.cluster) && !filter.is_suppressed(cause, &assessment.cluster)
+            !filter.selects(cause, &assessment.cluster)
+                && !filter.is_suppressed(cause, &assessment.cluster)
         })
     }
 
@@ -190,7 +229,10 @@ impl CheckReport<'_> {
     }
 
     fn print(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        self.read_errors.iter().take(MAX_LISTED_UNREADABLE).for_each(|error| print_error(error, console.err));
+        self.read_errors
+            .iter()
+            .take(MAX_LISTED_UNREADABLE)
+            .for_each(|error| print_error(error, console.err));
         if let more @ 1.. = self.read_errors.len().saturating_sub(MAX_LISTED_UNREADABLE) {
             writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
         }
@@ -218,18 +260,22 @@ impl CheckReport<'_> {
         let are_different_clusters =
             command == CheckCommand::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
         let is_negative_verdict = are_different_clusters
-            || self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
+            || self
+                .all_selected_causes()
+                .any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
-        let mut hidden = self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));
-        let hides_damage =
-            hidden.any(|cause| cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity));
+        let mut hidden =
+            self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));
+        let hides_damage = hidden.any(|cause| {
+            cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity)
+        });
         let has_failed = !self.read_errors.is_empty() || hides_damage && !is_negative_verdict;
         Outcome { is_negative_verdict, has_failed, ..Outcome::default() }
     }
 }
 
-/// For `list problems`: the newest state, with everything that `audit` finds as its problems, each cause before its
-/// symptoms. Also returns how many more were only counted.
+/// For `list problems`: the newest state, with everything that `audit` finds as its problems, each
+/// cause before its symptoms. Also returns how many more were only counted.
 pub(crate) fn read_diagnosed_state(
     path: &Path,
     configs: &[ServerProperties],
@@ -241,20 +287,33 @@ pub(crate) fn read_diagnosed_state(
         return Err(error.into());
     }
     let progress = TerminalProgress::new("checking", &global.interrupted);
-    let diagnoses = clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
+    let diagnoses =
+        clusters.iter().map(|cluster| diagnose(cluster, &DiagnoseOptions::default(), &progress));
     let diagnoses: Vec<_> = diagnoses.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     let causes = diagnoses.iter().flat_map(|diagnosis| &diagnosis.causes);
-    let state = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?.best_node().state();
+    let state = clusters
+        .first()
+        .ok_or_else(|| usage_error("there is no metadata here"))?
+        .best_node()
+        .state();
     global.warnings.warn_if_incomplete(state);
     let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
     Ok((state.with_defects_from(&problems), causes.map(|cause| cause.omitted_count).sum()))
 }
 
-pub(crate) fn info(args: &InfoArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn info(
+    args: &InfoArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     CheckRequest::new(CheckCommand::Info, &args.check_args).run(global, console)
 }
 
-pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn audit(
+    args: &AuditArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let report = global.leak_if_exiting(request.assess(global)?);
@@ -262,15 +321,24 @@ pub(crate) fn audit(args: &AuditArgs, global: &GlobalArgs, console: &mut Console
     report.print(global, console)
 }
 
-pub(crate) fn verify(args: &VerifyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn verify(
+    args: &VerifyArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     CheckRequest::new(CheckCommand::Verify, &args.check_args).run(global, console)
 }
 
-pub(crate) fn compare(args: &CompareArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn compare(
+    args: &CompareArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let request = CheckRequest::new(CheckCommand::Compare, &args.check_args);
     let report = global.leak_if_exiting(request.assess(global)?);
     if report.read_errors.is_empty()
-        && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>() < 2
+        && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>()
+            < 2
     {
         return Err(usage_error("there is only one copy here; compare needs at least two"));
     }

@@ -21,7 +21,10 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
         return page;
     }
     if report.clusters.len() > 1 {
-        page.line(format!("These are {} different clusters.", report.clusters.len()), Tone::Warning);
+        page.line(
+            format!("These are {} different clusters.", report.clusters.len()),
+            Tone::Warning,
+        );
         render::describe_id_collisions(&report.clusters, &report.cluster_id_collisions)
             .into_iter()
             .for_each(|note| page.line(note, None));
@@ -38,7 +41,8 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
 
 /// A command about the same paths, ready to paste.
 fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArgs) -> String {
-    let mut paths: Vec<_> = report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
+    let mut paths: Vec<_> =
+        report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
     global.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
@@ -58,7 +62,12 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
     }
     match report.clusters.as_slice() {
         [assessment] => page.add_summary(assessment, unreadable_rows(report), lines),
-        all => page.add_clusters_summary(all, &report.cluster_id_collisions, unreadable_rows(report), lines),
+        all => page.add_clusters_summary(
+            all,
+            &report.cluster_id_collisions,
+            unreadable_rows(report),
+            lines,
+        ),
     }
     if check_args.verbose {
         for assessment in &report.clusters {
@@ -73,12 +82,13 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
         page.blank_line();
         let command = |name: &[&str]| command_for_paths(report, name, global);
         // `recover` takes the nodes of one cluster.
-        let next =
-            if matches!(report.clusters.as_slice(), [only] if only.needs_metadata_rebuild()) && global.at.is_none() {
-                format!("plan a repair with `{}`", command(&["recover"]))
-            } else {
-                format!("browse with `{}`", command(&[]))
-            };
+        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_metadata_rebuild())
+            && global.at.is_none()
+        {
+            format!("plan a repair with `{}`", command(&["recover"]))
+        } else {
+            format!("browse with `{}`", command(&[]))
+        };
         page.line(format!("More: -v, `{}`, or {next}", command(&["audit"])), Tone::Dim);
     }
 }
@@ -88,14 +98,18 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
     let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
     let is_empty = !assessment.diagnosis.situation.has_cluster_state();
     match report.request.command {
-        _ if !report.read_errors.is_empty() => "No problem found in the files that could be read.".to_owned(),
+        _ if !report.read_errors.is_empty() => {
+            "No problem found in the files that could be read.".to_owned()
+        }
         CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
         CheckCommand::Verify if !is_empty && assessment.diagnosis.no_problem_caveat().is_none() => {
             "No problem found in these files.".to_owned()
         }
         _ if !filter.only_codes.is_empty() => format!("{situation} It has none of these problems."),
         _ if !filter.ignored_codes.is_empty() => format!("{situation} No other problem found."),
-        _ if report.baseline_accepted_count(assessment) > 0 => format!("{situation} No new problem found."),
+        _ if report.baseline_accepted_count(assessment) > 0 => {
+            format!("{situation} No new problem found.")
+        }
         CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
             "No problem found in these files.".to_owned()
         }
@@ -104,7 +118,12 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
 }
 
 /// The page of `audit`, `verify` or `compare` for one cluster.
-fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &GlobalArgs, page: &mut Page) {
+fn add_check_page(
+    report: &CheckReport<'_>,
+    assessment: &Assessment,
+    global: &GlobalArgs,
+    page: &mut Page,
+) {
     let (command, verbose) = (report.request.command, report.request.check_args.verbose);
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
@@ -115,13 +134,17 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
             assessment.diagnosis.situation.problems_heading(problems.len()),
             Tone::from_severity(worst.problem.severity),
         ),
-        (Some((_, worst)), _) => {
-            page.line(worst.describe(&assessment.cluster, offline), Tone::from_severity(worst.problem.severity))
-        }
+        (Some((_, worst)), _) => page.line(
+            worst.describe(&assessment.cluster, offline),
+            Tone::from_severity(worst.problem.severity),
+        ),
     }
-    if command == CheckCommand::Verify && assessment.cluster.nodes.iter().any(|node| node.log.is_masked()) {
+    if command == CheckCommand::Verify
+        && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
+    {
         page.line(
-            "Masked files are not a backup, and Kafka refuses them. This answer is about their originals.",
+            "Masked files are not a backup, and Kafka refuses them. This answer is about their \
+             originals.",
             Tone::Heading,
         );
     }
@@ -149,12 +172,17 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         if verbose {
             page.add_verbose_cause(assessment, index)
         } else {
-            page.add_cause(assessment, index, list_partitions_command(report, assessment, cause, global))
+            page.add_cause(
+                assessment,
+                index,
+                list_partitions_command(report, assessment, cause, global),
+            )
         }
     }
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
-    let steps = (is_wanted && !assessment.plan.has_only_advice_steps())
-        .then(|| render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index)));
+    let steps = (is_wanted && !assessment.plan.has_only_advice_steps()).then(|| {
+        render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index))
+    });
     let plan = [render::loss_on_start_rows(assessment), steps.unwrap_or_default()].concat();
     if !plan.is_empty() {
         page.blank_line();
@@ -169,7 +197,8 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
         let recover = command_for_paths(report, &["recover"], global);
         page.line(
             format!(
-                "`{recover}` plans a repair that keeps the data on the disks. It needs the directories of all nodes."
+                "`{recover}` plans a repair that keeps the data on the disks. It needs the \
+                 directories of all nodes."
             ),
             Tone::Heading,
         );
@@ -177,7 +206,10 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
     }
-    page.paragraph([unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()].concat());
+    page.paragraph(
+        [unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()]
+            .concat(),
+    );
     let more = [
         (problems.len().saturating_sub(MAX_SHOWN_CAUSES), "more problem", "more problems"),
         (notes.len(), "info-level note", "info-level notes"),
@@ -186,9 +218,9 @@ fn add_check_page(report: &CheckReport<'_>, assessment: &Assessment, global: &Gl
     let more: Vec<String> = more.map(|(count, one, many)| counted(count, one, many)).collect();
     let footer = [
         (!more.is_empty()).then(|| format!("-v also shows {}.", more.join(" and "))),
-        problems
-            .first()
-            .map(|(_, cause)| format!("`kraftlens explain {}` says how Kafka behaves here.", cause.problem.code)),
+        problems.first().map(|(_, cause)| {
+            format!("`kraftlens explain {}` says how Kafka behaves here.", cause.problem.code)
+        }),
         Some(report.baseline_accepted_count(assessment))
             .filter(|count| *count > 0)
             .map(|count| format!("{} accepted by the baseline", Thousands(count))),
@@ -209,7 +241,9 @@ fn list_partitions_command(
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
     let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);
-    let has = |kind| problem.find_consequence(kind).is_some_and(|consequence| consequence.partition_count > 1);
+    let has = |kind| {
+        problem.find_consequence(kind).is_some_and(|consequence| consequence.partition_count > 1)
+    };
     let test = match partition_filter_for(problem.code) {
         Some(test) if is_many => test,
         _ if has(ConsequenceKind::Offline) => "offline",
@@ -223,7 +257,10 @@ fn list_partitions_command(
     let mut arguments = vec!["list", "partitions", &path, "--where", test];
     // The rules judged the state before the shutdown.
     let before = assessment.diagnosis.audited_state.image().provenance().offset.to_string();
-    if matches!(assessment.diagnosis.situation, Situation::Stopped { .. } | Situation::Starting { .. }) {
+    if matches!(
+        assessment.diagnosis.situation,
+        Situation::Stopped { .. } | Situation::Starting { .. }
+    ) {
         arguments.extend(["--at", &before]);
     }
     Some(global.suggested_command(&arguments))

@@ -25,19 +25,31 @@ impl DiffInput<'_> {
         damage_defects(&self.state).next().is_some()
     }
 
-    /// Says so if the files end before the moment that `flag` asked for, so that the state there is unknown.
-    fn describe_past_end(&self, flag: &str, moment: Option<Moment>, max_lag_ms: i64) -> Option<String> {
+    /// Says so if the files end before the moment that `flag` asked for, so that the state there is
+    /// unknown.
+    fn describe_past_end(
+        &self,
+        flag: &str,
+        moment: Option<Moment>,
+        max_lag_ms: i64,
+    ) -> Option<String> {
         let log = self.state.image().log();
         let end = match moment.filter(|_| !log.has_records_past_cutoff())? {
             Moment::Time(time) => {
-                let end = log.batches().rev().find(|batch| batch.may_be_applied())?.header.max_timestamp;
+                let end =
+                    log.batches().rev().find(|batch| batch.may_be_applied())?.header.max_timestamp;
                 (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
             }
-            Moment::Offset(offset) => {
-                log.end_offset().filter(|end| offset >= *end).map(|end| format!("offset {}", end.plus(-1)))
-            }
+            Moment::Offset(offset) => log
+                .end_offset()
+                .filter(|end| offset >= *end)
+                .map(|end| format!("offset {}", end.plus(-1))),
         };
-        Some(format!("{flag} is past the end of {} ({}): later changes are unknown", self.path.display(), end?))
+        Some(format!(
+            "{flag} is past the end of {} ({}): later changes are unknown",
+            self.path.display(),
+            end?
+        ))
     }
 }
 
@@ -48,7 +60,13 @@ impl fmt::Display for DiffInput<'_> {
         write!(f, "{}", self.path.display())?;
         if end.offset.0 >= 0 {
             write!(f, ", offset {}, epoch {}", end.offset, end.epoch)?;
-        } else if self.state.image().log().snapshot().is_none_or(|file| file.kind.snapshot_end().is_some()) {
+        } else if self
+            .state
+            .image()
+            .log()
+            .snapshot()
+            .is_none_or(|file| file.kind.snapshot_end().is_some())
+        {
             f.write_str(", before the first data record")?;
         }
         if end.time.0 >= 0 { write!(f, ", {}", Utc(end.time)) } else { Ok(()) }
@@ -65,9 +83,13 @@ pub(super) struct DiffInputs<'a> {
 }
 
 impl<'a> DiffInputs<'a> {
-    /// Reads both states, each on a thread of its own. With `always_compares_by_id`, two clusters are compared like
-    /// one.
-    pub(super) fn load(args: &'a DiffArgs, always_compares_by_id: bool, global: &GlobalArgs) -> Result<Self, Failure> {
+    /// Reads both states, each on a thread of its own. With `always_compares_by_id`, two clusters
+    /// are compared like one.
+    pub(super) fn load(
+        args: &'a DiffArgs,
+        always_compares_by_id: bool,
+        global: &GlobalArgs,
+    ) -> Result<Self, Failure> {
         let (first, second) = match args.paths.as_slice() {
             [one] if args.from.is_none() => {
                 return Err(usage_error(format!(
@@ -78,27 +100,38 @@ impl<'a> DiffInputs<'a> {
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
         let resolve = |when: Option<MomentSpec>, path| {
-            Ok::<_, Failure>(global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?))
+            Ok::<_, Failure>(
+                global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?),
+            )
         };
         let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?.with_own_queues());
         let (before, after) = std::thread::scope(|scope| {
             let after = scope.spawn(|| to.read_state(second));
             // The thread has already printed its panic.
-            (from.read_state(first), after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            (
+                from.read_state(first),
+                after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            )
         });
         global.take_messages_from(&to);
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
-            (Err(error), Some(Moment::Time(time))) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
+            (Err(error), Some(Moment::Time(time)))
+                if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) =>
+            {
                 let start = global.open_log(first)?.available_offsets().first().ok_or(error)?.first;
                 if start.0 > 0 {
-                    gaps.push(format!("the log begins after {}: changes up to offset {start} are unknown", Utc(time)));
+                    gaps.push(format!(
+                        "the log begins after {}: changes up to offset {start} are unknown",
+                        Utc(time)
+                    ));
                 }
                 global.with_moment(Some(Moment::Offset(start))).read_state(first)?
             }
             (before, _) => before?,
         };
-        let (before, after) = (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
+        let (before, after) =
+            (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
         gaps.extend(before.describe_past_end("--from", from.at, 0));
         gaps.extend(after.describe_past_end("--to", to.at, MAX_TIME_PAST_END_MS));
         gaps.iter().for_each(|gap| global.queue_note(gap.clone()));
@@ -125,19 +158,24 @@ impl<'a> DiffInputs<'a> {
     /// A warning if the states are from different clusters, or in reverse order.
     pub(super) fn comparison_caveat(&self) -> Option<String> {
         if self.compares_by_name {
-            let ids = match [&self.before, &self.after].map(|input| input.state.image().log().side_files().cluster_id())
+            let ids = match [&self.before, &self.after]
+                .map(|input| input.state.image().log().side_files().cluster_id())
             {
                 [Some(one), Some(other)] if one != other => format!(" ({one} and {other})"),
                 _ => String::new(),
             };
-            return Some(format!("Two different clusters{ids}, compared by name: without ids, epochs and addresses."));
+            return Some(format!(
+                "Two different clusters{ids}, compared by name: without ids, epochs and addresses."
+            ));
         }
-        self.is_reversed().then(|| "The first state is the later one. Swap them to see what happened.".to_owned())
+        self.is_reversed()
+            .then(|| "The first state is the later one. Swap them to see what happened.".to_owned())
     }
 
     pub(super) fn is_reversed(&self) -> bool {
         let [from, to] = [&self.before, &self.after].map(|input| input.state.image().provenance());
-        // A renamed snapshot has no offset, and after a recovery a later state can have a lower one.
+        // A renamed snapshot has no offset, and after a recovery a later state can have a lower
+        // one.
         let orders = [(from.offset.0, to.offset.0), (from.time.0, to.time.0)];
         let mut known = orders.iter().filter(|(from, to)| *from.min(to) >= 0);
         known.clone().any(|(from, to)| from > to) && known.all(|(from, to)| from >= to)

@@ -45,18 +45,31 @@ struct Damage<'a> {
 impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
         let DiffInputs { before, after, compares_by_name, coverage_gaps: gaps } = inputs;
-        let damage = [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
-            damage_defects(&input.state).map(move |defect| Damage {
-                state,
-                code: defect.code.as_str(),
-                summary: &defect.summary,
-                file: defect.location.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
-                position: defect.location.position,
-                offset: defect.location.offset,
-            })
-        });
-        let [before, after] = [before, after].map(|input| CopyIdentity::new(&input.state, input.path));
-        Self { before, after, by_name: *compares_by_name, masked: inputs.is_masked(), damage: damage.collect(), gaps }
+        let damage =
+            [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
+                damage_defects(&input.state).map(move |defect| Damage {
+                    state,
+                    code: defect.code.as_str(),
+                    summary: &defect.summary,
+                    file: defect
+                        .location
+                        .file
+                        .as_ref()
+                        .map(|file| file.to_string_lossy().into_owned()),
+                    position: defect.location.position,
+                    offset: defect.location.offset,
+                })
+            });
+        let [before, after] =
+            [before, after].map(|input| CopyIdentity::new(&input.state, input.path));
+        Self {
+            before,
+            after,
+            by_name: *compares_by_name,
+            masked: inputs.is_masked(),
+            damage: damage.collect(),
+            gaps,
+        }
     }
 }
 
@@ -94,10 +107,18 @@ struct ChangeRisk<'a> {
 }
 
 impl<'a> Change<'a> {
-    pub(super) fn new(inputs: &DiffInputs<'_>, change: &'a diff::AssessedDifference, reveal: bool) -> Self {
-        let (difference, before, after) = (&change.difference, inputs.before.state.image(), inputs.after.state.image());
-        let risk =
-            |Risk { code, reason }: &'a Risk| ChangeRisk { level: code.level().name(), code: code.name(), reason };
+    pub(super) fn new(
+        inputs: &DiffInputs<'_>,
+        change: &'a diff::AssessedDifference,
+        reveal: bool,
+    ) -> Self {
+        let (difference, before, after) =
+            (&change.difference, inputs.before.state.image(), inputs.after.state.image());
+        let risk = |Risk { code, reason }: &'a Risk| ChangeRisk {
+            level: code.level().name(),
+            code: code.name(),
+            reason,
+        };
         Self {
             key: ObjectKey::new(&difference.id, difference.topic_name.as_deref()),
             path: difference.path(),
@@ -105,14 +126,17 @@ impl<'a> Change<'a> {
             former_path: difference.former_id.as_ref().map(|former| former.path(None)),
             fields: changed_fields(&difference.fields, reveal),
             risks: change.risks.iter().map(risk).collect(),
-            before: difference.before_record.and_then(|record| OriginJson::from_record(before, record)),
-            after: difference.after_record.and_then(|record| OriginJson::from_record(after, record)),
+            before: difference
+                .before_record
+                .and_then(|record| OriginJson::from_record(before, record)),
+            after: difference
+                .after_record
+                .and_then(|record| OriginJson::from_record(after, record)),
         }
     }
 }
 
-pub(super) const CSV_HEADER: &str =
-    "action,risk,riskCode,kind,object,topic,partition,node,resourceType,resource,name,field,before,after";
+pub(super) const CSV_HEADER: &str = "action,risk,riskCode,kind,object,topic,partition,node,resourceType,resource,name,field,before,after";
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -136,7 +160,9 @@ pub(super) fn write_csv(
 ) -> io::Result<()> {
     let (difference, risk) = (&change.difference, change.worst_risk());
     let key = ObjectKey::new(&difference.id, difference.topic_name.as_deref());
-    let value = |value: &Option<Value>| value.clone().map(|value| if reveal { value.revealed() } else { value });
+    let value = |value: &Option<Value>| {
+        value.clone().map(|value| if reveal { value.revealed() } else { value })
+    };
     let row = |field: Option<&FieldChange>, out: &mut dyn Write| {
         let row = CsvRow {
             action: difference.action.name(),
@@ -163,7 +189,8 @@ pub(super) struct Totals {
 
     /// Changes outside `--only` and `--ignore`. They are not in `total`.
     unselected: u64,
-    /// Differences that `damage` may have caused. They are not in `total`, unless `--untrusted` is given.
+    /// Differences that `damage` may have caused. They are not in `total`, unless `--untrusted` is
+    /// given.
     withheld: u64,
     counts: Vec<Count>,
     /// Worst first. A change counts once for each of its risks.
@@ -188,7 +215,8 @@ struct RiskCount {
 
 impl Totals {
     pub(super) fn new(inputs: &DiffInputs<'_>, totals: &diff::Totals) -> Self {
-        let (total, counts, risks) = (totals.changes, totals.by_kind.iter(), totals.by_risk_code.iter());
+        let (total, counts, risks) =
+            (totals.changes, totals.by_kind.iter(), totals.by_risk_code.iter());
         Self {
             differs: (total > 0 || inputs.is_complete()).then_some(total > 0),
             total,
@@ -196,10 +224,18 @@ impl Totals {
             unselected: totals.unselected,
             withheld: totals.hidden_by_damage,
             counts: counts
-                .map(|((kind, action), &count)| Count { kind: kind.name(), action: action.name(), count })
+                .map(|((kind, action), &count)| Count {
+                    kind: kind.name(),
+                    action: action.name(),
+                    count,
+                })
                 .collect(),
             risks: risks
-                .map(|(code, &count)| RiskCount { level: code.level().name(), code: code.name(), count })
+                .map(|(code, &count)| RiskCount {
+                    level: code.level().name(),
+                    code: code.name(),
+                    count,
+                })
                 .collect(),
         }
     }
@@ -208,7 +244,9 @@ impl Totals {
 #[cfg(test)]
 #[test]
 fn the_schema_matches_the_types() {
-    crate::cli::json_schemas::check_streamed_schema::<DocumentHeader<'static>, Change<'static>, Totals>(
-        "diff", "changes",
-    );
+    crate::cli::json_schemas::check_streamed_schema::<
+        DocumentHeader<'static>,
+        Change<'static>,
+        Totals,
+    >("diff", "changes");
 }

@@ -23,12 +23,14 @@ use std::sync::atomic::Ordering;
 
 /// Show what changed between two states
 ///
-/// Compares two PATHs, the older first, or one PATH at two points in time. Exits with 0 if nothing selected differs
-/// (and prints nothing in a script), 1 if something does, and 2 if it cannot be sure: an input is damaged, the log does
-/// not cover --from or --to, or --only names something that neither state has.
+/// Compares two PATHs, the older first, or one PATH at two points in time. Exits with 0 if nothing
+/// selected differs (and prints nothing in a script), 1 if something does, and 2 if it cannot be
+/// sure: an input is damaged, the log does not cover --from or --to, or --only names something that
+/// neither state has.
 ///
-/// `settings` is what an administrator sets: topics, partitions and replicas, configs, quotas, ACLs, SCRAM users and
-/// feature levels. It does not change when brokers restart or leaders move, but brokers create the topics `__*`.
+/// `settings` is what an administrator sets: topics, partitions and replicas, configs, quotas,
+/// ACLs, SCRAM users and feature levels. It does not change when brokers restart or leaders move,
+/// but brokers create the topics `__*`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -125,58 +127,75 @@ impl FailOn {
     }
 }
 
-pub(crate) fn run(args: &DiffArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &DiffArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let selection = args.selection.parse()?;
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
     let inputs = global.leak_if_exiting(DiffInputs::load(args, is_exact, global)?);
     let (before, after) = (&inputs.before.state, &inputs.after.state);
-    let selection = Selection { include_volatile: args.exact, is_cross_cluster: inputs.compares_by_name, ..selection };
+    let selection = Selection {
+        include_volatile: args.exact,
+        is_cross_cluster: inputs.compares_by_name,
+        ..selection
+    };
     global.print_queued_messages(console.err);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
         args.selection.check_terms_can_differ(&selection, [before.image(), after.image()])?;
     }
     let comparison = Comparison::new(before, after, &selection);
-    let comparison = if global.untrusted { comparison.include_hidden_by_damage() } else { comparison };
+    let comparison =
+        if global.untrusted { comparison.include_hidden_by_damage() } else { comparison };
     let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
 
     let mut outcome = Outcome::new(before.defects());
     outcome.defects.extend(after.defects().clone().without(before.defects()));
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
-    outcome
-        .defects
-        .retain_stored(|d| global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning));
+    outcome.defects.retain_stored(|d| {
+        global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning)
+    });
     outcome.is_negative_verdict = args.fail_on.is_met(&totals);
-    // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look like a creation.
+    // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look
+    // like a creation.
     let is_doubtful = !outcome.is_negative_verdict
         && if inputs.compares_by_name {
             !args.by_name && args.fail_on != FailOn::Never
         } else {
             inputs.is_reversed() && totals.changes > 0 && args.fail_on.min_level().is_some()
         };
-    outcome.has_failed = inputs.is_damaged() || is_doubtful || (!inputs.is_complete() && !outcome.is_negative_verdict);
+    outcome.has_failed = inputs.is_damaged()
+        || is_doubtful
+        || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-    if let Some(caveat) =
-        inputs.comparison_caveat().filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name))
+    if let Some(caveat) = inputs
+        .comparison_caveat()
+        .filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name))
     {
         global.queue_note(caveat);
     }
     if is_doubtful && inputs.compares_by_name {
         global.queue_note(
-            "add --by-name if these are meant to be two clusters; if not, the cluster was replaced".to_owned(),
+            "add --by-name if these are meant to be two clusters; if not, the cluster was replaced"
+                .to_owned(),
         );
     }
     if inputs.is_damaged() {
-        global.queue_note("the comparison is incomplete: an input is damaged, or partly unreadable".to_owned());
+        global.queue_note(
+            "the comparison is incomplete: an input is damaged, or partly unreadable".to_owned(),
+        );
     }
     if inputs.is_masked() && !global.quiet {
         global.queue_note("secrets were not compared: an input is masked".to_owned());
     }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
-        global.queue_note(format!("left out {count} that may be due to this; --untrusted shows all"));
+        global
+            .queue_note(format!("left out {count} that may be due to this; --untrusted shows all"));
     }
     Ok(outcome)
 }
@@ -191,15 +210,18 @@ fn print(
     let reveal = global.reveal;
     let for_each_change = |show: &mut dyn FnMut(AssessedDifference) -> io::Result<()>| {
         // The exit status needs the totals, even if nobody reads on.
-        comparison
-            .run(&mut |change| if global.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) })
+        comparison.run(&mut |change| {
+            if global.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) }
+        })
     };
     match args.format {
         _ if global.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
             let totals = if args.verbose > 0 {
-                for_each_change(&mut |change| table.print_row(&comparison.row(change, reveal), console))?
+                for_each_change(&mut |change| {
+                    table.print_row(&comparison.row(change, reveal), console)
+                })?
             } else {
                 let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
                 table.print_summary(&rows, console)?;
@@ -212,10 +234,17 @@ fn print(
             Ok(totals)
         }
         DiffFormat::Json | DiffFormat::Jsonl => {
-            let format = if args.format == DiffFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-            let mut rows = RowWriter::begin(format, (&json::DocumentHeader::new(inputs), "changes"), "", console.out)?;
-            let totals =
-                for_each_change(&mut |change| rows.write(&json::Change::new(inputs, &change, reveal), console.out))?;
+            let format =
+                if args.format == DiffFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
+            let mut rows = RowWriter::begin(
+                format,
+                (&json::DocumentHeader::new(inputs), "changes"),
+                "",
+                console.out,
+            )?;
+            let totals = for_each_change(&mut |change| {
+                rows.write(&json::Change::new(inputs, &change, reveal), console.out)
+            })?;
             rows.end(&json::Totals::new(inputs, &totals), console.out)?;
             Ok(totals)
         }

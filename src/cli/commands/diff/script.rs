@@ -4,7 +4,9 @@ use super::inputs::DiffInputs;
 use crate::base::text::{Escaped, shell_comment};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
-use crate::plan::revert::{RevertCommand, RevertPlanner, RevertStep, RevertSteps, TEMP_FILE_VARIABLE};
+use crate::plan::revert::{
+    RevertCommand, RevertPlanner, RevertStep, RevertSteps, TEMP_FILE_VARIABLE,
+};
 use std::io::{self, Write};
 
 const BEFORE_DAMAGED_WARNING: &str = "\
@@ -51,7 +53,8 @@ pub(super) fn write_script(
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
     let mut restore = RevertPlanner::new(&inputs.before.state, &inputs.after.state, global.reveal);
-    // What a damaged first state lacks, or has with another value, may be right as it is in the cluster.
+    // What a damaged first state lacks, or has with another value, may be right as it is in the
+    // cluster.
     let only_creates = inputs.before.is_damaged();
     let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
         if !only_creates || difference.action == Action::Removed {
@@ -76,7 +79,9 @@ fn write_steps(all: &RevertSteps, out: &mut dyn Write) -> io::Result<()> {
         writeln!(out, "\n# == {}", phase.name())?;
         for step in steps {
             match step {
-                RevertStep::Note { path, message } => writeln!(out, "# {path}: {}", Escaped(message))?,
+                RevertStep::Note { path, message } => {
+                    writeln!(out, "# {path}: {}", Escaped(message))?
+                }
                 RevertStep::Run(command) => write_command(command, out)?,
             }
         }
@@ -91,9 +96,18 @@ fn commands(steps: &RevertSteps) -> impl Iterator<Item = &RevertCommand> {
     })
 }
 
-fn write_header(inputs: &DiffInputs<'_>, commands: &[&RevertCommand], out: &mut dyn Write) -> io::Result<()> {
-    let [before, after] = [&inputs.before, &inputs.after].map(|input| shell_comment(&format!("  {input}")));
-    writeln!(out, "#!/usr/bin/env bash\n# Restores a cluster to the state of\n{before}\n# from the state of\n{after}")?;
+fn write_header(
+    inputs: &DiffInputs<'_>,
+    commands: &[&RevertCommand],
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let [before, after] =
+        [&inputs.before, &inputs.after].map(|input| shell_comment(&format!("  {input}")));
+    writeln!(
+        out,
+        "#!/usr/bin/env bash\n# Restores a cluster to the state of\n{before}\n# from the state \
+         of\n{after}"
+    )?;
     let has_commands = !commands.is_empty();
     let parts = [
         (inputs.before.is_damaged(), BEFORE_DAMAGED_WARNING),

@@ -2,7 +2,8 @@
 
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
-    DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape, escape_keeping_shell_quotes,
+    DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape,
+    escape_keeping_shell_quotes,
 };
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
@@ -11,7 +12,8 @@ use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
 use std::io;
 
-/// The width of the column of subjects is that of the longest, up to this. Longer subjects are not cut.
+/// The width of the column of subjects is that of the longest, up to this. Longer subjects are not
+/// cut.
 const MAX_SUBJECT_WIDTH: usize = 36;
 /// `medium` and a gap.
 const RISK_WIDTH: usize = 8;
@@ -34,18 +36,35 @@ impl<'a> ChangeTable<'a> {
         reveal: bool,
         screen_width: Option<usize>,
     ) -> Self {
-        let subject_width = screen_width.map_or(MAX_SUBJECT_WIDTH, |width| MAX_SUBJECT_WIDTH.min(width / 3));
-        Self { inputs, args, reveal, subject_width, risk_width: RISK_WIDTH, screen_width, has_printed_header: false }
+        let subject_width =
+            screen_width.map_or(MAX_SUBJECT_WIDTH, |width| MAX_SUBJECT_WIDTH.min(width / 3));
+        Self {
+            inputs,
+            args,
+            reveal,
+            subject_width,
+            risk_width: RISK_WIDTH,
+            screen_width,
+            has_printed_header: false,
+        }
     }
 
-    pub(super) fn print_summary(mut self, rows: &[SummaryRow], console: &mut Console<'_>) -> io::Result<()> {
+    pub(super) fn print_summary(
+        mut self,
+        rows: &[SummaryRow],
+        console: &mut Console<'_>,
+    ) -> io::Result<()> {
         let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
         self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
         self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK_WIDTH } else { 0 };
         rows.iter().try_for_each(|row| self.print_row(row, console))
     }
 
-    pub(super) fn print_row(&mut self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
+    pub(super) fn print_row(
+        &mut self,
+        row: &SummaryRow,
+        console: &mut Console<'_>,
+    ) -> io::Result<()> {
         if !std::mem::replace(&mut self.has_printed_header, true) {
             console.show(&self.introduction())?;
         }
@@ -61,14 +80,17 @@ impl<'a> ChangeTable<'a> {
 
         let indent = indent + self.risk_width;
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
-        let message = wrap_text(&escape_keeping_shell_quotes(&row.message), room).join(&format!("\n{:indent$}", ""));
+        let message = wrap_text(&escape_keeping_shell_quotes(&row.message), room)
+            .join(&format!("\n{:indent$}", ""));
         writeln!(console.out, "{start}{message}")?;
         if self.args.verbose == 0 {
             return Ok(());
         }
         let change = &row.sample_changes[0];
         for Risk { code, reason } in &change.risks {
-            for line in wrap_text(&escape_keeping_shell_quotes(&format!("{}: {reason}", code.name())), room) {
+            for line in
+                wrap_text(&escape_keeping_shell_quotes(&format!("{}: {reason}", code.name())), room)
+            {
                 writeln!(console.out, "{:indent$}{}", "", paint.colorize(Tone::Dim, line))?;
             }
         }
@@ -82,8 +104,16 @@ impl<'a> ChangeTable<'a> {
             rows = field_rows(Some(&difference.id), &difference.fields, self.reveal);
         }
         if self.args.verbose > 1 {
-            rows.extend(origin_row("old record", &self.inputs.before.state, difference.before_record));
-            rows.extend(origin_row("new record", &self.inputs.after.state, difference.after_record));
+            rows.extend(origin_row(
+                "old record",
+                &self.inputs.before.state,
+                difference.before_record,
+            ));
+            rows.extend(origin_row(
+                "new record",
+                &self.inputs.after.state,
+                difference.after_record,
+            ));
         }
         let mut page = Page::default();
         page.rows(rows);
@@ -113,8 +143,10 @@ fn origin_row(label: &str, state: &State, record: Option<RecordRef>) -> Option<R
     let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
     let bound = if origin.in_snapshot { "at or before " } else { "" };
     let time = if origin.time.0 >= 0 { format!(", {}", Utc(origin.time)) } else { String::new() };
-    let text =
-        format!("{bound}offset {}, epoch {}{time}, {file} byte {}", origin.offset, origin.epoch, origin.position);
+    let text = format!(
+        "{bound}offset {}, epoch {}{time}, {file} byte {}",
+        origin.offset, origin.epoch, origin.position
+    );
     Some(Row::new(label, text).with_tone(Tone::Dim))
 }
 
@@ -132,13 +164,26 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
     let changes = |count| counted(Thousands(count), "change", "changes");
     if totals.changes > 0 {
         page.line("", None);
-        let levels = totals.by_risk_level.iter().map(|(level, count)| format!("{} {level}", Thousands(*count)));
+        let levels = totals
+            .by_risk_level
+            .iter()
+            .map(|(level, count)| format!("{} {level}", Thousands(*count)));
         let levels = levels.collect::<Vec<_>>().join(", ");
         let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
         let more = if args.verbose > 0 { "" } else { " -v lists each change." };
-        page.line(format!("{}{}.{risks}{more}", changes(totals.changes), describe_span(inputs)), Tone::Dim);
+        page.line(
+            format!("{}{}.{risks}{more}", changes(totals.changes), describe_span(inputs)),
+            Tone::Dim,
+        );
     } else {
-        page.line(if inputs.is_complete() { "No differences." } else { "No differences in what could be read." }, None);
+        page.line(
+            if inputs.is_complete() {
+                "No differences."
+            } else {
+                "No differences in what could be read."
+            },
+            None,
+        );
     }
     if totals.unselected > 0 {
         page.line(format!("Not selected: {}.", changes(totals.unselected)), Tone::Dim);
@@ -148,7 +193,8 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
 
 /// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
 fn describe_span(inputs: &DiffInputs<'_>) -> String {
-    let (from, to) = (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
+    let (from, to) =
+        (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
     let offsets = to.offset.0.abs_diff(from.offset.0);
     if inputs.compares_by_name {
         return String::new();

@@ -80,7 +80,11 @@ pub(crate) struct CompleteWordArgs {
     tokens: Vec<String>,
 }
 
-pub(crate) fn complete(args: &CompleteWordArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn complete(
+    args: &CompleteWordArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let (last, before) = match args.tokens.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
@@ -103,9 +107,10 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Vec<Pair> {
     match path {
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
             match global.read_state(Path::new(path)) {
-                Ok(state) => {
-                    complete::tree_path_candidates(WorkingDir::root(Tree::new(&state, global.secrets_mode())), last)
-                }
+                Ok(state) => complete::tree_path_candidates(
+                    WorkingDir::root(Tree::new(&state, global.secrets_mode())),
+                    last,
+                ),
                 Err(_) => Vec::new(),
             }
         }
@@ -123,8 +128,11 @@ pub(crate) struct ManPagesArgs {
 }
 
 pub(crate) fn write_man_pages_and_completions(args: &ManPagesArgs) -> CommandResult {
-    for (name, shell) in [("kraftlens.bash", Shell::Bash), ("_kraftlens", Shell::Zsh), ("kraftlens.fish", Shell::Fish)]
-    {
+    for (name, shell) in [
+        ("kraftlens.bash", Shell::Bash),
+        ("_kraftlens", Shell::Zsh),
+        ("kraftlens.fish", Shell::Fish),
+    ] {
         std::fs::write(args.directory.join(name), shell.script())?;
     }
     clap_mangen::generate_to(crate::cli::command(), &args.directory)?;

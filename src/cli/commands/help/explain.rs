@@ -16,10 +16,12 @@ use std::path::Path;
 
 /// Explain a problem code, or an error message of Kafka
 ///
-/// `audit` and `verify` print a code next to each problem. Without an argument, all codes are listed.
+/// `audit` and `verify` print a code next to each problem. Without an argument, all codes are
+/// listed.
 ///
-/// Given one of Kafka's error messages, or - for a server log on standard input, it names the problems that cause
-/// such messages, and the command that confirms them on the files. The status is 2 if no message is known.
+/// Given one of Kafka's error messages, or - for a server log on standard input, it names the
+/// problems that cause such messages, and the command that confirms them on the files. The status
+/// is 2 if no message is known.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -43,9 +45,14 @@ impl Explanation {
         page.line(format!("{}: {}", self.severity, self.title), tone);
         page.blank_line();
         page.line(self.meaning, None);
-        let rows =
-            [("Kafka", self.behaviour), ("what to do", Some(&*self.advice)), ("in Kafka", self.kafka_references)];
-        page.paragraph(rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect());
+        let rows = [
+            ("Kafka", self.behaviour),
+            ("what to do", Some(&*self.advice)),
+            ("in Kafka", self.kafka_references),
+        ];
+        page.paragraph(
+            rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect(),
+        );
         page
     }
 }
@@ -53,7 +60,8 @@ impl Explanation {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct ExplainDocument {
-    /// The messages of Kafka that were recognized: those with the fewest possible causes first, then the latest.
+    /// The messages of Kafka that were recognized: those with the fewest possible causes first,
+    /// then the latest.
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<ServerLogMatch>>,
     rules: Vec<Explanation>,
@@ -71,12 +79,15 @@ impl ExplainDocument {
 
     fn list_page(&self) -> Page {
         let mut page = Page::default();
-        for (heading, all) in [("Problems of the cluster", &self.rules), ("Problems of the files", &self.file_problems)]
-        {
+        for (heading, all) in [
+            ("Problems of the cluster", &self.rules),
+            ("Problems of the files", &self.file_problems),
+        ] {
             page.blank_line();
             page.line(heading, Tone::Heading);
             let row = |explanation: &Explanation| {
-                Row::new(explanation.id, explanation.title).with_tone(Tone::from_severity(explanation.severity))
+                Row::new(explanation.id, explanation.title)
+                    .with_tone(Tone::from_severity(explanation.severity))
             };
             page.rows(all.iter().map(row).collect());
         }
@@ -93,12 +104,19 @@ fn causes_page(messages: &[ServerLogMatch], is_server_log: bool) -> Page {
             continue;
         }
         explained.extend(&message.codes);
-        let causes: Vec<Explanation> = message.codes.iter().copied().filter_map(Explanation::new).collect();
+        let causes: Vec<Explanation> =
+            message.codes.iter().copied().filter_map(Explanation::new).collect();
         let mut rows = Vec::new();
         if is_server_log {
-            let times =
-                if message.count > 1 { format!(" ({} times)", Thousands(message.count)) } else { String::new() };
-            rows.push(Row::new(format!("line {}", message.last_line), format!("{}{times}", message.text)));
+            let times = if message.count > 1 {
+                format!(" ({} times)", Thousands(message.count))
+            } else {
+                String::new()
+            };
+            rows.push(Row::new(
+                format!("line {}", message.last_line),
+                format!("{}{times}", message.text),
+            ));
         }
         page.blank_line();
         if let [cause] = causes.as_slice() {
@@ -110,7 +128,8 @@ fn causes_page(messages: &[ServerLogMatch], is_server_log: bool) -> Page {
             rows.extend(causes.iter().map(|cause| Row::new(cause.id, cause.title)));
         }
         let ids: Vec<&str> = causes.iter().map(|cause| cause.id).collect();
-        let mut confirm = Command::needing_no_cluster(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
+        let mut confirm =
+            Command::needing_no_cluster(["kraftlens", "audit", "DIR", "--rule", &ids.join(",")]);
         if message.codes.contains(&Code::SERVER_PROPERTIES) {
             confirm.argv.extend(["--server-properties", "FILE"].map(str::to_owned));
         }
@@ -118,17 +137,18 @@ fn causes_page(messages: &[ServerLogMatch], is_server_log: bool) -> Page {
         page.rows(rows);
     }
     page.blank_line();
-    let advice = "DIR is the node's log directory; add those of the other controllers if you can. The audit says what \
-                  is safe to do. Until then, delete and format nothing.";
+    let advice = "DIR is the node's log directory; add those of the other controllers if you can. \
+         The audit says what is safe to do. Until then, delete and format nothing.";
     page.line(advice, Tone::Dim);
     page
 }
 
 pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResult {
     // Pasted text may be folded, or not quoted.
-    let subject = args.subject.iter().flat_map(|word| word.split_whitespace()).collect::<Vec<_>>().join(" ");
-    let is_code =
-        subject != STDIN && subject.bytes().all(|byte| byte.is_ascii_lowercase() || b"-0123456789".contains(&byte));
+    let subject =
+        args.subject.iter().flat_map(|word| word.split_whitespace()).collect::<Vec<_>>().join(" ");
+    let is_code = subject != STDIN
+        && subject.bytes().all(|byte| byte.is_ascii_lowercase() || b"-0123456789".contains(&byte));
     let (document, page) = if args.subject.is_empty() {
         let document = ExplainDocument::new(|_| true);
         let page = document.list_page();
@@ -136,13 +156,20 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
     } else if is_code {
         check_code_exists(&subject)?;
         let document = ExplainDocument::new(|code| code.as_str() == subject);
-        let page =
-            document.rules.iter().chain(&document.file_problems).map(Explanation::page).next().unwrap_or_default();
+        let page = document
+            .rules
+            .iter()
+            .chain(&document.file_problems)
+            .map(Explanation::page)
+            .next()
+            .unwrap_or_default();
         (document, page)
     } else {
         let messages = require_known_messages(&subject)?;
         let page = causes_page(&messages, subject == STDIN);
-        let document = ExplainDocument::new(|code| messages.iter().any(|message| message.codes.contains(code)));
+        let document = ExplainDocument::new(|code| {
+            messages.iter().any(|message| message.codes.contains(code))
+        });
         (ExplainDocument { messages: Some(messages), ..document }, page)
     };
     match args.format {
@@ -159,12 +186,22 @@ fn require_known_messages(subject: &str) -> Result<Vec<ServerLogMatch>, Failure>
     } else {
         find_server_log_matches(subject.as_bytes())
     };
-    let found = found.map_err(|error| usage_error(format!("standard input cannot be read: {error}")))?;
+    let found =
+        found.map_err(|error| usage_error(format!("standard input cannot be read: {error}")))?;
     if found.is_empty() {
         return Err(usage_error(match subject {
-            STDIN => "the cause is not known: no line is an error that kraftlens knows. `kraftlens audit DIR` checks the files".to_owned(),
-            _ if Storage::Disk.is_file(Path::new(subject)) => format!("give a server log on standard input: kraftlens explain - < {}", shell_quote(subject)),
-            _ => "this message is not known. Try the whole log (`kraftlens explain - < server.log`), or check the files with `kraftlens audit DIR`".to_owned(),
+            STDIN => {
+                "the cause is not known: no line is an error that kraftlens knows. `kraftlens \
+                 audit DIR` checks the files"
+                    .to_owned()
+            }
+            _ if Storage::Disk.is_file(Path::new(subject)) => format!(
+                "give a server log on standard input: kraftlens explain - < {}",
+                shell_quote(subject)
+            ),
+            _ => "this message is not known. Try the whole log (`kraftlens explain - < \
+                 server.log`), or check the files with `kraftlens audit DIR`"
+                .to_owned(),
         }));
     }
     Ok(found)
@@ -176,9 +213,13 @@ pub(crate) fn check_code_exists(code: &str) -> Result<(), Failure> {
     if all.contains(&code) {
         return Ok(());
     }
-    let nearest = all.iter().filter_map(|known| Some((distance_if_similar(code, known)?, known))).min();
-    let nearest = nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
-    Err(usage_error(format!("no problem has the code {code}. {nearest}`kraftlens explain` lists all")))
+    let nearest =
+        all.iter().filter_map(|known| Some((distance_if_similar(code, known)?, known))).min();
+    let nearest =
+        nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
+    Err(usage_error(format!(
+        "no problem has the code {code}. {nearest}`kraftlens explain` lists all"
+    )))
 }
 
 #[cfg(test)]

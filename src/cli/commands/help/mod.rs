@@ -74,7 +74,8 @@ results. A closed pipe (| head) does not change the status of a check. It gives
 ";
 
 /// Examples come before the options.
-const COMMAND_HELP_TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
+const COMMAND_HELP_TEMPLATE: &str =
+    "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
 Options of all commands: kraftlens help options\n";
 
 pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
@@ -83,8 +84,9 @@ pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
         Some("options") => options_help(),
         Some("objects") => SELECTOR_HELP.to_owned() + "\n",
         Some("exit-status") => EXIT_STATUS_HELP.to_owned(),
-        Some(name) => command_help(&crate::cli::command(), name, true)
-            .ok_or_else(|| usage_error(format!("there is no help on {name}; `kraftlens help` lists the commands")))?,
+        Some(name) => command_help(&crate::cli::command(), name, true).ok_or_else(|| {
+            usage_error(format!("there is no help on {name}; `kraftlens help` lists the commands"))
+        })?,
     };
     console.out.write_all(page.as_bytes())?;
     Ok(Outcome::default())
@@ -98,7 +100,10 @@ pub(crate) fn program_help() -> String {
         page.push_str(&format!("\n{group}:\n"));
         for name in names {
             let about = all.find_subcommand(name).and_then(Command::get_about);
-            page.push_str(&format!("  {name:<12} {}\n", about.map(ToString::to_string).unwrap_or_default()));
+            page.push_str(&format!(
+                "  {name:<12} {}\n",
+                about.map(ToString::to_string).unwrap_or_default()
+            ));
         }
     }
     page + FOOTER
@@ -107,18 +112,21 @@ pub(crate) fn program_help() -> String {
 /// The help of one command: `-h` leaves the explanation out.
 pub(crate) fn command_help(program: &Command, name: &str, is_long: bool) -> Option<String> {
     // `help options` has what all commands take.
-    let mut program = program.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
+    let mut program =
+        program.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
     program.build();
     let command = program.find_subcommand(name)?;
     let about = command.get_long_about().filter(|_| is_long).or(command.get_about()).cloned();
-    let mut page = command.clone().about(about.unwrap_or_default()).help_template(COMMAND_HELP_TEMPLATE);
+    let mut page =
+        command.clone().about(about.unwrap_or_default()).help_template(COMMAND_HELP_TEMPLATE);
     // clap's long form gives each option a paragraph, which does not fit a screen.
     let page = page.render_help().to_string();
     Some(if is_long { page.replace(" (see more with '--help')", "") } else { page })
 }
 
 fn options_help() -> String {
-    let page = GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).term_width(80);
+    let page =
+        GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).term_width(80);
     let page = page.help_template("{all-args}\n").render_long_help().to_string();
     page.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
@@ -128,7 +136,9 @@ pub fn pages() -> Vec<(String, String)> {
     let all = crate::cli::command();
     let mut pages = vec![("kraftlens --help".to_owned(), program_help())];
     for name in COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).chain(&FOOTER_COMMANDS) {
-        pages.extend(command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)));
+        pages.extend(
+            command_help(&all, name, true).map(|page| (format!("kraftlens {name} --help"), page)),
+        );
     }
     pages.push(("kraftlens help options".to_owned(), options_help()));
     pages.push(("kraftlens help objects".to_owned(), SELECTOR_HELP.to_owned()));
@@ -144,10 +154,17 @@ mod tests {
     #[test]
     fn every_command_is_in_one_group() {
         let all = crate::cli::command();
-        let mut visible: Vec<&str> =
-            all.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name).collect();
-        let mut grouped: Vec<&str> =
-            COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().chain(FOOTER_COMMANDS).collect();
+        let mut visible: Vec<&str> = all
+            .get_subcommands()
+            .filter(|command| !command.is_hide_set())
+            .map(Command::get_name)
+            .collect();
+        let mut grouped: Vec<&str> = COMMAND_GROUPS
+            .iter()
+            .flat_map(|(_, names)| *names)
+            .copied()
+            .chain(FOOTER_COMMANDS)
+            .collect();
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(visible, grouped);
@@ -157,17 +174,30 @@ mod tests {
     fn help_fits_a_screen_and_its_examples_run() {
         let mut examples = 0;
         for (name, page) in pages() {
-            assert!(page.lines().count() <= 50, "{name} has {} lines:\n{page}", page.lines().count());
+            assert!(
+                page.lines().count() <= 50,
+                "{name} has {} lines:\n{page}",
+                page.lines().count()
+            );
             for line in page.lines() {
                 assert!(line.chars().count() <= 80, "{line}");
                 let Some(example) = line.strip_prefix("  kraftlens ") else { continue };
                 // Ignore pipes and redirections.
-                let example = example.split(['|', '>', '#']).next().unwrap().replace("yesterday", "2026-01-01");
+                let example = example
+                    .split(['|', '>', '#'])
+                    .next()
+                    .unwrap()
+                    .replace("yesterday", "2026-01-01");
                 let args = shlex::split(&example).unwrap();
-                let parsed =
-                    crate::cli::Cli::command().try_get_matches_from([vec!["kraftlens".to_owned()], args].concat());
-                let is_help = |error: &clap::Error| error.kind() == clap::error::ErrorKind::DisplayHelp;
-                assert!(parsed.as_ref().err().is_none_or(is_help), "{line}: {}", parsed.unwrap_err());
+                let parsed = crate::cli::Cli::command()
+                    .try_get_matches_from([vec!["kraftlens".to_owned()], args].concat());
+                let is_help =
+                    |error: &clap::Error| error.kind() == clap::error::ErrorKind::DisplayHelp;
+                assert!(
+                    parsed.as_ref().err().is_none_or(is_help),
+                    "{line}: {}",
+                    parsed.unwrap_err()
+                );
                 examples += 1;
             }
         }

@@ -8,8 +8,8 @@ use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{
-    BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder, Interval, IntervalKind,
-    ObjectHistory,
+    BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder,
+    Interval, IntervalKind, ObjectHistory,
 };
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Batch, Log, Moment};
@@ -30,9 +30,12 @@ pub(super) fn run(
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
     global.warnings.warn_if_incomplete(&state);
-    args.selection.check_names_exist(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
+    args.selection
+        .check_names_exist(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
     let history = recorder.finish();
-    let intervals = || history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
+    let intervals = || {
+        history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)))
+    };
     match args.format {
         RowFormat::Text => console.show(&build_page(args, &log, &history))?,
         RowFormat::Csv | RowFormat::Jsonl if args.intervals => {
@@ -41,7 +44,9 @@ pub(super) fn run(
         }
         RowFormat::Csv | RowFormat::Json | RowFormat::Jsonl => {
             let mut writer = begin_rows(args.format, &log, EventRow::CSV_HEADER, console.out)?;
-            event_rows(&history.events, &mut 0).iter().try_for_each(|row| writer.write(row, console.out))?;
+            event_rows(&history.events, &mut 0)
+                .iter()
+                .try_for_each(|row| writer.write(row, console.out))?;
             writer.end(&DocumentFooter { intervals: intervals().collect() }, console.out)?;
         }
     }
@@ -56,8 +61,8 @@ pub(super) fn run(
 
 /// Whether any record is about the object, which may have been deleted since.
 fn is_mentioned_in_log(selector: &Selector, log: &Arc<Log>) -> bool {
-    let history =
-        ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {}).skip_unselected_partitions();
+    let history = ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {})
+        .skip_unselected_partitions();
     history.read(log, &()).is_some_and(|(_, history)| history.seen_event_count() > 0)
 }
 
@@ -69,7 +74,8 @@ pub(super) fn follow(
     console: &mut Console<'_>,
 ) -> CommandResult {
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
-    let mut writer = begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
+    let mut writer =
+        begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let (mut days, mut next_id) = (DayHeadings::default(), 0);
     loop {
@@ -80,7 +86,9 @@ pub(super) fn follow(
             events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
             console.show(&page)?;
         } else {
-            event_rows(&events, &mut next_id).iter().try_for_each(|row| writer.write(row, console.out))?;
+            event_rows(&events, &mut next_id)
+                .iter()
+                .try_for_each(|row| writer.write(row, console.out))?;
         }
         console.out.flush()?;
         if following.has_passed_offset(options.bounds.to) {
@@ -101,13 +109,17 @@ pub(super) fn follow(
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let (mut page, mut days) = (Page::default(), DayHeadings::default());
-    if let (Some(_), Some((first, _)), None) = (log.snapshot(), history.replayed_range, args.bounds.from) {
+    if let (Some(_), Some((first, _)), None) =
+        (log.snapshot(), history.replayed_range, args.bounds.from)
+    {
         let when = UtcNoSuffix(first.time);
-        let is_older = |batch: Batch<'_>| !batch.in_snapshot() && batch.header.base_offset < log.first_applied_offset();
+        let is_older = |batch: Batch<'_>| {
+            !batch.in_snapshot() && batch.header.base_offset < log.first_applied_offset()
+        };
         let note = if log.batches().any(is_older) {
             format!(
-                "What happened before {when} is unknown: no snapshot has the earlier state. The records are still \
-                 here: `kraftlens records {} --to {}`",
+                "What happened before {when} is unknown: no snapshot has the earlier state. The \
+                 records are still here: `kraftlens records {} --to {}`",
                 shell_quote(&log.path().to_string_lossy()),
                 log.first_applied_offset().plus(-1)
             )
@@ -117,14 +129,23 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
         page.line(note, Tone::Dim);
     }
     if args.intervals {
-        let is_up = |interval: &&Interval| matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. });
-        for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval)) {
+        let is_up = |interval: &&Interval| {
+            matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
+        };
+        for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval))
+        {
             let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
-            let cause =
-                cause.map_or_else(String::new, |cause| format!("; began with: {}", cause.title_without_duration()));
+            let cause = cause.map_or_else(String::new, |cause| {
+                format!("; began with: {}", cause.title_without_duration())
+            });
             let earlier = if interval.began_before_log { "; began before the log" } else { "" };
             let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
-            days.add_line(interval.start.time, text, interval.severity().and_then(Tone::from_severity), &mut page);
+            days.add_line(
+                interval.start.time,
+                text,
+                interval.severity().and_then(Tone::from_severity),
+                &mut page,
+            );
         }
         return page;
     }
@@ -136,8 +157,15 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     page
 }
 
-fn add_event(event: &ClusterEvent, depth: usize, is_expanded: bool, days: &mut DayHeadings, page: &mut Page) {
-    let offset = if is_expanded { format!(" (offset {})", event.start.offset) } else { String::new() };
+fn add_event(
+    event: &ClusterEvent,
+    depth: usize,
+    is_expanded: bool,
+    days: &mut DayHeadings,
+    page: &mut Page,
+) {
+    let offset =
+        if is_expanded { format!(" (offset {})", event.start.offset) } else { String::new() };
     let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
     days.add_line(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
     for child in event.children.iter().filter(|_| is_expanded) {

@@ -20,9 +20,9 @@ use std::path::PathBuf;
 
 /// Show what happened to the cluster, or to one object
 ///
-/// Without OBJECT, prints one line per event, with its effects and how long they lasted: elections, brokers going down
-/// and up, controllers, topics, configs and ACLs. With OBJECT, prints every change to it. Kafka does not record who
-/// requested a change.
+/// Without OBJECT, prints one line per event, with its effects and how long they lasted: elections,
+/// brokers going down and up, controllers, topics, configs and ACLs. With OBJECT, prints every
+/// change to it. Kafka does not record who requested a change.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -60,7 +60,11 @@ pub(crate) struct HistoryArgs {
     format: RowFormat,
 }
 
-pub(crate) fn run(args: &HistoryArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &HistoryArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     if args.follow && args.format == RowFormat::Json {
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }

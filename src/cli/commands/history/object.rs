@@ -28,29 +28,38 @@ pub(super) fn run(
 ) -> CommandResult {
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
-    // Text is held back until the log has been read, so that warnings about it come first. Very long text is not.
+    // Text is held back until the log has been read, so that warnings about it come first. Very
+    // long text is not.
     let is_text = args.format == RowFormat::Text;
-    let mut out = io::BufWriter::with_capacity(if is_text { 16 << 20 } else { 0 }, &mut *console.out);
+    let mut out =
+        io::BufWriter::with_capacity(if is_text { 16 << 20 } else { 0 }, &mut *console.out);
     printer.begin(&log, &mut out)?;
     let write_error = std::cell::OnceCell::new();
-    let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
-        if write_error.get().is_none()
-            && let Err(error) = printer.print_if_selected(event, &mut out)
-        {
-            drop(write_error.set(error));
-        }
-    });
+    let history =
+        ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
+            if write_error.get().is_none()
+                && let Err(error) = printer.print_if_selected(event, &mut out)
+            {
+                drop(write_error.set(error));
+            }
+        });
     let Some((state, history)) = history.read(&log, &write_error) else {
         return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
     let is_unknown = history.seen_event_count() == 0;
-    let hints = if is_unknown { suggest_selectors(object, state.image(), history.topic_names()) } else { Vec::new() };
+    let hints = if is_unknown {
+        suggest_selectors(object, state.image(), history.topic_names())
+    } else {
+        Vec::new()
+    };
     drop(history);
     write_error.into_inner().map_or(Ok(()), Err)?;
     global.warnings.warn_if_incomplete(&state);
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
-        (Selector::Named(Kind::Topic, name), Some((kind, intended))) => kind != "topic" && intended == &**name,
+        (Selector::Named(Kind::Topic, name), Some((kind, intended))) => {
+            kind != "topic" && intended == &**name
+        }
         _ => false,
     };
     if let [hint] = hints.as_slice()
@@ -75,8 +84,12 @@ pub(super) fn run(
         let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
         let first = log.segments().first().map(|file| file.kind);
         if is_topic && !matches!(first, Some(FileKind::Segment { base_offset: Offset(0) })) {
-            let command =
-                global.suggested_command(&["records", &args.path.to_string_lossy(), "--type", "REMOVE_TOPIC_RECORD"]);
+            let command = global.suggested_command(&[
+                "records",
+                &args.path.to_string_lossy(),
+                "--type",
+                "REMOVE_TOPIC_RECORD",
+            ]);
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
         outcome.has_failed = true;
@@ -104,17 +117,23 @@ pub(super) fn follow(
         if let Some(LiveUpdate::Reopened(diverged)) = &update {
             from = diverged.diverges_at;
             if diverged.has_truncation_or_gap() {
-                let event = ObjectEvent::about_log(ObjectEventKind::LogTruncated, from, describe_divergence(diverged));
+                let event = ObjectEvent::about_log(
+                    ObjectEventKind::LogTruncated,
+                    from,
+                    describe_divergence(diverged),
+                );
                 printer.print_if_selected(&event, console.out)?;
             }
         }
-        let (log, before) = (Arc::clone(following.live_state.log()), following.live_state.image().clone());
+        let (log, before) =
+            (Arc::clone(following.live_state.log()), following.live_state.image().clone());
         let mut written = Ok(());
-        let history = ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
-            if written.is_ok() && event.offset >= from {
-                written = printer.print_if_selected(event, console.out);
-            }
-        });
+        let history =
+            ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
+                if written.is_ok() && event.offset >= from {
+                    written = printer.print_if_selected(event, console.out);
+                }
+            });
         let mut history = following.live_state.apply_new_records(match &update {
             Some(LiveUpdate::Appended { snapshots, .. }) => {
                 history.resume_from(&before, snapshots.clone(), event_count)
@@ -130,7 +149,11 @@ pub(super) fn follow(
         if event_count == 0 && update.is_none() {
             writeln!(console.err, "kraftlens: no record mentions this object yet")?;
         }
-        update = if following.has_passed_offset(options.bounds.to) { None } else { following.next_update()? };
+        update = if following.has_passed_offset(options.bounds.to) {
+            None
+        } else {
+            following.next_update()?
+        };
         if update.is_none() {
             return Ok(Outcome::new(following.live_state.to_state().defects()));
         }
@@ -145,7 +168,8 @@ struct EventPrinter<'a> {
     paint: Colorizer,
     width: Option<usize>,
     days: DayHeadings,
-    /// Whether partitions only come along with the object, so that their changes are counted instead of listed.
+    /// Whether partitions only come along with the object, so that their changes are counted
+    /// instead of listed.
     summarizes_partition_events: bool,
     pending_partition_events: Option<PartitionEventGroup>,
     has_deleted_topic: bool,
@@ -174,7 +198,8 @@ impl PartitionEventGroup {
         if self.event_count == self.first_event_lines.len() as u64 {
             return self.first_event_lines;
         }
-        let partitions = counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
+        let partitions =
+            counted(Thousands(self.partitions.len() as u64), "partition", "partitions");
         let mut line = format!("{partitions} {}", self.kind.label());
         if self.event_count > self.partitions.len() as u64 {
             line += &format!(" {} times", Thousands(self.event_count));
@@ -190,7 +215,12 @@ impl PartitionEventGroup {
 }
 
 impl<'a> EventPrinter<'a> {
-    fn new(args: &'a HistoryArgs, object: &Selector, options: &'a HistoryOptions, console: &Console<'_>) -> Self {
+    fn new(
+        args: &'a HistoryArgs,
+        object: &Selector,
+        options: &'a HistoryOptions,
+        console: &Console<'_>,
+    ) -> Self {
         Self {
             args,
             options,
@@ -211,7 +241,9 @@ impl<'a> EventPrinter<'a> {
             return Ok(());
         }
         let start = match log.snapshot().map(|file| file.kind) {
-            Some(FileKind::Snapshot { snapshot_end, epoch }) => format!("with snapshot {snapshot_end}-{epoch}"),
+            Some(FileKind::Snapshot { snapshot_end, epoch }) => {
+                format!("with snapshot {snapshot_end}-{epoch}")
+            }
             Some(_) => "with a snapshot".to_owned(),
             None if log.first_applied_offset().0 == 0 => return Ok(()),
             None => format!("at offset {}", log.first_applied_offset()),
@@ -219,21 +251,30 @@ impl<'a> EventPrinter<'a> {
         writeln!(out, "{}", self.paint.colorize(Tone::Dim, format!("The history begins {start}.")))
     }
 
-    fn print_if_selected(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
+    fn print_if_selected(
+        &mut self,
+        event: &ObjectEvent<'_>,
+        out: &mut dyn Write,
+    ) -> io::Result<()> {
         let selection = &self.options.selection;
         if selection.selects_everything() || !event.kind.is_object_event() {
             return self.write(event, out);
         }
         let mut selected = event.clone();
         selected.field_changes.retain(|field| selection.selects_field(&event.subject, &field.name));
-        let has_field = selected.field_changes.iter().any(|field| !field.is_volatile || selection.ignore.is_empty());
-        let is_lifecycle_event = event.kind != ObjectEventKind::Changed && selection.selects_object(&event.subject);
+        let has_field = selected
+            .field_changes
+            .iter()
+            .any(|field| !field.is_volatile || selection.ignore.is_empty());
+        let is_lifecycle_event =
+            event.kind != ObjectEventKind::Changed && selection.selects_object(&event.subject);
         if has_field || is_lifecycle_event { self.write(&selected, out) } else { Ok(()) }
     }
 
     fn write(&mut self, event: &ObjectEvent<'_>, out: &mut dyn Write) -> io::Result<()> {
         self.selected_event_count += u64::from(event.kind.is_object_event());
-        self.has_deleted_topic |= event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic);
+        self.has_deleted_topic |=
+            event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic);
         let (reveal, mut page) = (self.options.reveals_secrets, Page::default());
         if let Some(row_writer) = &mut self.row_writer {
             return row_writer.write(&ChangeRow::new(event, reveal), out);
@@ -246,8 +287,11 @@ impl<'a> EventPrinter<'a> {
             return Ok(());
         }
         let line = || format!("{} (offset {})", event_summary(event, reveal), event.offset);
-        let partition =
-            event.subject.id.as_ref().filter(|id| self.summarizes_partition_events && id.kind() == Kind::Partition);
+        let partition = event
+            .subject
+            .id
+            .as_ref()
+            .filter(|id| self.summarizes_partition_events && id.kind() == Kind::Partition);
         let (Some(partition), Some(time)) = (partition, event.time) else {
             self.flush_partition_events(out)?;
             match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
@@ -257,7 +301,8 @@ impl<'a> EventPrinter<'a> {
             return self.paint.write_page(&page, self.width, out);
         };
         let continues = |run: &PartitionEventGroup| {
-            run.kind == event.kind && time.0.saturating_sub(run.end.0) <= PartitionEventGroup::MAX_PAUSE_MS
+            run.kind == event.kind
+                && time.0.saturating_sub(run.end.0) <= PartitionEventGroup::MAX_PAUSE_MS
         };
         if !self.pending_partition_events.as_ref().is_some_and(continues) {
             self.flush_partition_events(out)?;
@@ -276,8 +321,9 @@ impl<'a> EventPrinter<'a> {
             run.first_event_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
-        run.went_offline_count +=
-            u64::from(event.field_changes.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)));
+        run.went_offline_count += u64::from(
+            event.field_changes.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)),
+        );
         Ok(())
     }
 
@@ -298,7 +344,12 @@ impl<'a> EventPrinter<'a> {
         match self.row_writer {
             Some(row_writer) => row_writer.end(&DocumentFooter::default(), out),
             None if self.has_deleted_topic && !self.args.verbose => {
-                writeln!(out, "\n{}", self.paint.colorize(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")))
+                writeln!(
+                    out,
+                    "\n{}",
+                    self.paint
+                        .colorize(Tone::Dim, format!("Who deleted it? {UNKNOWN_DELETER_NOTE}"))
+                )
             }
             None => Ok(()),
         }

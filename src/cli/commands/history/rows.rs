@@ -4,7 +4,9 @@ use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::export::tables::ColumnSpec;
-use crate::history::{ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind};
+use crate::history::{
+    ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind,
+};
 use crate::log::Log;
 use crate::model::{FieldType as T, ObjectKey, Value};
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
@@ -80,7 +82,8 @@ pub(crate) struct EventRow<'a> {
     after: Option<&'a Value>,
     /// Identifies the row within this output.
     id: usize,
-    /// The id of the event that this one is a part of. The counts of a restart include those of its parts.
+    /// The id of the event that this one is a part of. The counts of a restart include those of its
+    /// parts.
     parent: Option<usize>,
 }
 
@@ -93,11 +96,19 @@ impl<'a> EventRow<'a> {
         ("event", T::Text, |row, to| to.put(&*row.event)),
         ("kind", T::Text, |row, to| to.put(row.object.as_ref().map(|key| key.kind))),
         ("object", T::Text, |row, to| to.put(row.object.as_ref().map(|key| &*key.object))),
-        ("topic", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.topic.as_deref()))),
+        ("topic", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|key| key.topic.as_deref()))
+        }),
         ("node", T::Number, |row, to| to.put(row.object.as_ref().and_then(|key| key.node))),
-        ("resourceType", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.resource_type.as_deref()))),
-        ("resource", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.resource.as_deref()))),
-        ("name", T::Text, |row, to| to.put(row.object.as_ref().and_then(|key| key.name.as_deref()))),
+        ("resourceType", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|key| key.resource_type.as_deref()))
+        }),
+        ("resource", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|key| key.resource.as_deref()))
+        }),
+        ("name", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|key| key.name.as_deref()))
+        }),
         ("summary", T::Text, |row, to| to.put(&*row.summary)),
         ("severity", T::Text, |row, to| to.put(row.severity.map(|severity| severity.to_string()))),
         ("durationMs", T::Number, |row, to| to.put(row.duration_ms)),
@@ -114,11 +125,11 @@ impl<'a> EventRow<'a> {
         ("parent", T::Number, |row, to| to.put(row.parent)),
     ];
 
-    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,durationMs,ongoing,moved,offline,\
-        offlineMs,stillOffline,online,unclean,before,after,id,parent";
+    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,parent";
 }
 
-/// A row for each event and each of its parts, in log order. Groups exist only to save lines, and have no row.
+/// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
+/// have no row.
 pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
     let mut rows = Vec::new();
     let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
@@ -200,14 +211,15 @@ impl IntervalRow {
         ("summary", T::Text, |row, to| to.put(&*row.summary)),
     ];
 
-    pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,beganEarlier,ongoing,cause,\
-        causeObject,summary,startOffset,endOffset";
+    pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset";
 
     pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
         let (node, partitions) = match interval.kind {
             IntervalKind::QuorumLeader { id, .. } => (id.map(|id| id.0), None),
             IntervalKind::Broker { id, .. } => (Some(id), None),
-            IntervalKind::PartitionsOffline { partition_count, .. } => (None, Some(partition_count)),
+            IntervalKind::PartitionsOffline { partition_count, .. } => {
+                (None, Some(partition_count))
+            }
             IntervalKind::OutOfSync { peak_partition_count } => (None, Some(peak_partition_count)),
             IntervalKind::NoQuorumLeader | IntervalKind::ClusterStateUnknown => (None, None),
         };
@@ -250,7 +262,8 @@ pub(super) struct ChangeRow<'a> {
 }
 
 impl<'a> ChangeRow<'a> {
-    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,record,originEpoch,originLeader";
+    pub(super) const CSV_HEADER: &'static str =
+        "time,offset,event,object,summary,record,originEpoch,originLeader";
 
     pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
         Self {
@@ -262,7 +275,10 @@ impl<'a> ChangeRow<'a> {
             fields: changed_fields(&event.field_changes, reveal),
             record: event.record_type,
             note: event.note.as_deref(),
-            origin: event.origin.as_ref().map(|origin| OriginJson::new(origin, event.quorum_leader)),
+            origin: event
+                .origin
+                .as_ref()
+                .map(|origin| OriginJson::new(origin, event.quorum_leader)),
         }
     }
 }
@@ -280,8 +296,11 @@ pub(super) fn begin_rows(
         epoch: file.kind.epoch(),
         time: file.last_contained_time,
     });
-    let head =
-        DocumentHeader { path: log.path().to_string_lossy().into_owned(), snapshot, from: log.first_applied_offset() };
+    let head = DocumentHeader {
+        path: log.path().to_string_lossy().into_owned(),
+        snapshot,
+        from: log.first_applied_offset(),
+    };
     RowWriter::begin(format, (&head, "events"), csv_header, out)
 }
 

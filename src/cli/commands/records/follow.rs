@@ -33,7 +33,8 @@ pub(super) fn follow(
             }
             LiveUpdate::Reopened(divergence) => {
                 if divergence.has_truncation_or_gap() {
-                    printer.emit(|formatter, out| formatter.write_log_truncation(&divergence, out))?;
+                    printer
+                        .emit(|formatter, out| formatter.write_log_truncation(&divergence, out))?;
                 }
                 session.live_state.apply_new_records(NoObserver);
                 let new = log.batches().filter(|b| !b.in_snapshot());
@@ -44,9 +45,11 @@ pub(super) fn follow(
                 (batches, session.live_state.image().clone(), None, 0)
             }
         };
-        transactions = transactions.scan_appended(batches.clone().filter_map(|index| log.batch(index)));
+        transactions =
+            transactions.scan_appended(batches.clone().filter_map(|index| log.batch(index)));
         let new_defects = log.defects().stored().get(defect_count..).unwrap_or_default();
-        let walk = RecordWalker::new(TopicNames::from_image(&before), filter, &transactions, printer);
+        let walk =
+            RecordWalker::new(TopicNames::from_image(&before), filter, &transactions, printer);
         defects.extend(walk.print_appended(&log, batches, new_defects, last)?.defects);
         printer.out.flush()?;
     }

@@ -24,8 +24,9 @@ use std::sync::Arc;
 
 /// Print the records of the log, one by one
 ///
-/// For a directory, prints all segments, preceded by the snapshot if the log depends on it. Damaged records are marked:
-/// ? not applied, + applied because of --untrusted, - truncated by Kafka at its next start.
+/// For a directory, prints all segments, preceded by the snapshot if the log depends on it. Damaged
+/// records are marked: ? not applied, + applied because of --untrusted, - truncated by Kafka at its
+/// next start.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -42,7 +43,8 @@ pub(crate) struct RecordsArgs {
     #[arg(short = 'o', long, value_enum, default_value_t = RecordsFormat::Text)]
     format: RecordsFormat,
 
-    /// Only records of these types: TOPIC_RECORD, TopicRecord, topic or 2; LEADER_CHANGE or control:2
+    /// Only records of these types: TOPIC_RECORD, TopicRecord, topic or 2; LEADER_CHANGE or
+    /// control:2
     #[arg(long = "type", value_name = "TYPE", value_delimiter = ',')]
     types: Vec<String>,
 
@@ -83,13 +85,19 @@ enum RecordsFormat {
     DumpLog,
 }
 
-pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &RecordsArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     if args.from == Some(MomentSpec::End) && !args.follow {
         return Err(usage_error("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
-    let parse =
-        |text: &String| parse_type(text, global.schemas()).map_err(|why| usage_error(format!("--type {text}: {why}")));
+    let parse = |text: &String| {
+        parse_type(text, global.schemas())
+            .map_err(|why| usage_error(format!("--type {text}: {why}")))
+    };
     let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
     let follow = || FollowSession::open(&args.path, global, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
@@ -98,7 +106,8 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
         // An older snapshot precedes the log and has the names of topics deleted since.
         None => global.open_log_with_base(&args.path, BaseSnapshot::Earliest)?,
     };
-    let resolve = |when: Option<MomentSpec>| when.map(|when| when.resolve(&args.path, global)).transpose();
+    let resolve =
+        |when: Option<MomentSpec>| when.map(|when| when.resolve(&args.path, global)).transpose();
     let from = match args.from {
         Some(MomentSpec::End) => log.segments_end().map(Moment::Offset),
         when => resolve(when)?,
@@ -114,7 +123,9 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     }
     let (paint, terminal, reveal) = (console.paint, console.is_terminal, global.reveal);
     let formatter: Box<dyn RecordFormatter> = match args.format {
-        RecordsFormat::Text => Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw)),
+        RecordsFormat::Text => {
+            Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw))
+        }
         _ if args.raw => return Err(usage_error("--raw works only with -o text")),
         RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal)),
         RecordsFormat::Csv => {
@@ -125,15 +136,19 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
     };
     let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let summary =
-        RecordWalker::new(TopicNames::default(), &filter, &transactions, &mut printer).print_files(&log, files)?;
+    let summary = RecordWalker::new(TopicNames::default(), &filter, &transactions, &mut printer)
+        .print_files(&log, files)?;
     if let Some(session) = &mut session {
         defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
     if !filter.matches_everything() && summary.shown_count == 0 && session.is_none() {
         let begins = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
-        let begins = if begins.0 > 0 { format!("; the first one here has offset {begins}") } else { String::new() };
+        let begins = if begins.0 > 0 {
+            format!("; the first one here has offset {begins}")
+        } else {
+            String::new()
+        };
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
     defects.extend(summary.defects);
@@ -143,7 +158,10 @@ pub(crate) fn run(args: &RecordsArgs, global: &GlobalArgs, console: &mut Console
 /// The files to print. The snapshot is included only if the log does not cover it.
 fn files_to_print(log: &Log) -> &[LogFile] {
     let covered = log.dir().is_some()
-        && log.snapshot().and_then(|file| file.kind.snapshot_end()).is_some_and(|end| covers_offsets_below(log, end));
+        && log
+            .snapshot()
+            .and_then(|file| file.kind.snapshot_end())
+            .is_some_and(|end| covers_offsets_below(log, end));
     if covered { log.segments() } else { log.files() }
 }
 
@@ -167,12 +185,23 @@ fn print_sources(log: &Log, files: &[LogFile], console: &mut Console<'_>) -> std
     let Some(dir) = log.dir() else {
         return Ok(());
     };
-    let mut lines =
-        vec![format!("{}: reading {}", dir.display(), files.iter().map(|file| file_name(&file.path)).join(", "))];
-    if let Some(snapshot) = log.snapshot().filter(|snapshot| files.iter().all(|file| file.path != snapshot.path)) {
-        lines.push(format!("ignored: {} (the log has everything up to its end)", file_name(&snapshot.path)));
+    let mut lines = vec![format!(
+        "{}: reading {}",
+        dir.display(),
+        files.iter().map(|file| file_name(&file.path)).join(", ")
+    )];
+    if let Some(snapshot) =
+        log.snapshot().filter(|snapshot| files.iter().all(|file| file.path != snapshot.path))
+    {
+        lines.push(format!(
+            "ignored: {} (the log has everything up to its end)",
+            file_name(&snapshot.path)
+        ));
     }
-    lines
-        .extend(log.ignored_files().iter().map(|file| format!("ignored: {} ({})", file_name(&file.path), file.reason)));
+    lines.extend(
+        log.ignored_files()
+            .iter()
+            .map(|file| format!("ignored: {} ({})", file_name(&file.path), file.reason)),
+    );
     lines.iter().try_for_each(|line| writeln!(console.err, "{}", Escaped(line)))
 }

@@ -13,9 +13,10 @@ use std::path::PathBuf;
 
 /// Carry out a recovery plan on one stopped node
 ///
-/// This is the only command that changes Kafka's files. It refuses if Kafka is running, or if the directories have
-/// changed since the plan was made. It deletes nothing: old files move to a directory inside the log directory. After
-/// an interruption, run it again. Start no node before the plan is applied on all of them.
+/// This is the only command that changes Kafka's files. It refuses if Kafka is running, or if the
+/// directories have changed since the plan was made. It deletes nothing: old files move to a
+/// directory inside the log directory. After an interruption, run it again. Start no node before
+/// the plan is applied on all of them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -43,7 +44,11 @@ pub(crate) struct ApplyArgs {
     yes: bool,
 }
 
-pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &ApplyArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let bytes = crate::source::Storage::Disk.head_and_size(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
     let progress = start_spinner("checking");
@@ -55,10 +60,17 @@ pub(crate) fn run(args: &ApplyArgs, global: &GlobalArgs, console: &mut Console<'
         console.out.flush()?;
         if !args.yes {
             if global.quiet || !std::io::stdin().is_terminal() {
-                return Err(usage_error("nothing was changed: without a terminal to ask on, add --yes"));
+                return Err(usage_error(
+                    "nothing was changed: without a terminal to ask on, add --yes",
+                ));
             }
             write!(console.err, "\nType yes to continue: ")?;
-            if std::io::stdin().lines().next().transpose()?.is_none_or(|answer| answer.trim() != "yes") {
+            if std::io::stdin()
+                .lines()
+                .next()
+                .transpose()?
+                .is_none_or(|answer| answer.trim() != "yes")
+            {
                 writeln!(console.err, "Nothing was changed.")?;
                 return Ok(Outcome::failed_if(true));
             }

@@ -22,8 +22,9 @@ use std::path::PathBuf;
 
 /// Plan how to bring a dead cluster back, with its data
 ///
-/// Stop all nodes first. The plan fits the best copy of the metadata to the partitions on the disks, and says what is
-/// lost or guessed. Nothing changes until `kraftlens apply`. Exits with 1 if anything may be lost.
+/// Stop all nodes first. The plan fits the best copy of the metadata to the partitions on the
+/// disks, and says what is lost or guessed. Nothing changes until `kraftlens apply`. Exits with 1
+/// if anything may be lost.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -104,10 +105,15 @@ struct Document<'a> {
     notes: &'a [Note],
 }
 
-pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &RecoverArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     if global.untrusted || global.as_kafka || global.assume_compatible || global.schema.is_some() {
         return Err(usage_error(
-            "recover only writes intact records that it knows: leave out the options that change how files are read",
+            "recover only writes intact records that it knows: leave out the options that change \
+             how files are read",
         ));
     }
     let options = RecoverOptions {
@@ -124,10 +130,15 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     let evidence = global.leak_if_exiting(collect(&args.paths, &configs, &global.log_options()));
     let mut backups = collect(&args.backup, &[], &global.log_options());
     backups.read_errors.append(&mut backups.non_kafka_path_errors);
-    evidence.non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    evidence
+        .non_kafka_path_errors
+        .iter()
+        .for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
-        let nodes = evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
-        let dirs = nodes.flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
+        let nodes =
+            evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
+        let dirs = nodes
+            .flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
         let inputs = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
         let files = inputs.filter(|path| Storage::Disk.is_file(path));
         check_outside_inputs(out, dirs.chain(files.map(PathBuf::as_path)))?;
@@ -144,14 +155,26 @@ pub(crate) fn run(args: &RecoverArgs, global: &GlobalArgs, console: &mut Console
     match args.format {
         DocumentFormat::Text => {
             let paths = args.paths.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>();
-            let audit = global
-                .suggested_command(&["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>());
-            let saved = args.out.as_ref().map(|path| shell_quote(&path.to_string_lossy()).into_owned());
-            console.show(&recovery_page(&recovery, alternative, &audit, saved.as_deref(), args.verbose))?;
+            let audit = global.suggested_command(
+                &["audit"].into_iter().chain(paths.iter().map(AsRef::as_ref)).collect::<Vec<_>>(),
+            );
+            let saved =
+                args.out.as_ref().map(|path| shell_quote(&path.to_string_lossy()).into_owned());
+            console.show(&recovery_page(
+                &recovery,
+                alternative,
+                &audit,
+                saved.as_deref(),
+                args.verbose,
+            ))?;
         }
         DocumentFormat::Json => {
-            let (source, cluster, notes) = (&recovery.source, &recovery.repaired_cluster, &*recovery.notes);
-            json::print(&Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes }, console.out)?;
+            let (source, cluster, notes) =
+                (&recovery.source, &recovery.repaired_cluster, &*recovery.notes);
+            json::print(
+                &Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes },
+                console.out,
+            )?;
         }
     }
     Ok(Outcome { is_negative_verdict: recovery.may_have_losses(), ..Outcome::default() })

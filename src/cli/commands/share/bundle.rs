@@ -7,7 +7,9 @@ use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::export::bundle::{BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle};
+use crate::export::bundle::{
+    BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle,
+};
 use crate::export::{OutputFile, OutputOptions};
 use crate::log::file_name;
 use crate::source::{STDIN, Storage};
@@ -20,12 +22,14 @@ const MAX_SHOWN_WARNINGS: usize = 5;
 
 /// Pack the evidence of some nodes into one small file
 ///
-/// The bundle is a tar.gz with the metadata, the identity and offset files, server.properties, and a summary of each
-/// partition directory. It never has a message. Every command reads it, and `verify` checks it against its manifest.
-/// The nodes may be running, and their volumes may be read-only.
+/// The bundle is a tar.gz with the metadata, the identity and offset files, server.properties, and
+/// a summary of each partition directory. It never has a message. Every command reads it, and
+/// `verify` checks it against its manifest. The nodes may be running, and their volumes may be
+/// read-only.
 ///
-/// Secrets and damaged bytes are masked, but the names of topics, users and hosts stay. With --reveal the metadata is
-/// copied exactly. Only that is a backup, and only that can be the source for a repair.
+/// Secrets and damaged bytes are masked, but the names of topics, users and hosts stay. With
+/// --reveal the metadata is copied exactly. Only that is a backup, and only that can be the source
+/// for a repair.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -52,16 +56,26 @@ pub(crate) struct BundleArgs {
     server_properties: Vec<PathBuf>,
 }
 
-pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &BundleArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let is_stream = args.out == Path::new(STDIN);
     if is_stream && (console.is_terminal || global.quiet) {
-        return Err(usage_error("--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet"));
+        return Err(usage_error(
+            "--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet",
+        ));
     }
     let configs = read_all_server_properties(&args.server_properties)?;
     let contents = BundleContents::find(&args.paths, &configs, &global.log_options())?;
-    contents.ignored_input_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    contents
+        .ignored_input_errors
+        .iter()
+        .for_each(|error| global.queue_note(format!("ignored {error}")));
     if !is_stream {
-        let archives = args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
+        let archives =
+            args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
         super::check_outside_inputs(&args.out, contents.inputs().chain(archives))?;
     }
     let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
@@ -86,11 +100,16 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
     file.map(OutputFile::commit).transpose()?;
     drop(progress);
 
-    packed.warnings.iter().take(MAX_SHOWN_WARNINGS).for_each(|error| global.queue_note(format!("not packed: {error}")));
+    packed
+        .warnings
+        .iter()
+        .take(MAX_SHOWN_WARNINGS)
+        .for_each(|error| global.queue_note(format!("not packed: {error}")));
     if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_SHOWN_WARNINGS) {
         global.queue_note(format!("not packed: {} more", Thousands(more as u64)));
     }
-    let out = if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
+    let out =
+        if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
     for line in summary_lines(args, &contents, &packed, global.reveal) {
         writeln!(out, "{}", Escaped(&line))?;
     }
@@ -100,8 +119,14 @@ pub(crate) fn run(args: &BundleArgs, global: &GlobalArgs, console: &mut Console<
 /// The name of the file without its extensions, so that bundles can be unpacked side by side.
 fn top_dir_name(args: &BundleArgs, contents: &BundleContents) -> String {
     let name = file_name(&args.out);
-    match (name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"), &contents.node_ids[..]) {
-        (name, _) if name.starts_with(char::is_alphanumeric) && !crate::log::is_discovery_marker(name) => {
+    match (
+        name.trim_end_matches(".gz").trim_end_matches(".tar").trim_end_matches(".tgz"),
+        &contents.node_ids[..],
+    ) {
+        (name, _)
+            if name.starts_with(char::is_alphanumeric)
+                && !crate::log::is_discovery_marker(name) =>
+        {
             name.to_owned()
         }
         (_, [Some(id)]) => format!("node{id}"),
@@ -109,25 +134,43 @@ fn top_dir_name(args: &BundleArgs, contents: &BundleContents) -> String {
     }
 }
 
-fn summary_lines(args: &BundleArgs, contents: &BundleContents, packed: &BundleSummary, reveal: bool) -> Vec<String> {
+fn summary_lines(
+    args: &BundleArgs,
+    contents: &BundleContents,
+    packed: &BundleSummary,
+    reveal: bool,
+) -> Vec<String> {
     let nodes = match contents.node_ids.iter().copied().collect::<Option<Vec<_>>>() {
         Some(ids) if !ids.is_empty() && ids.iter().sorted().dedup().count() == ids.len() => {
             join_with_noun("node", &ids)
         }
-        _ => counted(contents.node_ids.len().max(1), "copy of the metadata", "copies of the metadata"),
+        _ => counted(
+            contents.node_ids.len().max(1),
+            "copy of the metadata",
+            "copies of the metadata",
+        ),
     };
-    let partitions = counted(Thousands(packed.partition_count as u64), "partition directory", "partition directories");
+    let partitions = counted(
+        Thousands(packed.partition_count as u64),
+        "partition directory",
+        "partition directories",
+    );
     let size = Storage::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
-    let target = size.map_or_else(String::new, |size| format!(" into {} ({:#})", args.out.display(), ByteSize(size)));
+    let target = size.map_or_else(String::new, |size| {
+        format!(" into {} ({:#})", args.out.display(), ByteSize(size))
+    });
     let secrets = if reveal {
         "It has every password and SCRAM key: keep it as safe as the node."
     } else {
-        "Secrets are masked; the names of topics, users and hosts are not. For a backup, add --reveal."
+        "Secrets are masked; the names of topics, users and hosts are not. For a backup, add \
+         --reveal."
     };
     let mut lines = vec![format!("Packed {nodes} with {partitions}{target}."), secrets.to_owned()];
     if contents.nodes_with_config_count < contents.node_ids.len() {
         let which = if contents.nodes_with_config_count == 0 { "" } else { " for some nodes" };
-        lines.push(format!("It has no server.properties{which}. For more checks, add --server-properties FILE."));
+        lines.push(format!(
+            "It has no server.properties{which}. For more checks, add --server-properties FILE."
+        ));
     }
     lines
 }

@@ -7,7 +7,9 @@ use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::AssessedClusters;
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error};
+use crate::cli::exit_status::{
+    CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error,
+};
 use crate::cli::output::console::{Colorizer, Console};
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::Cause;
@@ -27,9 +29,10 @@ use std::path::{Path, PathBuf};
 
 /// Write tables of one or many clusters, for DuckDB, Spark or Trino
 ///
-/// Writes a table for each kind in `kraftlens list`, and the tables events, intervals and clusters, each as
-/// DIR/TABLE/cluster_id=ID/log_offset=N/data.parquet. Many clusters and days can share one directory, also at the same
-/// time. The file in clusters appears last, and marks the export as complete. docs/fleet.md has queries.
+/// Writes a table for each kind in `kraftlens list`, and the tables events, intervals and clusters,
+/// each as DIR/TABLE/cluster_id=ID/log_offset=N/data.parquet. Many clusters and days can share one
+/// directory, also at the same time. The file in clusters appears last, and marks the export as
+/// complete. docs/fleet.md has queries.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -73,16 +76,29 @@ enum ExportFormat {
     Jsonl,
 }
 
-pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &ExportArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     if args.out == Path::new("-") {
         return Err(usage_error(
-            "export writes many files, so --out must be a directory; `kraftlens list` prints one table",
+            "export writes many files, so --out must be a directory; `kraftlens list` prints one \
+             table",
         ));
     }
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, &args.server_properties, global)?);
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(
+        &args.paths,
+        &args.server_properties,
+        global,
+    )?);
     check_outside_kafka_files(&args.out, &assessed)?;
-    if assessed.clusters.len() > 1 && (args.cluster_id.is_some() || !args.server_properties.is_empty()) {
-        return Err(usage_error("these are several clusters, but --cluster-id and --server-properties apply to one"));
+    if assessed.clusters.len() > 1
+        && (args.cluster_id.is_some() || !args.server_properties.is_empty())
+    {
+        return Err(usage_error(
+            "these are several clusters, but --cluster-id and --server-properties apply to one",
+        ));
     }
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
@@ -104,17 +120,28 @@ pub(crate) fn run(args: &ExportArgs, global: &GlobalArgs, console: &mut Console<
 }
 
 /// The name that a cluster is filed under. Clusters must never be mixed up, so there is no default.
-fn cluster_id<'a>(args: &'a ExportArgs, all: &AssessedClusters, assessment: &'a Assessment) -> Result<&'a str, Error> {
-    let is_shared = |id| all.clusters.iter().filter(|other| other.cluster.id() == Some(id)).count() > 1;
+fn cluster_id<'a>(
+    args: &'a ExportArgs,
+    all: &AssessedClusters,
+    assessment: &'a Assessment,
+) -> Result<&'a str, Error> {
+    let is_shared =
+        |id| all.clusters.iter().filter(|other| other.cluster.id() == Some(id)).count() > 1;
     let reason = match args.cluster_id.as_deref().or(assessment.cluster.id()) {
         None | Some("") => "its cluster.id is unknown: name the cluster with --cluster-id",
-        Some(id) if is_shared(id) => "another cluster has the same cluster.id: export it alone, with --cluster-id",
+        Some(id) if is_shared(id) => {
+            "another cluster has the same cluster.id: export it alone, with --cluster-id"
+        }
         Some(id) => return Ok(id),
     };
-    Err(Error::new(ErrorKind::Usage(reason.to_owned()), Location::file(assessment.cluster.best_node().path())))
+    Err(Error::new(
+        ErrorKind::Usage(reason.to_owned()),
+        Location::file(assessment.cluster.best_node().path()),
+    ))
 }
 
-/// Writes all tables under temporary names, and only then renames them. Returns a line about the result.
+/// Writes all tables under temporary names, and only then renames them. Returns a line about the
+/// result.
 fn export_cluster(
     args: &ExportArgs,
     all: &AssessedClusters,
@@ -128,15 +155,24 @@ fn export_cluster(
         ExportFormat::Csv => "data.csv",
         ExportFormat::Jsonl => "data.jsonl",
     };
-    let exists = |table: &str| Storage::Disk.is_file(&args.out.join(table_dir(table, id, offset)).join(file_name));
+    let exists = |table: &str| {
+        Storage::Disk.is_file(&args.out.join(table_dir(table, id, offset)).join(file_name))
+    };
     let create = |table: &str| {
         let dir = args.out.join(table_dir(table, id, offset));
         if !args.force && exists(table) && !exists("clusters") {
             let reason = "is from an export that has not finished; if that was killed, add --force";
-            return Err(Error::new(ErrorKind::Usage(reason.to_owned()), Location::file(dir.join(file_name))));
+            return Err(Error::new(
+                ErrorKind::Usage(reason.to_owned()),
+                Location::file(dir.join(file_name)),
+            ));
         }
-        std::fs::create_dir_all(&dir).map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
-        OutputFile::create(&dir.join(file_name), OutputOptions { overwrite: args.force, has_secrets: global.reveal })
+        std::fs::create_dir_all(&dir)
+            .map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
+        OutputFile::create(
+            &dir.join(file_name),
+            OutputOptions { overwrite: args.force, has_secrets: global.reveal },
+        )
     };
     // This fails at once if the export exists.
     let marker = create("clusters")?;
@@ -160,17 +196,32 @@ fn export_cluster(
     }
     let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
-    let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress).ok_or_else(interrupted_error)?;
+    let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress)
+        .ok_or_else(interrupted_error)?;
     drop(progress);
-    write("events", create("events")?, ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS))?;
-    let intervals = history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)));
-    write("intervals", create("intervals")?, ExportTable::from_rows(intervals.collect(), IntervalRow::FIELDS))?;
+    write(
+        "events",
+        create("events")?,
+        ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS),
+    )?;
+    let intervals = history
+        .intervals
+        .iter()
+        .map(|interval| IntervalRow::new(interval, history.cause(interval)));
+    write(
+        "intervals",
+        create("intervals")?,
+        ExportTable::from_rows(intervals.collect(), IntervalRow::FIELDS),
+    )?;
     let unread: Vec<String> = all.read_errors.iter().map(ToString::to_string).collect();
     write("clusters", marker, ExportTable::from_assessment(assessment, &unread))?;
 
     let (tables, rows) = (files.len(), counted(Thousands(rows), "row", "rows"));
     OutputFile::commit_with_marker_last(files)?;
-    Ok(format!("cluster {id} up to offset {offset}: {rows} in {tables} tables. {}", assessment.headline()))
+    Ok(format!(
+        "cluster {id} up to offset {offset}: {rows} in {tables} tables. {}",
+        assessment.headline()
+    ))
 }
 
 fn write_table(
@@ -182,13 +233,21 @@ fn write_table(
 ) -> io::Result<()> {
     progress.set_total(table.row_count);
     let format = match format {
-        ExportFormat::Parquet => return write_parquet(table, reveal, &mut *file, progress).and_then(|()| file.flush()),
+        ExportFormat::Parquet => {
+            return write_parquet(table, reveal, &mut *file, progress).and_then(|()| file.flush());
+        }
         ExportFormat::Csv => RowFormat::Csv,
         ExportFormat::Jsonl => RowFormat::Jsonl,
     };
     let (screen_width, paint) = (None, Colorizer::new(false));
-    let writer =
-        TableWriter { screen_width, paint, format, json_kind_and_key: ["", ""], columns: &table.columns, reveal };
+    let writer = TableWriter {
+        screen_width,
+        paint,
+        format,
+        json_kind_and_key: ["", ""],
+        columns: &table.columns,
+        reveal,
+    };
     let mut out = RowProgressWriter(file, progress);
     writer.print(table.row_count, &|rows| (table.write_rows)(rows), &mut out)?;
     out.flush()

@@ -20,11 +20,13 @@ use std::path::{Path, PathBuf};
 
 /// Write one HTML page for a colleague, a vendor or an auditor
 ///
-/// The page has the verdict and the plan, a timeline with the length of each outage, the nodes, differing configs,
-/// every change of access, what could not be known, and the inputs. It loads no other file. Secrets are
-/// masked as in a terminal, even with --reveal; SECURITY.md says which values count as secrets.
+/// The page has the verdict and the plan, a timeline with the length of each outage, the nodes,
+/// differing configs, every change of access, what could not be known, and the inputs. It loads no
+/// other file. Secrets are masked as in a terminal, even with --reveal; SECURITY.md says which
+/// values count as secrets.
 ///
-/// --from and --to limit the timeline and the changes. The verdict is always about the end of the log.
+/// --from and --to limit the timeline and the changes. The verdict is always about the end of the
+/// log.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -42,7 +44,8 @@ pub(crate) struct ReportArgs {
     #[command(flatten)]
     bounds: FromToArgs,
 
-    /// Add the SHA-256 of each input. Beside a masked bundle, it lets a reader guess a weak password
+    /// Add the SHA-256 of each input. Beside a masked bundle, it lets a reader guess a weak
+    /// password
     #[arg(long)]
     checksums: bool,
 
@@ -55,8 +58,16 @@ pub(crate) struct ReportArgs {
     force: bool,
 }
 
-pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, &args.server_properties, global)?);
+pub(crate) fn run(
+    args: &ReportArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(
+        &args.paths,
+        &args.server_properties,
+        global,
+    )?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed_if(true)) };
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
@@ -65,7 +76,8 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
         let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
         let options = HistoryOptions { bounds: history_bounds, ..HistoryOptions::default() };
-        let server_properties = masked_configs(&cluster.server_properties(&assessed.server_properties));
+        let server_properties =
+            masked_configs(&cluster.server_properties(&assessed.server_properties));
         clusters.push(ClusterReport {
             assessment,
             server_properties,
@@ -76,7 +88,10 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
     }
     let report = Report {
         clusters,
-        id_collision_notes: describe_id_collisions(&assessed.clusters, &assessed.cluster_id_collisions),
+        id_collision_notes: describe_id_collisions(
+            &assessed.clusters,
+            &assessed.cluster_id_collisions,
+        ),
         input_paths: &args.paths,
         read_errors: assessed.read_errors.iter().map(ToString::to_string).collect(),
         shows_checksums: args.checksums,
@@ -86,7 +101,8 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
         return Ok(outcome);
     }
     check_outside_kafka_files(&args.out, &assessed)?;
-    let mut file = OutputFile::create(&args.out, OutputOptions { overwrite: args.force, has_secrets: false })?;
+    let mut file =
+        OutputFile::create(&args.out, OutputOptions { overwrite: args.force, has_secrets: false })?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
     file.commit()?;
     let verdict = match assessed.clusters.len() {
@@ -97,18 +113,21 @@ pub(crate) fn run(args: &ReportArgs, global: &GlobalArgs, console: &mut Console<
     Ok(outcome)
 }
 
-/// One history for each group of copies that agree. In each group, the copy that it is read from comes first.
+/// One history for each group of copies that agree. In each group, the copy that it is read from
+/// comes first.
 fn replay_histories(
     cluster: &Cluster,
     options: &HistoryOptions,
     global: &GlobalArgs,
 ) -> Result<Vec<(Vec<NodeIndex>, ClusterHistory)>, Failure> {
-    let mut groups: Vec<Vec<NodeIndex>> = cluster.lineages.iter().map(|history| history.nodes.clone()).collect();
+    let mut groups: Vec<Vec<NodeIndex>> =
+        cluster.lineages.iter().map(|history| history.nodes.clone()).collect();
     groups.iter_mut().for_each(|nodes| sort_by_key(nodes, |node| *node != cluster.best_node_index));
     sort_by_key(&mut groups, |nodes| !nodes.contains(&cluster.best_node_index));
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
     let replay = |nodes: Vec<NodeIndex>| {
-        let history = ClusterHistory::replay_from_earliest(&cluster.nodes[nodes[0]].log, options, &progress);
+        let history =
+            ClusterHistory::replay_from_earliest(&cluster.nodes[nodes[0]].log, options, &progress);
         Ok((nodes, history.ok_or_else(interrupted_error)?))
     };
     groups.into_iter().map(replay).collect()

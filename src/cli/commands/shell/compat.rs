@@ -1,7 +1,7 @@
 //! `--compat`: the commands of kafka-metadata-shell 4.3.1, its listings and messages to the byte.
 //!
-//! What it would print on stdout goes to stdout here too, its messages included. Where it stops with an exception
-//! (names that it lists and cannot look up) we continue.
+//! What it would print on stdout goes to stdout here too, its messages included. Where it stops
+//! with an exception (names that it lists and cannot look up) we continue.
 
 use super::complete::{self, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, tokens};
@@ -45,7 +45,13 @@ static COMMANDS: [KafkaCommand; 10] = [
     command("ls", false, 0..=usize::MAX, "[NODE...]", "list a directory"),
     command("man", true, 1..=1, "COMMAND", "what one command does"),
     command("pwd", true, 0..=0, "", "print the current directory"),
-    command("tree", false, 1..=usize::MAX, "NODE...", "print entries and their contents recursively"),
+    command(
+        "tree",
+        false,
+        1..=usize::MAX,
+        "NODE...",
+        "print entries and their contents recursively",
+    ),
 ];
 
 /// Kafka's shell over one file.
@@ -61,8 +67,14 @@ impl<'a> KafkaShell<'a> {
     }
 
     /// Runs one of the commands that take paths.
-    // Kafka: CatCommandHandler, CdCommandHandler, FindCommandHandler, LsCommandHandler, TreeCommandHandler.
-    fn run_path_command(&mut self, name: &str, args: &[String], console: &mut Console<'_>) -> io::Result<LineStatus> {
+    // Kafka: CatCommandHandler, CdCommandHandler, FindCommandHandler, LsCommandHandler,
+    // TreeCommandHandler.
+    fn run_path_command(
+        &mut self,
+        name: &str,
+        args: &[String],
+        console: &mut Console<'_>,
+    ) -> io::Result<LineStatus> {
         let default = [if name == "cd" { "/" } else { "." }.to_owned()];
         let (mut status, mut listed) = (LineStatus::Done, Vec::new());
         for target in if args.is_empty() { &default } else { args } {
@@ -80,7 +92,9 @@ impl<'a> KafkaShell<'a> {
             for entry in found {
                 match (name, self.tree.is_directory(&entry.node)) {
                     ("cat", true) => refuse("Is a directory", console)?,
-                    ("cat", false) => console.writeln_raw_or_escaped(&self.tree.text(&entry.node))?,
+                    ("cat", false) => {
+                        console.writeln_raw_or_escaped(&self.tree.text(&entry.node))?
+                    }
                     // Of several matches the last directory wins.
                     ("cd", true) => self.cwd = entry.path,
                     ("cd", false) => refuse("not a directory.", console)?,
@@ -96,16 +110,25 @@ impl<'a> KafkaShell<'a> {
 
     fn list(&self, entries: &[ShellEntry], console: &mut Console<'_>) -> io::Result<()> {
         let entry = |name| ListingEntry { name, note: None };
-        let (dirs, leaves): (Vec<_>, Vec<_>) = entries.iter().partition(|entry| self.tree.is_directory(&entry.node));
+        let (dirs, leaves): (Vec<_>, Vec<_>) =
+            entries.iter().partition(|entry| self.tree.is_directory(&entry.node));
         let leaves: Vec<_> = leaves.iter().map(|leaf| entry(leaf.name().to_owned())).collect();
         let dirs = dirs.iter().map(|dir| {
-            (dir.name().to_owned(), self.tree.children(&dir.node).into_iter().map(|(name, _)| entry(name)).collect())
+            (
+                dir.name().to_owned(),
+                self.tree.children(&dir.node).into_iter().map(|(name, _)| entry(name)).collect(),
+            )
         });
         let format: NameEscaper = if console.is_terminal { escape } else { |name| name.into() };
         write_listing(&leaves, dirs, format, console)
     }
 
-    fn write_paths(&self, node: &ShellNode, path: &mut String, console: &mut Console<'_>) -> io::Result<()> {
+    fn write_paths(
+        &self,
+        node: &ShellNode,
+        path: &mut String,
+        console: &mut Console<'_>,
+    ) -> io::Result<()> {
         console.writeln_raw_or_escaped(path)?;
         let length = path.len();
         for (name, child) in self.tree.children(node) {
@@ -120,7 +143,12 @@ impl<'a> KafkaShell<'a> {
         Ok(())
     }
 
-    fn write_subtree(&self, node: &ShellNode, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
+    fn write_subtree(
+        &self,
+        node: &ShellNode,
+        depth: usize,
+        console: &mut Console<'_>,
+    ) -> io::Result<()> {
         let blanks = "  ".repeat(depth);
         if *node == ShellNode::Unresolvable {
             return Ok(());
@@ -144,7 +172,12 @@ impl Interpreter for KafkaShell<'_> {
         tokens::into_texts(tokens::split_like_kafka_shell(line))
     }
 
-    fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
+    fn run(
+        &mut self,
+        tokens: &[String],
+        lines: &[String],
+        console: &mut Console<'_>,
+    ) -> LineResult {
         // Kafka: without a prompt, its own argument parser sees the option first.
         if let Some(option) = tokens.iter().find(|token| !self.is_interactive && is_option(token)) {
             return Err(usage_error(format!("Kafka's shell does not accept {option}")));
@@ -164,11 +197,16 @@ impl Interpreter for KafkaShell<'_> {
             // Only --help passes the parser.
             _ if arguments.iter().any(|token| is_option(token)) => print_usage(command, console)?,
             "exit" => return Ok(LineStatus::Exit),
-            "help" => COMMANDS.iter().try_for_each(|c| writeln!(console.out, "{:8} {}", c.name, c.about))?,
+            "help" => COMMANDS
+                .iter()
+                .try_for_each(|c| writeln!(console.out, "{:8} {}", c.name, c.about))?,
             // Kafka: HistoryCommandHandler counts from 0, and includes the line of this command.
             "history" => {
-                let count = arguments.first().map_or(lines.len(), |count| count.parse().unwrap_or(0));
-                for (number, line) in lines.iter().enumerate().skip(lines.len().saturating_sub(count)) {
+                let count =
+                    arguments.first().map_or(lines.len(), |count| count.parse().unwrap_or(0));
+                for (number, line) in
+                    lines.iter().enumerate().skip(lines.len().saturating_sub(count))
+                {
                     console.writeln_raw_or_escaped(&format!("{number:5}  {line}"))?;
                 }
             }
@@ -176,7 +214,9 @@ impl Interpreter for KafkaShell<'_> {
                 let name = &arguments[0];
                 let Some(command) = COMMANDS.iter().find(|command| command.name == name) else {
                     return refuse(
-                        format!("man: unknown command {name}. Type help to get a list of commands."),
+                        format!(
+                            "man: unknown command {name}. Type help to get a list of commands."
+                        ),
                         console,
                     );
                 };
@@ -189,9 +229,12 @@ impl Interpreter for KafkaShell<'_> {
     }
 
     fn complete(&self, line: &str) -> (usize, Vec<Pair>) {
-        let (before, from, last) = complete::split_last_token(tokens::split_like_kafka_shell(line), line);
+        let (before, from, last) =
+            complete::split_last_token(tokens::split_like_kafka_shell(line), line);
         let candidates = match complete::classify_next_token(&before) {
-            CompletionTarget::Command => complete::name_candidates(COMMANDS.iter().map(|c| c.name), &last),
+            CompletionTarget::Command => {
+                complete::name_candidates(COMMANDS.iter().map(|c| c.name), &last)
+            }
             CompletionTarget::TreePath => {
                 let (dir, name) = last.split_at(last.rfind('/').map_or(0, |slash| slash + 1));
                 let node = match self.tree.find(&self.cwd, dir).into_iter().exactly_one() {
@@ -214,10 +257,16 @@ fn is_option(token: &str) -> bool {
 }
 
 /// Finds the command and checks its arguments. The errors are those of `Commands.parseCommand`.
-fn parse_command(typed: &str, arguments: &[String], is_interactive: bool) -> Result<&'static KafkaCommand, String> {
+fn parse_command(
+    typed: &str,
+    arguments: &[String],
+    is_interactive: bool,
+) -> Result<&'static KafkaCommand, String> {
     let known = COMMANDS.iter().filter(|command| is_interactive || !command.is_prompt_only);
-    let matches: Vec<_> =
-        known.clone().filter(|command| !typed.is_empty() && command.name.starts_with(typed)).collect();
+    let matches: Vec<_> = known
+        .clone()
+        .filter(|command| !typed.is_empty() && command.name.starts_with(typed))
+        .collect();
     let command = match matches[..] {
         [command] => command,
         [] => {
@@ -232,15 +281,20 @@ fn parse_command(typed: &str, arguments: &[String], is_interactive: bool) -> Res
     match arguments.iter().map(String::as_str).find(|token| is_option(token)) {
         Some("-h" | "--help") => return Ok(command),
         Some(option) => return Err(format!("unrecognized arguments: '{option}'")),
-        None if arguments.len() < *command.arg_count.start() => return Err("too few arguments".to_owned()),
+        None if arguments.len() < *command.arg_count.start() => {
+            return Err("too few arguments".to_owned());
+        }
         None => {}
     }
     if let Some(extra) = arguments.get(*command.arg_count.end()) {
         return Err(format!("unrecognized arguments: '{extra}'"));
     }
-    if let Some(count) = arguments.first().filter(|count| command.name == "history" && count.parse::<i32>().is_err()) {
+    if let Some(count) =
+        arguments.first().filter(|count| command.name == "history" && count.parse::<i32>().is_err())
+    {
         return Err(format!(
-            "argument numEntriesToShow: could not convert '{count}' to Integer (For input string: \"{count}\")"
+            "argument numEntriesToShow: could not convert '{count}' to Integer (For input \
+             string: \"{count}\")"
         ));
     }
     if command.name != typed {

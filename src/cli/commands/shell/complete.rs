@@ -30,7 +30,9 @@ pub(super) fn classify_next_token(before: &[String]) -> CompletionTarget {
         [] => CompletionTarget::Command,
         [man] if man == "man" => CompletionTarget::Command,
         [cd] if cd == "cd" => CompletionTarget::TreePath,
-        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => CompletionTarget::TreePath,
+        [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => {
+            CompletionTarget::TreePath
+        }
         [first, ..] if matches!(first.as_str(), "diff" | "compare") => CompletionTarget::File,
         _ => CompletionTarget::Other,
     }
@@ -43,7 +45,11 @@ pub(crate) fn name_candidates<'n>(names: impl Iterator<Item = &'n str>, prefix: 
 }
 
 /// Completes a flag or its value.
-pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], last: &str) -> Vec<Pair> {
+pub(crate) fn argument_candidates(
+    program: &clap::Command,
+    before: &[String],
+    last: &str,
+) -> Vec<Pair> {
     let Some(command) = before.first().and_then(|name| program.find_subcommand(name)) else {
         return Vec::new();
     };
@@ -51,10 +57,12 @@ pub(crate) fn argument_candidates(program: &clap::Command, before: &[String], la
     let mut positionals = command.get_positionals().filter(|arg| !arg.is_hide_set());
     let positional = positionals.nth(operands.len());
     let names: Vec<String> = if last.starts_with("--") {
-        let flags = program.get_arguments().chain(command.get_arguments()).filter(|arg| !arg.is_hide_set());
+        let flags =
+            program.get_arguments().chain(command.get_arguments()).filter(|arg| !arg.is_hide_set());
         flags.filter_map(|arg| Some(format!("--{}", arg.get_long()?))).collect()
     } else {
-        let values = pending_flag.or(positional).into_iter().flat_map(clap::Arg::get_possible_values);
+        let values =
+            pending_flag.or(positional).into_iter().flat_map(clap::Arg::get_possible_values);
         values.map(|value| value.get_name().to_owned()).collect()
     };
     name_candidates(names.iter().map(String::as_str), last)
@@ -71,12 +79,19 @@ pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str) -> Vec<Pair>
 }
 
 /// The names in the typed directory that have this prefix.
-pub(super) fn entry_candidates(matching: Completions, dir: &str, escape_name: fn(&str) -> String) -> Vec<Pair> {
+pub(super) fn entry_candidates(
+    matching: Completions,
+    dir: &str,
+    escape_name: fn(&str) -> String,
+) -> Vec<Pair> {
     let omitted = matching.total - matching.first_matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
         let end = if matching.total == 1 && !is_directory { " " } else { slash };
-        Pair { display: format!("{}{slash}", quote(name)), replacement: format!("{dir}{}{end}", escape_name(name)) }
+        Pair {
+            display: format!("{}{slash}", quote(name)),
+            replacement: format!("{dir}{}{end}", escape_name(name)),
+        }
     };
     let mut candidates: Vec<_> = matching.first_matches.iter().map(candidate).collect();
     if omitted > 0 {
@@ -89,7 +104,9 @@ pub(super) fn entry_candidates(matching: Completions, dir: &str, escape_name: fn
 /// A name as a component of a path at our prompt.
 fn quote_component(name: &str) -> String {
     let quoted = quote(name);
-    if quoted.starts_with('"') || !name.contains(|c: char| c.is_whitespace() || c == '\'' || c == '"') {
+    if quoted.starts_with('"')
+        || !name.contains(|c: char| c.is_whitespace() || c == '\'' || c == '"')
+    {
         return quoted.into_owned();
     }
     let inner = name.replace('\\', "\\\\").replace('"', "\\\"");
@@ -122,7 +139,8 @@ mod tests {
             ("cat a /image/\"x y", 2, 6, "/image/\"x y"),
             ("cat a  ", 2, 7, ""),
         ] {
-            let (tokens, position, last) = split_last_token(tokens::split_keeping_double_quotes(line), line);
+            let (tokens, position, last) =
+                split_last_token(tokens::split_keeping_double_quotes(line), line);
             assert_eq!((tokens.len(), position, last.as_str()), (before, from, text), "{line}");
         }
     }
@@ -138,7 +156,8 @@ mod tests {
             ("list topics --where ", ""),
             ("nothing ", ""),
         ] {
-            let (before, _, last) = split_last_token(tokens::split_keeping_double_quotes(line), line);
+            let (before, _, last) =
+                split_last_token(tokens::split_keeping_double_quotes(line), line);
             let found = argument_candidates(&program, &before, &last);
             let found: Vec<&str> = found.iter().map(|pair| &*pair.replacement).collect();
             assert_eq!(found.join("|"), expected, "{line}");

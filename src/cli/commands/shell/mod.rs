@@ -22,8 +22,8 @@ use std::path::{Path, PathBuf};
 
 /// Run a command of kafka-metadata-shell, or open its prompt
 ///
-/// Paths, wildcards and layout work as in Kafka's shell. At the prompt the other commands of kraftlens work as well,
-/// without their PATH: `help` lists them.
+/// Paths, wildcards and layout work as in Kafka's shell. At the prompt the other commands of
+/// kraftlens work as well, without their PATH: `help` lists them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -51,7 +51,11 @@ pub(crate) struct ShellArgs {
     pub(crate) at: AtArg,
 }
 
-pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+pub(crate) fn run(
+    args: &ShellArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
     // With --snapshot every word belongs to the command.
     let (path, first) = match (&args.snapshot, &args.path) {
         (Some(file), first) => (file.as_path(), first.as_ref()),
@@ -61,11 +65,19 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
     let tokens = first.into_iter().chain(&args.tokens);
     let tokens: Vec<String> = tokens.map(|token| token.to_string_lossy().into_owned()).collect();
     if tokens.is_empty() && path == Path::new(STDIN) {
-        return Err(usage_error("stdin is used for the metadata, so there is no prompt: add a COMMAND"));
+        return Err(usage_error(
+            "stdin is used for the metadata, so there is no prompt: add a COMMAND",
+        ));
     }
     if !args.compat {
         let state = global.read_state(path)?;
-        return run_shell(&mut NativeShell::new(path.to_owned(), global, &state), &tokens, &state, global, console);
+        return run_shell(
+            &mut NativeShell::new(path.to_owned(), global, &state),
+            &tokens,
+            &state,
+            global,
+            console,
+        );
     }
     let log = global.open_log(path)?;
     if log.dir().is_some() {
@@ -75,7 +87,10 @@ pub(crate) fn run(args: &ShellArgs, global: &GlobalArgs, console: &mut Console<'
         )));
     }
     let state = read_as_kafka_shell(log);
-    let mut shell = KafkaShell::new(KafkaShellTree::new(Tree::new(&state, global.secrets_mode())), tokens.is_empty());
+    let mut shell = KafkaShell::new(
+        KafkaShellTree::new(Tree::new(&state, global.secrets_mode())),
+        tokens.is_empty(),
+    );
     console.paint = Colorizer::new(false);
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
@@ -125,8 +140,14 @@ trait Interpreter {
     fn tokenize(&self, line: &str) -> Vec<String>;
 
     /// Runs a command. `history` is what was typed so far, this line included.
-    fn run(&mut self, tokens: &[String], history: &[String], console: &mut Console<'_>) -> LineResult;
+    fn run(
+        &mut self,
+        tokens: &[String],
+        history: &[String],
+        console: &mut Console<'_>,
+    ) -> LineResult;
 
-    /// Completes a partly typed line. Returns the byte from which it is replaced, and the candidates.
+    /// Completes a partly typed line. Returns the byte from which it is replaced, and the
+    /// candidates.
     fn complete(&self, line: &str) -> (usize, Vec<Pair>);
 }

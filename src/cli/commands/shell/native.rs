@@ -29,7 +29,8 @@ const BUILTINS: [(&str, &str, &str); 6] = [
 ];
 
 /// Commands that are not available at the prompt.
-const UNAVAILABLE_COMMANDS: [&str; 7] = ["recover", "apply", "shell", "help", "completions", "complete", "pages"];
+const UNAVAILABLE_COMMANDS: [&str; 7] =
+    ["recover", "apply", "shell", "help", "completions", "complete", "pages"];
 
 /// Our shell over one state.
 pub(super) struct NativeShell<'a> {
@@ -57,7 +58,8 @@ impl<'a> NativeShell<'a> {
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
         let tree = self.tree();
-        let (nodes, is_missing) = WorkingDir { tree, path: &self.cwd }.find_or_report_missing(target, "/", console);
+        let (nodes, is_missing) =
+            WorkingDir { tree, path: &self.cwd }.find_or_report_missing(target, "/", console);
         let mut status = LineStatus::from_failed(is_missing);
         for node in nodes {
             let path = tree.path(&node);
@@ -74,14 +76,23 @@ impl<'a> NativeShell<'a> {
     fn help(&self, name: Option<&str>, console: &mut Console<'_>) -> LineResult {
         let Some(name) = name else {
             for name in self.command_names() {
-                let builtin = BUILTINS.iter().find(|(builtin, ..)| *builtin == name).map(|(.., about)| (*about).into());
-                let about = builtin.or_else(|| self.command.find_subcommand(name)?.get_about().cloned());
+                let builtin = BUILTINS
+                    .iter()
+                    .find(|(builtin, ..)| *builtin == name)
+                    .map(|(.., about)| (*about).into());
+                let about =
+                    builtin.or_else(|| self.command.find_subcommand(name)?.get_about().cloned());
                 writeln!(console.out, "  {name:9}  {}", about.unwrap_or_default())?;
             }
-            writeln!(console.out, "\nOmit PATH here. Tab completes; `COMMAND --help` explains one.")?;
+            writeln!(
+                console.out,
+                "\nOmit PATH here. Tab completes; `COMMAND --help` explains one."
+            )?;
             return Ok(LineStatus::Done);
         };
-        if let Some((name, arguments, about)) = BUILTINS.iter().find(|(builtin, ..)| *builtin == name) {
+        if let Some((name, arguments, about)) =
+            BUILTINS.iter().find(|(builtin, ..)| *builtin == name)
+        {
             let usage = format!("{name} {arguments}");
             writeln!(console.out, "{about}\n\nUsage: {}", usage.trim_end())?;
             return Ok(LineStatus::Done);
@@ -94,11 +105,19 @@ impl<'a> NativeShell<'a> {
         let name = &tokens[0];
         let names = self.command_names();
         if !names.contains(&name.as_str()) {
-            let hint = match names.iter().filter(|known| known.starts_with(name.as_str())).join(" or ").as_str() {
+            let hint = match names
+                .iter()
+                .filter(|known| known.starts_with(name.as_str()))
+                .join(" or ")
+                .as_str()
+            {
                 "" => "`help` lists the commands".to_owned(),
                 candidates => format!("did you mean {candidates}"),
             };
-            return Err(Failure::Other { message: format!("no command {}", Escaped(name)), hint: Some(hint) });
+            return Err(Failure::Other {
+                message: format!("no command {}", Escaped(name)),
+                hint: Some(hint),
+            });
         }
         let mut args: Vec<OsString> = tokens.iter().map(OsString::from).collect();
         if let Some(index) = tokens::implicit_path_index(&self.command, tokens) {
@@ -106,11 +125,14 @@ impl<'a> NativeShell<'a> {
         }
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
-        let (line, matches) = match matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
+        let (line, matches) = match matches
+            .and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)))
+        {
             Ok(parsed) => parsed,
             Err(error) if error.kind() == ErrorKind::DisplayHelp => {
                 let is_long = tokens.iter().any(|token| token == "--help");
-                let page = cli::commands::help::command_help(&self.command, name, is_long).unwrap_or_default();
+                let page = cli::commands::help::command_help(&self.command, name, is_long)
+                    .unwrap_or_default();
                 let page = page.replace("Usage: kraftlens ", "Usage: ").replacen(" [PATH]", "", 1);
                 write!(console.out, "{}", page.replacen(" <PATH>", "", 1))?;
                 return Ok(LineStatus::Done);
@@ -127,11 +149,13 @@ impl<'a> NativeShell<'a> {
         let at = line.command.as_ref().and_then(Command::at);
         let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
         global.at = at.or(self.global.at).filter(|_| cli::accepts_flag(name, "at"));
-        global.properties_paths = cli::given_paths(&matches, "server_properties").map(Into::into).collect();
+        global.properties_paths =
+            cli::given_paths(&matches, "server_properties").map(Into::into).collect();
         let failed = match line.command {
             Some(Command::Tree(command)) => {
-                let reread =
-                    (!global.reads_same_state(self.global)).then(|| global.read_state(&self.path)).transpose()?;
+                let reread = (!global.reads_same_state(self.global))
+                    .then(|| global.read_state(&self.path))
+                    .transpose()?;
                 let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets_mode());
                 command.show(WorkingDir { tree, path: &self.cwd }, console)?.has_failed
             }
@@ -148,7 +172,12 @@ impl Interpreter for NativeShell<'_> {
         tokens::split_prompt_line(line)
     }
 
-    fn run(&mut self, tokens: &[String], lines: &[String], console: &mut Console<'_>) -> LineResult {
+    fn run(
+        &mut self,
+        tokens: &[String],
+        lines: &[String],
+        console: &mut Console<'_>,
+    ) -> LineResult {
         let Some((name, arguments)) = tokens.split_first() else {
             return Ok(LineStatus::Done);
         };
@@ -169,11 +198,15 @@ impl Interpreter for NativeShell<'_> {
             "cd" => return self.cd(arguments, console),
             "pwd" => writeln!(console.out, "{}", self.cwd)?,
             "history" => {
-                for (number, line) in lines.iter().enumerate().skip(lines.len().saturating_sub(count.unwrap_or(0))) {
+                for (number, line) in
+                    lines.iter().enumerate().skip(lines.len().saturating_sub(count.unwrap_or(0)))
+                {
                     writeln!(console.out, "{number:5}  {}", Escaped(line))?;
                 }
             }
-            "man" if arguments.is_empty() => return Err(usage_error("man takes the name of a command")),
+            "man" if arguments.is_empty() => {
+                return Err(usage_error("man takes the name of a command"));
+            }
             "help" | "man" => return self.help(arguments.first().map(String::as_str), console),
             _ => return Ok(LineStatus::Exit),
         }
@@ -181,14 +214,20 @@ impl Interpreter for NativeShell<'_> {
     }
 
     fn complete(&self, line: &str) -> (usize, Vec<Pair>) {
-        let (before, from, last) = complete::split_last_token(tokens::split_keeping_double_quotes(line), line);
+        let (before, from, last) =
+            complete::split_last_token(tokens::split_keeping_double_quotes(line), line);
         let candidates = match complete::classify_next_token(&before) {
-            CompletionTarget::Command => complete::name_candidates(self.command_names().into_iter(), &last),
-            CompletionTarget::TreePath => {
-                complete::tree_path_candidates(WorkingDir { tree: self.tree(), path: &self.cwd }, &last)
+            CompletionTarget::Command => {
+                complete::name_candidates(self.command_names().into_iter(), &last)
             }
+            CompletionTarget::TreePath => complete::tree_path_candidates(
+                WorkingDir { tree: self.tree(), path: &self.cwd },
+                &last,
+            ),
             CompletionTarget::File => {
-                return FilenameCompleter::new().complete_path(line, line.len()).unwrap_or_default();
+                return FilenameCompleter::new()
+                    .complete_path(line, line.len())
+                    .unwrap_or_default();
             }
             CompletionTarget::Other => complete::argument_candidates(&self.command, &before, &last),
         };

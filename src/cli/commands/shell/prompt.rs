@@ -45,7 +45,12 @@ pub(super) fn run(
 }
 
 /// Runs a line and prints its error. Only output that cannot be written ends the prompt.
-fn run_line(shell: &mut dyn Interpreter, line: &str, lines: &[String], console: &mut Console<'_>) -> LineResult {
+fn run_line(
+    shell: &mut dyn Interpreter,
+    line: &str,
+    lines: &[String],
+    console: &mut Console<'_>,
+) -> LineResult {
     match shell.run(&shell.tokenize(line), lines, console) {
         Err(failure) if !matches!(failure, Failure::Write(_)) => {
             failure.print(console.err);
@@ -60,7 +65,8 @@ fn run_interactive(
     interrupted: &Arc<AtomicBool>,
     console: &mut Console<'_>,
 ) -> Result<(), Failure> {
-    let config = Config::builder().completion_type(CompletionType::List).history_ignore_space(true).build();
+    let config =
+        Config::builder().completion_type(CompletionType::List).history_ignore_space(true).build();
     let shell = RefCell::new(shell);
     let mut editor = Editor::<_, DefaultHistory>::with_config(config).map_err(io::Error::other)?;
     editor.set_helper(Some(PromptHelper { shell: &shell }));
@@ -87,8 +93,12 @@ fn run_interactive(
         let lines: Vec<String> = editor.history().iter().cloned().collect();
         interrupted.store(false, Ordering::Relaxed);
         let mut out = InterruptibleWriter { out: &mut *console.out, interrupted };
-        let mut line_console =
-            Console { out: &mut out, err: &mut *console.err, listing_width: terminal_width(), ..*console };
+        let mut line_console = Console {
+            out: &mut out,
+            err: &mut *console.err,
+            listing_width: terminal_width(),
+            ..*console
+        };
         let status = run_line(&mut **shell.borrow_mut(), &line, &lines, &mut line_console);
         let is_stopped = interrupted.swap(false, Ordering::Relaxed);
         match status {
@@ -144,7 +154,12 @@ struct PromptHelper<'a, 's> {
 impl Completer for PromptHelper<'_, '_> {
     type Candidate = Pair;
 
-    fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
+    fn complete(
+        &self,
+        line: &str,
+        pos: usize,
+        _: &Context<'_>,
+    ) -> rustyline::Result<(usize, Vec<Pair>)> {
         Ok(self.shell.borrow().complete(&line[..pos]))
     }
 }

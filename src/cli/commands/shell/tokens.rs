@@ -14,7 +14,10 @@ pub(super) struct Token {
 }
 
 /// The indexes of the positional arguments, and the flag that still awaits a value, if any.
-pub(crate) fn operands_and_pending_flag<'c>(program: &'c Command, tokens: &[String]) -> (Vec<usize>, Option<&'c Arg>) {
+pub(crate) fn operands_and_pending_flag<'c>(
+    program: &'c Command,
+    tokens: &[String],
+) -> (Vec<usize>, Option<&'c Arg>) {
     let command = tokens.first().and_then(|name| program.find_subcommand(name));
     let own = command.into_iter().flat_map(Command::get_arguments);
     let flags: Vec<&Arg> = program.get_arguments().chain(own).collect();
@@ -41,7 +44,8 @@ pub(crate) fn expects_value(flag: &Arg, token: &str) -> bool {
     is_named && flag.get_action().takes_values()
 }
 
-/// Where to insert the implicit PATH: after the command, after the KIND of `list`, or after the other path of `diff`.
+/// Where to insert the implicit PATH: after the command, after the KIND of `list`, or after the
+/// other path of `diff`.
 pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Option<usize> {
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
@@ -50,8 +54,8 @@ pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Optio
     Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0) + 1)
 }
 
-/// Splits at spaces. Double quotes group words and are kept, because they mark a literal path component. Single quotes
-/// are removed, and so are double quotes around a whole absolute path.
+/// Splits at spaces. Double quotes group words and are kept, because they mark a literal path
+/// component. Single quotes are removed, and so are double quotes around a whole absolute path.
 pub(super) fn split_keeping_double_quotes(line: &str) -> Vec<Token> {
     let mut tokens = Vec::new();
     let mut rest = line.char_indices().peekable();
@@ -115,7 +119,8 @@ pub(super) fn split_like_kafka_shell(line: &str) -> Vec<Token> {
 /// Commands that take tree paths, in which double quotes have a meaning.
 pub(crate) const TREE_PATH_COMMANDS: [&str; 5] = ["cat", "cd", "find", "ls", "tree"];
 
-/// Uses [`split_keeping_double_quotes`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, and else splits like a shell.
+/// Uses [`split_keeping_double_quotes`] for [`TREE_PATH_COMMANDS`] or an unclosed quote, and else
+/// splits like a shell.
 pub(super) fn split_prompt_line(line: &str) -> Vec<String> {
     let tokens = into_texts(split_keeping_double_quotes(line));
     let takes_tree_paths = tokens.first().is_none_or(|name| TREE_PATH_COMMANDS.contains(&&**name));
@@ -144,15 +149,27 @@ mod tests {
             split_keeping_quotes(r#"cat /image/"a b"/c "/image/x y" '"q'"#),
             ["cat", r#"/image/"a b"/c"#, "/image/x y", "\"q"]
         );
-        assert_eq!(split_keeping_quotes(r#"cat "a\" b" o'brien"#), ["cat", r#""a\" b""#, "o'brien"]);
-        assert_eq!(split_keeping_quotes(r"cat clientId(a\(b\)) ''"), ["cat", r"clientId(a\(b\))", ""]);
+        assert_eq!(
+            split_keeping_quotes(r#"cat "a\" b" o'brien"#),
+            ["cat", r#""a\" b""#, "o'brien"]
+        );
+        assert_eq!(
+            split_keeping_quotes(r"cat clientId(a\(b\)) ''"),
+            ["cat", r"clientId(a\(b\))", ""]
+        );
     }
 
     #[test]
     fn other_commands_are_split_like_a_shell() {
         for (line, tokens) in [
-            ("list partitions --where 'leader = 3'", ["list", "partitions", "--where", "leader = 3"].as_slice()),
-            (r#"list topics --where "name = 'a b'" "#, &["list", "topics", "--where", "name = 'a b'"]),
+            (
+                "list partitions --where 'leader = 3'",
+                ["list", "partitions", "--where", "leader = 3"].as_slice(),
+            ),
+            (
+                r#"list topics --where "name = 'a b'" "#,
+                &["list", "topics", "--where", "name = 'a b'"],
+            ),
             (r"list topics --where='name =~ \d\ '", &["list", "topics", r"--where=name =~ \d\ "]),
             (r#"cat /image/"a b""#, &["cat", r#"/image/"a b""#]),
             ("history o'brien", &["history", "o'brien"]),
@@ -166,7 +183,9 @@ mod tests {
     #[test]
     fn kafka_prompt_removes_quotes_and_backslashes() {
         assert_eq!(
-            into_texts(split_like_kafka_shell(r#"cat "/image/p" '/image/prov'enance prov\enance "#)),
+            into_texts(split_like_kafka_shell(
+                r#"cat "/image/p" '/image/prov'enance prov\enance "#
+            )),
             ["cat", "/image/p", "/image/provenance", "provenance"]
         );
         assert_eq!(into_texts(split_like_kafka_shell("''")), [""]);
@@ -184,8 +203,15 @@ mod tests {
             ("diff --from 3 --to 9", 1),
             ("whatif 3", 1),
         ] {
-            assert_eq!(implicit_path_index(&program, &split_prompt_line(line)), Some(index), "{line}");
+            assert_eq!(
+                implicit_path_index(&program, &split_prompt_line(line)),
+                Some(index),
+                "{line}"
+            );
         }
-        assert_eq!(implicit_path_index(&program, &split_prompt_line("explain offline-partition")), None);
+        assert_eq!(
+            implicit_path_index(&program, &split_prompt_line("explain offline-partition")),
+            None
+        );
     }
 }

@@ -12,8 +12,8 @@ use clap::{Args, ValueEnum};
 
 /// Show an object, such as a topic with its configs and partitions
 ///
-/// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double quotes is literal, with
-/// the escapes \" \\ and \n.
+/// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double
+/// quotes is literal, with the escapes \" \\ and \n.
 #[derive(Debug, Args)]
 #[command(mut_arg("nodes", |arg| arg.required(true).help("An object (topic:orders) or a path (/image/features/*)")))]
 #[command(after_help = "\
@@ -46,7 +46,11 @@ enum CatFormat {
     Kafka,
 }
 
-pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
+pub(super) fn show(
+    args: &CatArgs,
+    cwd: WorkingDir<'_>,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let tree = &cwd.tree;
     let derived = DerivedState::new(tree.state()).with_full_replay();
     let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
@@ -58,27 +62,43 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
         let kafka_text = (args.format == CatFormat::Kafka).then(|| tree.metadata_shell_text(node));
         if let Some(Some(text)) = kafka_text {
             console.writeln_raw_or_escaped(&text)?;
-        } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory()) {
+        } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory())
+        {
             let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
-            let _ = writeln!(console.err, "hint: `kraftlens ls` lists what is in it, `tree` shows all below it");
+            let _ = writeln!(
+                console.err,
+                "hint: `kraftlens ls` lists what is in it, `tree` shows all below it"
+            );
             has_failed = true;
         } else if kafka_text.is_some() {
-            let _ =
-                writeln!(console.err, "kraftlens: {path} is not in Kafka's tree, so it has no text in Kafka's format");
+            let _ = writeln!(
+                console.err,
+                "kraftlens: {path} is not in Kafka's tree, so it has no text in Kafka's format"
+            );
             has_failed = true;
         } else if args.format == CatFormat::Text {
             writeln!(console.out, "{separator}{}", console.paint.colorize(Tone::Heading, &path))?;
             separator = "\n";
             // The fields of topics and nodes say more than their note.
-            let is_described = matches!(node.object_id(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
+            let is_described =
+                matches!(node.object_id(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
             if let Some((tone, note)) = listing_note(tree, node).filter(|_| !is_described) {
-                let reason = tree.offline_reason(node).map_or_else(String::new, |reason| format!(": {reason}"));
-                writeln!(console.out, "  {}", console.paint.colorize(tone, format_args!("{}{reason}", escape(&note))))?;
+                let reason = tree
+                    .offline_reason(node)
+                    .map_or_else(String::new, |reason| format!(": {reason}"));
+                writeln!(
+                    console.out,
+                    "  {}",
+                    console.paint.colorize(tone, format_args!("{}{reason}", escape(&note)))
+                )?;
             }
             console.show(&details_page(tree, node, &derived, args.verbose))?;
         } else {
             let fields = Some(tree.fields(node, &derived));
-            rows.write(&TreeEntryJson { fields, ..TreeEntryJson::new(tree, node, &path) }, console.out)?;
+            rows.write(
+                &TreeEntryJson { fields, ..TreeEntryJson::new(tree, node, &path) },
+                console.out,
+            )?;
         }
     }
     rows.end(&(), console.out)?;
@@ -87,7 +107,12 @@ pub(super) fn show(args: &CatArgs, cwd: WorkingDir<'_>, console: &mut Console<'_
 
 /// A directory without fields of its own.
 fn is_directory_without_fields(node: &Node) -> bool {
-    let has_fields =
-        matches!(node, Node::Topic(..) | Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_));
+    let has_fields = matches!(
+        node,
+        Node::Topic(..)
+            | Node::ConfigResource(_)
+            | Node::QuotaEntity(_)
+            | Node::BrokerStaticConfigs(_)
+    );
     node.is_directory() && !has_fields
 }

@@ -71,12 +71,15 @@ impl<'a> TreeEntryJson<'a> {
 }
 
 /// Starts the output of [`TreeEntryJson`] rows.
-pub(super) fn begin_tree_entry_rows(format: RowFormat, out: &mut dyn Write) -> io::Result<RowWriter> {
+pub(super) fn begin_tree_entry_rows(
+    format: RowFormat,
+    out: &mut dyn Write,
+) -> io::Result<RowWriter> {
     RowWriter::begin(format, (&(), "nodes"), "path,kind,directory,note", out)
 }
 
-/// Visits a node and all below it with their paths, parents first. Paths are built on the way down: asking the tree for
-/// each would cost a search among its siblings.
+/// Visits a node and all below it with their paths, parents first. Paths are built on the way down:
+/// asking the tree for each would cost a search among its siblings.
 pub(super) fn walk(
     tree: &Tree<'_>,
     node: &Node,
@@ -118,8 +121,8 @@ impl<'a> WorkingDir<'a> {
         }
     }
 
-    /// The nodes that the arguments name by path or as objects, or else those of `default`. An argument without a match
-    /// is reported on stderr and sets the returned flag.
+    /// The nodes that the arguments name by path or as objects, or else those of `default`. An
+    /// argument without a match is reported on stderr and sets the returned flag.
     pub(crate) fn find_or_report_missing(
         &self,
         arguments: &[String],
@@ -127,11 +130,15 @@ impl<'a> WorkingDir<'a> {
         console: &mut Console<'_>,
     ) -> (Vec<Node>, bool) {
         let (mut found, mut is_missing) = (Vec::new(), false);
-        for argument in arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default)) {
+        for argument in
+            arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default))
+        {
             let path = self.absolute_path(argument);
             let mut nodes = self.tree.find(&path);
             // A bare name is a topic, or else a partition.
-            for selector in [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten() {
+            for selector in
+                [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten()
+            {
                 if nodes.is_empty() {
                     let paths = selected_paths(&selector, self.tree.state());
                     nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
@@ -147,8 +154,8 @@ impl<'a> WorkingDir<'a> {
     }
 }
 
-/// The note next to a name in a listing: anything that needs attention, or a description of an ignored file or a
-/// problem.
+/// The note next to a name in a listing: anything that needs attention, or a description of an
+/// ignored file or a problem.
 pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
     // Skip plain directories, whose notes only count their contents.
     node.object_id()?;

@@ -5,7 +5,11 @@ use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
 
-pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
+pub(super) fn show(
+    args: &ListingArgs,
+    cwd: WorkingDir<'_>,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let tree = &cwd.tree;
     let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let mut rows = begin_tree_entry_rows(args.format, console.out)?;

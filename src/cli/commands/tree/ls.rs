@@ -7,21 +7,34 @@ use crate::cli::output::listing::{ListingEntry, write_listing};
 use crate::query::tree::{Node, push_component, quote};
 use crate::render::formats::rows::RowFormat;
 
-pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
+pub(super) fn show(
+    args: &ListingArgs,
+    cwd: WorkingDir<'_>,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let tree = &cwd.tree;
     let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     if args.format == RowFormat::Text {
         let entry = |name, node: &Node| ListingEntry { name, note: listing_note(tree, node) };
         let (dirs, leaves): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.is_directory());
-        let leaves: Vec<_> = leaves.into_iter().map(|node| entry(tree.name(node).into(), node)).collect();
+        let leaves: Vec<_> =
+            leaves.into_iter().map(|node| entry(tree.name(node).into(), node)).collect();
         let dirs = dirs.into_iter().map(|dir| {
             (
                 tree.name(dir).into(),
-                tree.children(dir).into_iter().map(|child| entry(child.name.into(), &child.node)).collect(),
+                tree.children(dir)
+                    .into_iter()
+                    .map(|child| entry(child.name.into(), &child.node))
+                    .collect(),
             )
         });
         // Names are shown as they can be typed after their directory's path.
-        write_listing(&leaves, dirs, |name| if name == "/" { name.into() } else { quote(name) }, console)?;
+        write_listing(
+            &leaves,
+            dirs,
+            |name| if name == "/" { name.into() } else { quote(name) },
+            console,
+        )?;
         return Ok(Outcome::failed_if(has_failed));
     }
     let mut rows = begin_tree_entry_rows(args.format, console.out)?;
@@ -34,11 +47,17 @@ pub(super) fn show(args: &ListingArgs, cwd: WorkingDir<'_>, console: &mut Consol
         let children = tree.children(node);
         let mut paths = vec![path.clone(); children.len()];
         paths.iter_mut().zip(&children).for_each(|(path, child)| push_component(path, &child.name));
-        let mut children = children.iter().zip(&paths).map(|(child, path)| TreeEntryJson::new(tree, &child.node, path));
+        let mut children = children
+            .iter()
+            .zip(&paths)
+            .map(|(child, path)| TreeEntryJson::new(tree, &child.node, path));
         if args.format == RowFormat::Csv {
             children.try_for_each(|child| rows.write(&child, console.out))?;
         } else {
-            let dir = TreeEntryJson { children: Some(children.collect()), ..TreeEntryJson::new(tree, node, &path) };
+            let dir = TreeEntryJson {
+                children: Some(children.collect()),
+                ..TreeEntryJson::new(tree, node, &path)
+            };
             rows.write(&dir, console.out)?;
         }
     }

@@ -27,7 +27,8 @@ Examples:
     Cat(cat::CatArgs),
     /// Print the paths of entries and of everything below them
     ///
-    /// Prints one path per line. Unusual names are quoted, so that every path can be passed to `cat`.
+    /// Prints one path per line. Unusual names are quoted, so that every path can be passed to
+    /// `cat`.
     #[command(after_help = "\
 Examples:
   kraftlens find /var/lib/kafka '/image/topics/byName/*orders*'
@@ -47,7 +48,8 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
-        let outcome = self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
+        let outcome =
+            self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
         Ok(Outcome { defects: state.defects().clone(), ..outcome })
     }
 

@@ -9,7 +9,9 @@ use crate::diff::{damage_defects, write_state_lines};
 use crate::image::Topic;
 use crate::log::TrustMode;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
-use crate::query::tree::{Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names};
+use crate::query::tree::{
+    Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names,
+};
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel};
 use crate::render::formats::rows::RowFormat;
 use clap::{Args, ValueEnum};
@@ -18,11 +20,13 @@ use std::ops::Range;
 
 /// Print entries of the tree with everything below them
 ///
-/// /image is the tree of kafka-metadata-shell. Beside it are /quorum, /static-configs, /files, /problems and others: / shows
-/// all. Formats: `kafka` is what Kafka's shell prints; `kafka-jsonl` is for comparing with a running Kafka.
+/// /image is the tree of kafka-metadata-shell. Beside it are /quorum, /static-configs, /files,
+/// /problems and others: / shows all. Formats: `kafka` is what Kafka's shell prints; `kafka-jsonl`
+/// is for comparing with a running Kafka.
 ///
-/// `-o lines` prints the state for git: sorted, one fact per line, with secrets masked and without volatile fields. It
-/// takes --only and --ignore as `diff` does. If the input is damaged, it prints nothing and exits with 2.
+/// `-o lines` prints the state for git: sorted, one fact per line, with secrets masked and without
+/// volatile fields. It takes --only and --ignore as `diff` does. If the input is damaged, it prints
+/// nothing and exits with 2.
 #[derive(Debug, Args)]
 #[command(mut_arg("nodes", |arg| arg.help("Path or object to start at [default: /image]")))]
 #[command(after_help = "\
@@ -60,30 +64,43 @@ enum TreeFormat {
     KafkaJsonl,
 }
 
-pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
+pub(super) fn show(
+    args: &TreeArgs,
+    cwd: WorkingDir<'_>,
+    console: &mut Console<'_>,
+) -> CommandResult {
     let tree = cwd.tree;
     if args.format != TreeFormat::StateLines && !args.selection.parse()?.selects_everything() {
         return Err(usage_error("--only and --ignore need -o lines; other formats take an ENTRY"));
     }
     match (args.format, args.entries.nodes.is_empty()) {
-        (TreeFormat::StateLines, false) => return Err(usage_error("-o lines takes no ENTRY; use --only")),
+        (TreeFormat::StateLines, false) => {
+            return Err(usage_error("-o lines takes no ENTRY; use --only"));
+        }
         (TreeFormat::StateLines, true) => return write_lines_format(args, tree, console),
         (TreeFormat::KafkaJsonl, false) => {
-            return Err(usage_error("--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY"));
+            return Err(usage_error(
+                "--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY",
+            ));
         }
         _ => {}
     }
-    let (nodes, has_failed) =
-        cwd.find_or_report_missing(&args.entries.nodes, if cwd.path == "/" { "/image" } else { "." }, console);
+    let (nodes, has_failed) = cwd.find_or_report_missing(
+        &args.entries.nodes,
+        if cwd.path == "/" { "/image" } else { "." },
+        console,
+    );
     match args.format {
-        TreeFormat::KafkaJsonl => {
-            tree.for_each_kafka_line(&mut |line| writeln!(console.out, "{line}").map_err(Failure::Write))?
-        }
+        TreeFormat::KafkaJsonl => tree.for_each_kafka_line(&mut |line| {
+            writeln!(console.out, "{line}").map_err(Failure::Write)
+        })?,
         TreeFormat::Text | TreeFormat::StateLines => {
             let writer = TextWriter { tree, paint: console.paint };
             nodes.iter().try_for_each(|node| writer.write(node, 0, console.out))?;
         }
-        TreeFormat::Kafka => nodes.iter().try_for_each(|node| write_kafka_tree(&tree, node, 0, console))?,
+        TreeFormat::Kafka => {
+            nodes.iter().try_for_each(|node| write_kafka_tree(&tree, node, 0, console))?
+        }
         TreeFormat::Json => write_rows(&tree, &nodes, RowFormat::Json, console.out)?,
         TreeFormat::Jsonl => write_rows(&tree, &nodes, RowFormat::Jsonl, console.out)?,
     }
@@ -95,11 +112,16 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
     let (selection, image) = (args.selection.parse()?, tree.state().image());
     let is_damaged = damage_defects(tree.state()).next().is_some();
     if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
-        writeln!(console.err, "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest")?;
+        writeln!(
+            console.err,
+            "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest"
+        )?;
         return Ok(Outcome::failed_if(true));
     }
     args.selection.check_names_exist(&[image], |_| false)?;
-    write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| console.out.write_all(lines.as_bytes()))?;
+    write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| {
+        console.out.write_all(lines.as_bytes())
+    })?;
     Ok(Outcome::failed_if(is_damaged))
 }
 
@@ -107,8 +129,8 @@ const INDENT: &str = "  ";
 /// The separator between fields.
 const FIELD_GAP: &str = "  ";
 
-/// Kafka's layout with readable values. An object's fields follow its name. Empty fields are omitted, except for a
-/// partition's default columns, where a missing leader matters.
+/// Kafka's layout with readable values. An object's fields follow its name. Empty fields are
+/// omitted, except for a partition's default columns, where a missing leader matters.
 struct TextWriter<'a> {
     tree: Tree<'a>,
     paint: Colorizer,
@@ -133,7 +155,8 @@ impl<'a> TextWriter<'a> {
         };
         let children = self.tree.children(node);
         let make = |range: Range<usize>| {
-            // Preallocate: a topic takes many lines, and growing the buffer costs more than filling it.
+            // Preallocate: a topic takes many lines, and growing the buffer costs more than filling
+            // it.
             let (mut text, mut end) = (String::with_capacity(2 * CHUNK_BYTES), range.start);
             for child in &children[range] {
                 end += 1;
@@ -191,16 +214,18 @@ impl<'a> TextWriter<'a> {
         }
     }
 
-    /// Writes a topic's children directly. Creating nodes for millions of partitions would be slower than printing
-    /// them.
+    /// Writes a topic's children directly. Creating nodes for millions of partitions would be
+    /// slower than printing them.
     fn write_topic(&self, by: TopicsBy, topic: &'a Topic, depth: usize, out: &mut String) {
         let fields: Vec<_> = Kind::Partition.diffed_fields().collect();
         self.tree.state().image().records().prefetch_partitions([topic]);
         let mut object = None;
         for partition in partitions_in_text_order(topic) {
             let object = object.get_or_insert_with(|| {
-                let (id, part) =
-                    (Id::Partition(topic.id(), partition.id()), ObjectData::Partition(Some(topic), partition));
+                let (id, part) = (
+                    Id::Partition(topic.id(), partition.id()),
+                    ObjectData::Partition(Some(topic), partition),
+                );
                 Object::new(self.tree.state().image().log(), id, part)
             });
             object.reuse_for_partition(partition);
@@ -223,7 +248,10 @@ impl<'a> TextWriter<'a> {
     /// Appends a leaf's contents and a newline. The current line starts at `line_start`.
     fn write_leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
         match (self.tree.object(node), node) {
-            (Some(object), Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_)) => {
+            (
+                Some(object),
+                Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_),
+            ) => {
                 let fields = Vec::from_iter(object.id().kind().diffed_fields());
                 self.write_fields(&object, &fields, depth, line_start, out);
             }
@@ -233,7 +261,14 @@ impl<'a> TextWriter<'a> {
     }
 
     /// Appends an object's fields, wrapping as needed, and a newline.
-    fn write_fields(&self, object: &Object<'_>, fields: &[&Field], depth: usize, mut start: usize, out: &mut String) {
+    fn write_fields(
+        &self,
+        object: &Object<'_>,
+        fields: &[&Field],
+        depth: usize,
+        mut start: usize,
+        out: &mut String,
+    ) {
         const WIDTH: usize = 100;
         let is_single = fields.len() < 2;
         let is_partition = object.partition().is_some();
@@ -246,7 +281,8 @@ impl<'a> TextWriter<'a> {
                 continue;
             }
             let name = if is_single { "" } else { field.name };
-            let length = out.len() + FIELD_GAP.len() + name.len() + usize::from(!is_single) + value.len();
+            let length =
+                out.len() + FIELD_GAP.len() + name.len() + usize::from(!is_single) + value.len();
             if is_first {
                 is_first = false;
             } else if length - start > WIDTH {
@@ -269,8 +305,14 @@ fn indent(depth: usize, out: &mut String) {
     (0..depth).for_each(|_| out.push_str(INDENT));
 }
 
-/// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its name.
-fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Console<'_>) -> io::Result<()> {
+/// Prints in the shell's format (`TreeCommandHandler`), with each leaf's text indented below its
+/// name.
+fn write_kafka_tree(
+    tree: &Tree<'_>,
+    node: &Node,
+    depth: usize,
+    console: &mut Console<'_>,
+) -> io::Result<()> {
     let blanks = INDENT.repeat(depth);
     if !node.is_directory() {
         let text = tree.metadata_shell_text(node).unwrap_or_default();
@@ -286,7 +328,12 @@ fn write_kafka_tree(tree: &Tree<'_>, node: &Node, depth: usize, console: &mut Co
     Ok(())
 }
 
-fn write_rows(tree: &Tree<'_>, nodes: &[Node], format: RowFormat, out: &mut dyn Write) -> io::Result<()> {
+fn write_rows(
+    tree: &Tree<'_>,
+    nodes: &[Node],
+    format: RowFormat,
+    out: &mut dyn Write,
+) -> io::Result<()> {
     let mut rows = entries::begin_tree_entry_rows(format, out)?;
     let derived = DerivedState::new(tree.state());
     for node in nodes {

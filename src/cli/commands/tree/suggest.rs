@@ -21,7 +21,10 @@ pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
     let input = shell_quote(&input);
     if let Some(topic) = path.strip_prefix("/image/topics/byName/") {
         let topic = shell_quote(topic.split('/').next().unwrap_or(topic));
-        let _ = writeln!(err, "hint: `kraftlens history {input} {topic}` shows whether it existed earlier");
+        let _ = writeln!(
+            err,
+            "hint: `kraftlens history {input} {topic}` shows whether it existed earlier"
+        );
     }
     let _ = match most_similar_path(tree, path) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
@@ -45,7 +48,10 @@ fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
         format!("/image/*/*{word}*"),
         format!("/image/*/*/*{word}*"),
     ];
-    patterns.into_iter().map(|pattern| (pattern.clone(), tree.find(&pattern))).find(|(_, nodes)| !nodes.is_empty())
+    patterns
+        .into_iter()
+        .map(|pattern| (pattern.clone(), tree.find(&pattern)))
+        .find(|(_, nodes)| !nodes.is_empty())
 }
 
 fn most_similar_path(tree: &Tree<'_>, path: &str) -> Option<String> {
@@ -53,7 +59,8 @@ fn most_similar_path(tree: &Tree<'_>, path: &str) -> Option<String> {
     if let Some(node) = tree.find(&below_image).first() {
         return Some(tree.path(node));
     }
-    let (parent, Component::Quoted(name) | Component::Unquoted(name)) = tree.first_missing_component(path)?;
+    let (parent, Component::Quoted(name) | Component::Unquoted(name)) =
+        tree.first_missing_component(path)?;
     let mut found = tree.path(&parent);
     push_component(&mut found, &tree.most_similar_child_name(&parent, &name, usize::MAX)?);
     Some(found)

@@ -7,11 +7,14 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
     title: "Brokers that are down",
     summary: SummaryTemplate::WithNames("broker", "{is|are} down"),
-    meaning: "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions are offline when \
-              all their complete replicas are on brokers that are down. The others continue with fewer copies, and \
-              refuse producers with acks=all when fewer than min.insync.replicas are left.",
-    advice: "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not unregister or format \
-             a broker that offline partitions depend on.",
+    meaning:
+        "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions \
+         are offline when all their complete replicas are on brokers that are down. The others \
+         continue with fewer copies, and refuse producers with acks=all when fewer than \
+         min.insync.replicas are left.",
+    advice:
+        "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not \
+         unregister or format a broker that offline partitions depend on.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
 });
 
@@ -35,12 +38,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let starting = is_starting(context, broker);
-        is_expected = is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
+        is_expected =
+            is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
         down.push((broker, placement, downtime_verb_and_phrase(context, broker, starting)));
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
-    let waits = stalled.first().map(|first| format!(", and the move of {} waits for it", first.partition_name));
+    let waits = stalled
+        .first()
+        .map(|first| format!(", and the move of {} waits for it", first.partition_name));
     let waits = waits.unwrap_or_default();
     for (broker, placement, (verb, state)) in &down {
         violations.set_full_summary_if_one(format!("broker {} {verb}{state}{waits}", broker.id));
@@ -50,12 +56,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_until_start);
     let offline = offline.min_by_key(|PartitionName(topic, id)| (topic.name(), *id));
     let all = context.down_broker_impact;
-    violations.add_consequence(ConsequenceKind::Offline, all.offline, offline.map(|name| name.to_string()));
+    violations.add_consequence(
+        ConsequenceKind::Offline,
+        all.offline,
+        offline.map(|name| name.to_string()),
+    );
     violations.add_isr_consequences(all);
     // Kafka 3.x lets a broker register again while it still leads.
     let starting = down.iter().filter(|(broker, ..)| is_starting(context, broker));
-    violations.add_consequence(ConsequenceKind::LeaderDown, starting.map(|(_, own, _)| own.leaderships).sum(), None);
-    if all.offline > 0 && !is_expected && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
+    violations.add_consequence(
+        ConsequenceKind::LeaderDown,
+        starting.map(|(_, own, _)| own.leaderships).sum(),
+        None,
+    );
+    if all.offline > 0
+        && !is_expected
+        && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
         violations.set_summary_template(SummaryTemplate::WithNames(
             "broker",
@@ -66,12 +82,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let is_only_in_snapshot = |broker: &Broker| {
         let origin = context.log().origin(broker.fenced_change_record);
         origin.is_some_and(|o| {
-            o.in_snapshot && context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
+            o.in_snapshot
+                && context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
         })
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
-        let is_outage =
-            down.iter().any(|(broker, own, _)| own.offline_until_start > 0 && is_shutdown_an_outage(context, broker));
+        let is_outage = down.iter().any(|(broker, own, _)| {
+            own.offline_until_start > 0 && is_shutdown_an_outage(context, broker)
+        });
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
@@ -82,43 +100,66 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let kind = ConsequenceKind::Custom("moves that wait");
         violations.add_consequence(kind, stalled.len() as u64, Some(first.partition_name.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
-        violations.add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
+        violations
+            .add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
     }
 }
 
-fn downtime_verb_and_phrase(context: &Context<'_>, broker: &Broker, starting: bool) -> (&'static str, String) {
+fn downtime_verb_and_phrase(
+    context: &Context<'_>,
+    broker: &Broker,
+    starting: bool,
+) -> (&'static str, String) {
     let fenced_by = broker.fenced_change_record;
     // A newly registered broker is fenced until it has caught up.
     let has_registered = context.image().records().broker_record(fenced_by).is_some()
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
     match (starting, has_registered) {
         (true, _) => ("is ", format!("starting {}", context.format_since(fenced_by))),
-        (false, true) => ("", format!("has not come up since it registered {}", context.format_at(fenced_by))),
+        (false, true) => {
+            ("", format!("has not come up since it registered {}", context.format_at(fenced_by)))
+        }
         (false, false) => ("is ", format!("down {}", context.format_since(fenced_by))),
     }
 }
 
 /// Adds the fix steps, including the case of a lost disk.
-fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'_>>, violations: &mut Violations<'_>) {
+fn add_fixes(
+    context: &Context<'_>,
+    ids: &[i32],
+    offline: Option<PartitionName<'_>>,
+    violations: &mut Violations<'_>,
+) {
     let disks = if ids.len() == 1 { "its disk" } else { "their disks" };
-    let behind: Vec<i32> =
-        ids.iter().copied().filter(|id| context.broker_partition_counts(*id).pending_truncations > 0).collect();
+    let behind: Vec<i32> = ids
+        .iter()
+        .copied()
+        .filter(|id| context.broker_partition_counts(*id).pending_truncations > 0)
+        .collect();
     let name = |id: &i32| {
         let placement = context.broker_partition_counts(*id);
-        placement.first_pending_truncation.filter(|_| placement.pending_truncations == 1).map(|name| name.to_string())
+        placement
+            .first_pending_truncation
+            .filter(|_| placement.pending_truncations == 1)
+            .map(|name| name.to_string())
     };
     if let Some(first) = behind.first().map(name) {
         let only = first.clone().filter(|_| behind.iter().all(|id| name(id) == first));
         let which = only.unwrap_or_else(|| "the recovering partitions".to_owned());
-        violations.add_fix(format!("first back up {which} on {}", join_with_noun("broker", &behind)));
+        violations
+            .add_fix(format!("first back up {which} on {}", join_with_noun("broker", &behind)));
     }
     let brokers = join_with_noun("broker", ids);
     let start = Fix::new(format!("start {brokers} with {disks}; nothing needs to be reassigned"));
     violations.add_fix(start.with_brokers_to_start(ids.iter().map(|id| NodeId(*id))));
     // The quorum outlived the brokers of most of its nodes, so their controllers still run.
     let voters = context.image().quorum().voter_ids();
-    let has_lost_role = voters.iter().filter(|voter| ids.contains(&voter.0)).count() > voters.len() / 2;
-    if has_lost_role && voters.len() > 1 && offline.is_none() && stopped_voters_if_no_quorum(context.image()).is_none()
+    let has_lost_role =
+        voters.iter().filter(|voter| ids.contains(&voter.0)).count() > voters.len() / 2;
+    if has_lost_role
+        && voters.len() > 1
+        && offline.is_none()
+        && stopped_voters_if_no_quorum(context.image()).is_none()
     {
         let action = "move their replicas to other brokers first, and only then unregister them";
         violations.add_fix_when("if they are only controllers now", action);
@@ -132,12 +173,15 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
     let is_only_one = view.elr.len() < 2;
     let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
     let fix = if alive {
-        let election =
-            context.admin_command(AdminCommand::ElectUnclean { topic: topic.name().to_string(), partition: id });
+        let election = context.admin_command(AdminCommand::ElectUnclean {
+            topic: topic.name().to_string(),
+            partition: id,
+        });
         Fix::new("elect another replica, which loses any records it lacks").command(election)
     } else if partition.replica_count() > 1 {
         Fix::new(format!(
-            "start the other replicas of {name} first: one of them can lead, without the records that it lacks"
+            "start the other replicas of {name} first: one of them can lead, without the records \
+             that it lacks"
         ))
     } else {
         Fix::new(format!("the records of {name} are lost: there is no other replica"))
@@ -148,19 +192,29 @@ fn add_fixes(context: &Context<'_>, ids: &[i32], offline: Option<PartitionName<'
 /// Whether the broker registered recently and has not been unfenced yet.
 fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
     let Some(registered) = context.log().origin(broker.registration) else { return false };
-    let is_still_fenced =
-        context.log().origin(broker.fenced_change_record).is_none_or(|fenced| fenced.offset <= registered.offset);
-    !registered.in_snapshot && context.cluster_uptime_ms_since(broker.registration) < MAX_STARTUP_MS && is_still_fenced
+    let is_still_fenced = context
+        .log()
+        .origin(broker.fenced_change_record)
+        .is_none_or(|fenced| fenced.offset <= registered.offset);
+    !registered.in_snapshot
+        && context.cluster_uptime_ms_since(broker.registration) < MAX_STARTUP_MS
+        && is_still_fenced
 }
 
-/// For each leader epoch in which running brokers registered, the one that has been up longest. If that one has just
-/// restarted, so have the others, and a cluster with many brokers is not searched once for each.
+/// For each leader epoch in which running brokers registered, the one that has been up longest. If
+/// that one has just restarted, so have the others, and a cluster with many brokers is not searched
+/// once for each.
 fn longest_up_by_quorum_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
     let origin = |record| context.log().origin(record);
-    let up =
-        sorted_by_key(context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker), |broker| {
-            (context.is_recent(broker.fenced_change_record), origin(broker.fenced_change_record).map(|o| o.offset))
-        });
+    let up = sorted_by_key(
+        context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker),
+        |broker| {
+            (
+                context.is_recent(broker.fenced_change_record),
+                origin(broker.fenced_change_record).map(|o| o.offset),
+            )
+        },
+    );
     let mut first = BTreeMap::new();
     for broker in up {
         first.entry(origin(broker.registration).map(|o| o.epoch)).or_insert(broker);
@@ -176,29 +230,37 @@ fn is_restarting(
     longest_up: &BTreeMap<Option<Epoch>, &Broker>,
 ) -> bool {
     let cluster = context.image().cluster();
-    // A combined node registers as a controller first, and as a broker when its old session has expired.
+    // A combined node registers as a controller first, and as a broker when its old session has
+    // expired.
     let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
     let is_back = cluster.controllers().get(&broker.id).is_some_and(|controller| {
         context.is_recent(controller.registration)
-            && time(controller.registration).saturating_sub(time(broker.registration)) > SESSION_TIMEOUT_MS
+            && time(controller.registration).saturating_sub(time(broker.registration))
+                > SESSION_TIMEOUT_MS
     });
 
     // After a cold start its old session may expire when the others are already back.
     let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
-    let cause = |other_epoch| if other_epoch > epoch { broker.registration } else { broker.fenced_change_record };
+    let cause = |other_epoch| {
+        if other_epoch > epoch { broker.registration } else { broker.fenced_change_record }
+    };
     let all_restarted = !longest_up.is_empty()
-        && longest_up.iter().all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
+        && longest_up
+            .iter()
+            .all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
     context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 
 fn describe_impact(placement: &BrokerPartitionCounts<'_>) -> String {
-    let offline = placement.first_offline_until_start.map(|name| match placement.offline_until_start {
-        1 => format!("{name} is offline"),
-        many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
+    let offline =
+        placement.first_offline_until_start.map(|name| match placement.offline_until_start {
+            1 => format!("{name} is offline"),
+            many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
+        });
+    let out_of_sync = (placement.online_out_of_sync > 0).then(|| {
+        format!("{} out of sync", counted(placement.online_out_of_sync, "replica", "replicas"))
     });
-    let out_of_sync = (placement.online_out_of_sync > 0)
-        .then(|| format!("{} out of sync", counted(placement.online_out_of_sync, "replica", "replicas")));
     let parts: Vec<String> = [offline, out_of_sync].into_iter().flatten().collect();
     if parts.is_empty() { "no partition needs it".to_owned() } else { parts.join("; ") }
 }

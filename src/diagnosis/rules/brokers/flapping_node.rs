@@ -4,12 +4,14 @@ use crate::history::log_activity::{Flapping, NodeRegistrations};
 pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::State(check), {
     title: "Brokers and controllers that keep re-registering",
     summary: SummaryTemplate::WithNames("node", "{keeps|keep} re-registering"),
-    meaning: "Each process registers under a new incarnation id, which invalidates the epoch of the previous one. If processes \
-              alternate, several of them share one node.id. Reported after five restarts at most ten minutes \
-              apart, or when an earlier process comes back. After a quick restart, DUPLICATE_BROKER_REGISTRATION is \
-              normal until the old session expires.",
-    advice: "Check the node's server log to see why it stops. If it registers from several hosts, stop all but one, \
-             and give the others their own node.id.",
+    meaning:
+        "Each process registers under a new incarnation id, which invalidates the epoch of the \
+         previous one. If processes alternate, several of them share one node.id. Reported after \
+         five restarts at most ten minutes apart, or when an earlier process comes back. After a \
+         quick restart, DUPLICATE_BROKER_REGISTRATION is normal until the old session expires.",
+    advice:
+        "Check the node's server log to see why it stops. If it registers from several hosts, \
+         stop all but one, and give the others their own node.id.",
     kafka_references: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
     server_log_messages: &["DUPLICATE_BROKER_REGISTRATION", "Another broker is registered with that broker id"],
 });
@@ -18,21 +20,32 @@ pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::S
 const MAX_LISTED: usize = 4;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if !context.activity().flapping_nodes().any(|(_, flapping)| is_still_flapping(context, &flapping)) {
+    if !context
+        .activity()
+        .flapping_nodes()
+        .any(|(_, flapping)| is_still_flapping(context, &flapping))
+    {
         violations.set_severity(Severity::Info);
     }
     let controllers = context.image().cluster().controllers();
     for (node, flapping) in context.activity().flapping_nodes() {
         let (id, record) = match node.role {
             NodeRole::Broker => (Id::Broker(node.id), context.broker_registration(node.id)),
-            NodeRole::Controller => (Id::Controller(node.id), controllers.get(&node.id).map(|c| c.registration)),
+            NodeRole::Controller => {
+                (Id::Controller(node.id), controllers.get(&node.id).map(|c| c.registration))
+            }
         };
         violations.add(id.clone(), record, describe(node, &flapping));
         if flapping.id_conflicts > 0 {
-            let hosts: BTreeSet<&str> = node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
+            let hosts: BTreeSet<&str> =
+                node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
             let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
             let processes = counted(node.processes.len(), "process runs", "processes run");
-            violations.set_summary_if_one(format!("{processes} as {}, on {}", id.describe(None), join_and(&hosts)));
+            violations.set_summary_if_one(format!(
+                "{processes} as {}, on {}",
+                id.describe(None),
+                join_and(&hosts)
+            ));
             violations.add_fix("stop all but one, and give the others their own node.id");
         }
     }
@@ -45,7 +58,8 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
         many => format!("{many} times"),
     };
     let (first, last) = (flapping.first.offset, flapping.last.offset);
-    let mut description = format!("restarted {times} within {}, offsets {first} to {last}", HumanDuration(duration));
+    let mut description =
+        format!("restarted {times} within {}, offsets {first} to {last}", HumanDuration(duration));
     if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {
         description.push_str(&format!(" ({rate:.1} a minute)"));
     }
@@ -68,8 +82,13 @@ fn is_still_flapping(context: &Context<'_>, flapping: &Flapping) -> bool {
         return quiet_ms < 86_400_000;
     }
     let offsets = flapping.first.offset..flapping.last.offset;
-    let elections = activity.elections.iter().filter(|election| offsets.contains(&election.offset)).count() as u64;
+    let elections =
+        activity.elections.iter().filter(|election| offsets.contains(&election.offset)).count()
+            as u64;
     // A restart of the whole cluster brings an election each time.
-    let is_loop = elections < flapping.restarts || flapping.restarts_per_minute().is_some_and(|rate| rate >= 1.0);
-    is_loop && quiet_ms < 600_000 && !activity.controller_gaps.iter().any(|gap| gap.after >= flapping.last.offset)
+    let is_loop = elections < flapping.restarts
+        || flapping.restarts_per_minute().is_some_and(|rate| rate >= 1.0);
+    is_loop
+        && quiet_ms < 600_000
+        && !activity.controller_gaps.iter().any(|gap| gap.after >= flapping.last.offset)
 }

@@ -4,11 +4,14 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check::State(check), {
     title: "Nodes that share an address",
     summary: SummaryTemplate::WithNames("node", "{has|have} the same address as another node"),
-    meaning: "Only one process can listen on a host and port. Either one of the brokers was replaced under a new id, \
-              or clients reach the wrong one. Voters that all use localhost or one load balancer cannot reach each \
-              other, and elect no leader.",
-    advice: "If a node is gone, move the replicas of the old broker id with kafka-reassign-partitions.sh and \
-             unregister it. If both run, give each its own host and port in advertised.listeners.",
+    meaning:
+        "Only one process can listen on a host and port. Either one of the brokers was replaced \
+         under a new id, or clients reach the wrong one. Voters that all use localhost or one \
+         load balancer cannot reach each other, and elect no leader.",
+    advice:
+        "If a node is gone, move the replicas of the old broker id with \
+         kafka-reassign-partitions.sh and unregister it. If both run, give each its own host and \
+         port in advertised.listeners.",
     kafka_references: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
 });
 
@@ -27,7 +30,9 @@ impl AddressOwners {
         addresses: Vec<(String, u16)>,
     ) -> Option<(String, NodeAndRecord)> {
         let mut shared = None;
-        for (host, port) in addresses.into_iter().filter(|(host, port)| !host.is_empty() && *port != 0) {
+        for (host, port) in
+            addresses.into_iter().filter(|(host, port)| !host.is_empty() && *port != 0)
+        {
             let owner = *self.0.entry((host.to_lowercase(), port)).or_insert(node);
             if owner.0 != node.0 && shared.is_none() {
                 shared = Some((format!("{host}:{port}"), owner));
@@ -63,7 +68,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut shared = None;
         for voter in &set.voters {
             let addresses = voter.endpoints.iter().map(|e| (e.host.to_string(), e.port)).collect();
-            if let Some((address, (other, _))) = owners.claim_and_find_conflict((voter.id.0, set.record), addresses) {
+            if let Some((address, (other, _))) =
+                owners.claim_and_find_conflict((voter.id.0, set.record), addresses)
+            {
                 let detail = format!("at {address}, as voter {other}");
                 violations.add(Id::Voter(voter.id.0), set.record, detail);
                 shared = Some(address);
@@ -74,21 +81,29 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         return;
     }
-    // A static quorum connects to the addresses in controller.quorum.voters, whatever its nodes register.
+    // A static quorum connects to the addresses in controller.quorum.voters, whatever its nodes
+    // register.
     if !sharing.is_empty() {
         return;
     }
     violations.set_severity(Severity::Info);
-    // In a static quorum, only registrations contain addresses. Those of former voters do not matter.
+    // In a static quorum, only registrations contain addresses. Those of former voters do not
+    // matter.
     let voters = image.quorum().voter_ids();
-    for controller in image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id))) {
+    for controller in
+        image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id)))
+    {
         let (id, registration) = (controller.id, controller.registration);
         let addresses = image.records().listener_addresses(registration);
-        if let Some((address, (other, since))) = owners.claim_and_find_conflict((id, registration), addresses) {
+        if let Some((address, (other, since))) =
+            owners.claim_and_find_conflict((id, registration), addresses)
+        {
             let since = context.format_since(since);
             let detail = format!("at {address}, where controller {other} is registered {since}");
             violations.add(Id::Controller(id), registration, detail);
-            violations.add_fix(format!("if tools must reach controller {id}, give it its own address in listeners"));
+            violations.add_fix(format!(
+                "if tools must reach controller {id}, give it its own address in listeners"
+            ));
         }
     }
 }
@@ -96,14 +111,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 /// Adds the fix steps for brokers that share an address, depending on whether one is down.
 fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
     let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
-    let separate =
-        format!("give each of brokers {} its own address in advertised.listeners, and restart them", join_and(ids));
+    let separate = format!(
+        "give each of brokers {} its own address in advertised.listeners, and restart them",
+        join_and(ids)
+    );
     match down.as_slice() {
         _ if ids.is_empty() => {}
         [] => violations.add_fix(separate),
         [first, ..] => {
             let gone = format!(
-                "move the replicas of broker {} with kafka-reassign-partitions.sh, then unregister it",
+                "move the replicas of broker {} with kafka-reassign-partitions.sh, then \
+                 unregister it",
                 join_and(&down)
             );
             let unregister = context.admin_command(AdminCommand::UnregisterBroker(NodeId(*first)));
@@ -113,17 +131,20 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
     }
 }
 
-/// Only a leader can change the voter set, so the first election has to work with the wrong address.
+/// Only a leader can change the voter set, so the first election has to work with the wrong
+/// address.
 // Checked with Kafka 4.4.0, with three voters at localhost:9093.
 fn add_voter_fixes(address: &str, violations: &mut Violations<'_>) {
     violations.set_severity(Severity::Error);
     violations.add_fix(
-        "give each controller its own address in listeners and advertised.listeners, and restart them one at a time",
+        "give each controller its own address in listeners and advertised.listeners, and restart \
+         them one at a time",
     );
     violations.add_fix_when(
         Fix::WHEN_NO_LEADER,
         format!(
-            "on each controller, forward {address} to another controller until a leader has written the new addresses"
+            "on each controller, forward {address} to another controller until a leader has \
+             written the new addresses"
         ),
     );
 }

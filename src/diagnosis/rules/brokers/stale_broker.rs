@@ -2,11 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
     title: "Brokers that are registered but seem to be gone",
-    summary: SummaryTemplate::WithNames("broker", "{is|are} registered but {seems|seem} to be gone"),
-    meaning: "The broker has been down for a day or longer while the cluster kept running, and no partition depends \
-              on it. Its registration stays, and still decides which upgrades are accepted.",
-    advice: "If the broker will not come back, move its replicas elsewhere with kafka-reassign-partitions.sh, then \
-             unregister it.",
+    summary: SummaryTemplate::WithNames(
+        "broker", "{is|are} registered but {seems|seem} to be gone",
+    ),
+    meaning:
+        "The broker has been down for a day or longer while the cluster kept running, and no \
+         partition depends on it. Its registration stays, and still decides which upgrades are \
+         accepted.",
+    advice:
+        "If the broker will not come back, move its replicas elsewhere with \
+         kafka-reassign-partitions.sh, then unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
     server_log_messages: &["Invalid update version * Broker * only supports versions"],
 });
@@ -38,15 +43,21 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     if !with_replicas.is_empty() {
-        let action =
-            format!("move the replicas of {} elsewhere with kafka-reassign-partitions.sh", join_and(&with_replicas));
+        let action = format!(
+            "move the replicas of {} elsewhere with kafka-reassign-partitions.sh",
+            join_and(&with_replicas)
+        );
         violations.add_fix_when(IF_NODE_GONE, action);
     }
     violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.
-pub(super) fn is_stale_broker(context: &Context<'_>, broker: &Broker, placement: &BrokerPartitionCounts<'_>) -> bool {
+pub(super) fn is_stale_broker(
+    context: &Context<'_>,
+    broker: &Broker,
+    placement: &BrokerPartitionCounts<'_>,
+) -> bool {
     let downtime = || context.cluster_uptime_ms_since(broker.fenced_change_record);
     broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
 }
@@ -56,6 +67,8 @@ fn describe_replicas(placement: &BrokerPartitionCounts<'_>) -> String {
         (None, _) => "safe to unregister: it has no replicas".to_owned(),
         (Some(first), 0) => format!("a reassignment of {first} still includes it"),
         (Some(first), 1) => format!("still holds a replica of {first}"),
-        (Some(first), many) => format!("still holds {} replicas, starting with {first}", Thousands(many)),
+        (Some(first), many) => {
+            format!("still holds {} replicas, starting with {first}", Thousands(many))
+        }
     }
 }

@@ -6,7 +6,8 @@ use crate::diagnosis::rules::framework::*;
 pub(super) struct StalledReassignment {
     pub(super) partition_name: String,
     /// Whether one of the old replicas is in sync.
-    // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean election.
+    // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean
+    // election.
     pub(super) can_cancel: bool,
     in_sync: Vec<i32>,
 }
@@ -18,7 +19,10 @@ impl StalledReassignment {
             format!("cancel the move of {} with kafka-reassign-partitions.sh", self.partition_name)
         } else {
             let (name, in_sync) = (&self.partition_name, join_and(&self.in_sync));
-            format!("move {name} to a new target that keeps broker {in_sync}: no old replica is in sync to go back to")
+            format!(
+                "move {name} to a new target that keeps broker {in_sync}: no old replica is in \
+                 sync to go back to"
+            )
         };
         Fix::new(action).when("if it stays down")
     }
@@ -28,12 +32,18 @@ impl StalledReassignment {
 pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledReassignment> {
     let mut stalled = Vec::new();
     for topic in context.image().topics().sorted_by_name() {
-        for partition in
-            topic.partitions().iter().filter(|partition| partition.is_reassigning() && !partition.is_offline())
+        for partition in topic
+            .partitions()
+            .iter()
+            .filter(|partition| partition.is_reassigning() && !partition.is_offline())
         {
             let view = context.image().partition_view(partition);
             let (in_sync, adding) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.adding));
-            if view.adding.iter().any(|id| !in_sync.contains(id) && context.brokers.state(id) == BrokerState::Fenced) {
+            if view
+                .adding
+                .iter()
+                .any(|id| !in_sync.contains(id) && context.brokers.state(id) == BrokerState::Fenced)
+            {
                 stalled.push(StalledReassignment {
                     partition_name: format!("{}-{}", topic.name(), partition.id()),
                     can_cancel: view.isr.iter().any(|id| !adding.contains(id)),

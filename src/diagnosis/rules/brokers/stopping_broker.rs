@@ -3,10 +3,13 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::State(check), {
     title: "Brokers in controlled shutdown",
     summary: SummaryTemplate::WithNames("broker", "{is|are} in controlled shutdown"),
-    meaning: "The broker asked to shut down, and the controller is moving its leaderships away. It is fenced when \
-              that is done. A shutdown of ten minutes or more is reported as stuck-shutdown.",
-    advice: "Nothing, if it is being restarted. Partitions that it still leads have no other replica in sync: they go \
-             offline when it stops.",
+    meaning:
+        "The broker asked to shut down, and the controller is moving its leaderships away. It is \
+         fenced when that is done. A shutdown of ten minutes or more is reported as \
+         stuck-shutdown.",
+    advice:
+        "Nothing, if it is being restarted. Partitions that it still leads have no other replica \
+         in sync: they go offline when it stops.",
     kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
 });
 
@@ -26,8 +29,9 @@ pub(super) fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> Str
     }
 }
 
-/// Whether a broker began its controlled shutdown a while ago, and others still serve clients. Partitions that wait for
-/// it are then an outage. For a few seconds that is how every cluster looks that is being shut down.
+/// Whether a broker began its controlled shutdown a while ago, and others still serve clients.
+/// Partitions that wait for it are then an outage. For a few seconds that is how every cluster
+/// looks that is being shut down.
 pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> bool {
     const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
@@ -37,13 +41,19 @@ pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> b
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
-        if ms_in_shutdown(context, broker).is_some_and(|ms_in_shutdown| ms_in_shutdown < STUCK_AFTER_MS) {
+        if ms_in_shutdown(context, broker)
+            .is_some_and(|ms_in_shutdown| ms_in_shutdown < STUCK_AFTER_MS)
+        {
             let detail = describe_leaderships(&context.broker_partition_counts(broker.id));
             violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
         }
     }
     if !context.has_fenced_broker() {
-        violations.add_consequence(ConsequenceKind::Offline, context.down_broker_impact.offline, None);
+        violations.add_consequence(
+            ConsequenceKind::Offline,
+            context.down_broker_impact.offline,
+            None,
+        );
         violations.add_isr_consequences(context.down_broker_impact);
         if context.down_broker_impact.offline > 0
             && context.registered_brokers().any(|broker| is_shutdown_an_outage(context, broker))

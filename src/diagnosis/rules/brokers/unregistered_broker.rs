@@ -2,16 +2,24 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHECK, {
     title: "Replicas on brokers that are not registered",
-    summary: SummaryTemplate::WithNames("broker", "{has|have} replicas, but {is|are} not registered"),
-    meaning: "The broker was unregistered, or never registered, but partitions still list it as a replica, a member \
-              of the ISR, or even the leader. Kafka does not take an unregistered broker out of partitions.",
-    advice: "Start the broker with its disk: it registers again. If it is gone, move its replicas to other brokers \
-             with kafka-reassign-partitions.sh.",
+    summary: SummaryTemplate::WithNames(
+        "broker", "{has|have} replicas, but {is|are} not registered",
+    ),
+    meaning:
+        "The broker was unregistered, or never registered, but partitions still list it as a \
+         replica, a member of the ISR, or even the leader. Kafka does not take an unregistered \
+         broker out of partitions.",
+    advice:
+        "Start the broker with its disk: it registers again. If it is gone, move its replicas to \
+         other brokers with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
 
-const CHECK: Check =
-    Check::Log { should_keep: |change| as_unregistration(change).is_some(), max_changes: usize::MAX, check };
+const CHECK: Check = Check::Log {
+    should_keep: |change| as_unregistration(change).is_some(),
+    max_changes: usize::MAX,
+    check,
+};
 
 /// The broker that a change unregisters, and its registration.
 fn as_unregistration(change: &Change) -> Option<(i32, RecordRef)> {
@@ -19,22 +27,38 @@ fn as_unregistration(change: &Change) -> Option<(i32, RecordRef)> {
     Some((*id, before.registration))
 }
 
-/// Advises upgrading the brokers whose last registration does not support the current metadata.version.
-fn add_upgrade_fix(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
-    let last: BTreeMap<_, _> = kept.changes.iter().filter_map(|(_, change)| as_unregistration(change)).collect();
-    // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a finalized level.
+/// Advises upgrading the brokers whose last registration does not support the current
+/// metadata.version.
+fn add_upgrade_fix(
+    context: &Context<'_>,
+    kept: &CollectedChanges,
+    violations: &mut Violations<'_>,
+) {
+    let last: BTreeMap<_, _> =
+        kept.changes.iter().filter_map(|(_, change)| as_unregistration(change)).collect();
+    // Kafka: ClusterControlManager.registerBroker refuses a broker that does not support a
+    // finalized level.
     let level = context.metadata_version();
     let is_outdated = |record: RecordRef| {
-        let mut features = context.image().records().broker_record(record).into_iter().flat_map(|r| r.features.iter());
-        features.any(|feature| feature.name == *METADATA_VERSION && feature.max_supported_version < level)
+        let mut features = context
+            .image()
+            .records()
+            .broker_record(record)
+            .into_iter()
+            .flat_map(|r| r.features.iter());
+        features.any(|feature| {
+            feature.name == *METADATA_VERSION && feature.max_supported_version < level
+        })
     };
     let needed = last.iter().filter(|(id, _)| context.partition_counts_by_broker.contains_key(id));
     let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
-    let outdated: Vec<i32> = away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
-    if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty()) {
+    let outdated: Vec<i32> =
+        away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
+    if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty())
+    {
         violations.add_fix(format!(
-            "first install Kafka {release} or later on broker {}: the release that it last ran cannot register at \
-             this metadata.version",
+            "first install Kafka {release} or later on broker {}: the release that it last ran \
+             cannot register at this metadata.version",
             join_and(&outdated)
         ));
     }
@@ -63,10 +87,13 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     let offline = offline.min(context.down_broker_impact.offline);
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
     let brokers = join_with_noun("broker", &ids);
-    let disks = if ids.len() == 1 { "its disk: it registers" } else { "their disks: they register" };
-    let start = format!("start {brokers} with {disks} again, and the partitions get their leaders back");
+    let disks =
+        if ids.len() == 1 { "its disk: it registers" } else { "their disks: they register" };
+    let start =
+        format!("start {brokers} with {disks} again, and the partitions get their leaders back");
     violations.add_fix(Fix::new(start).with_brokers_to_start(ids.into_iter().map(NodeId)));
-    let action = "the records of these partitions are lost; move other replicas with kafka-reassign-partitions.sh";
+    let action = "the records of these partitions are lost; move other replicas with \
+         kafka-reassign-partitions.sh";
     violations.add_fix_when("if a disk is lost", action);
 }
 

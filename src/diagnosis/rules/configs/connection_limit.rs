@@ -2,10 +2,14 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::State(check), {
     title: "Connection limits that lock the cluster's own nodes out",
-    summary: SummaryTemplate::WithCount("connection limit(s) {is|are} too low for the cluster's own nodes"),
-    meaning: "Controllers obey these dynamic broker configs, too. Every node needs one connection to the active \
-              controller for the metadata log, and another for its heartbeats. Existing connections may keep the \
-              cluster going. After a restart no broker registers, and Kafka's tools cannot connect to undo the change.",
+    summary: SummaryTemplate::WithCount(
+        "connection limit(s) {is|are} too low for the cluster's own nodes",
+    ),
+    meaning:
+        "Controllers obey these dynamic broker configs, too. Every node needs one connection to \
+         the active controller for the metadata log, and another for its heartbeats. Existing \
+         connections may keep the cluster going. After a restart no broker registers, and Kafka's \
+         tools cannot connect to undo the change.",
     advice: "Delete the config before any node is restarted.",
     kafka_references: "ConnectionQuotas, DynamicListenerConfig",
 });
@@ -16,35 +20,53 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes: BTreeSet<i32> = voters.chain(image.cluster().brokers().keys().copied()).collect();
     let is_controller_listener_limit = |key: &str| {
         let controllers = image.cluster().controllers().values();
-        let mut records = controllers.filter_map(|node| image.records().controller_record(node.registration));
-        let name = key.strip_prefix("listener.name.").and_then(|rest| rest.strip_suffix(".max.connections"));
+        let mut records =
+            controllers.filter_map(|node| image.records().controller_record(node.registration));
+        let name = key
+            .strip_prefix("listener.name.")
+            .and_then(|rest| rest.strip_suffix(".max.connections"));
         name.is_some_and(|name| {
             records.any(|r| r.end_points.iter().any(|e| e.name.to_str().eq_ignore_ascii_case(name)))
         })
     };
     for (resource, configs) in image.configs().for_brokers() {
         // A limit on one broker without a vote only keeps its clients out, which may be intended.
-        if resource.name.parse::<i32>().is_ok_and(|id| !image.quorum().voter_ids().iter().any(|voter| voter.0 == id)) {
+        if resource
+            .name
+            .parse::<i32>()
+            .is_ok_and(|id| !image.quorum().voter_ids().iter().any(|voter| voter.0 == id))
+        {
             continue;
         }
         for (key, &record) in configs.iter() {
             let needed = match &**key {
-                "max.connections.per.ip" if !configs.contains_key("max.connections.per.ip.overrides") => 2,
-                key if key == "max.connections" || is_controller_listener_limit(key) => nodes.len() + 1,
+                "max.connections.per.ip"
+                    if !configs.contains_key("max.connections.per.ip.overrides") =>
+                {
+                    2
+                }
+                key if key == "max.connections" || is_controller_listener_limit(key) => {
+                    nodes.len() + 1
+                }
                 _ => continue,
             };
-            let limit = image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
+            let limit =
+                image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
             if let Some(limit) = limit.filter(|limit| *limit < needed) {
                 violations.set_summary_if_one(format!(
                     "{key}={limit} locks the nodes out: after a restart no broker comes up"
                 ));
-                let detail = format!("{limit} {}; the nodes alone need {needed} or more", context.format_since(record));
+                let detail = format!(
+                    "{limit} {}; the nodes alone need {needed} or more",
+                    context.format_since(record)
+                );
                 violations.add(Id::Config(resource.clone(), key.clone()), record, detail);
             }
         }
     }
     violations.add_fix_per_object("if the nodes still run", delete_config_fix);
     // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
-    let offline = "no tool can connect: the config has to be removed from the metadata files. Do not format";
+    let offline =
+        "no tool can connect: the config has to be removed from the metadata files. Do not format";
     violations.add_fix_when("after a restart", offline);
 }

@@ -3,12 +3,17 @@ use crate::model::availability::MIN_ISR_KEY;
 
 pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State(check), {
     title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
-    summary: SummaryTemplate::WithCount("setting(s) of min.insync.replicas {breaks|break} eligible leader replicas"),
-    meaning: "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to decide which \
-              replicas can lead without loss. This needs a cluster-wide default and no per-broker values. Otherwise a \
-              broker acknowledges writes with a different number of copies than the controller assumes. Kafka refuses \
-              to set such a value.",
-    advice: "Set a cluster-wide default for min.insync.replicas, and delete the values of single brokers.",
+    summary: SummaryTemplate::WithCount(
+        "setting(s) of min.insync.replicas {breaks|break} eligible leader replicas",
+    ),
+    meaning:
+        "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to \
+         decide which replicas can lead without loss. This needs a cluster-wide default and no \
+         per-broker values. Otherwise a broker acknowledges writes with a different number of \
+         copies than the controller assumes. Kafka refuses to set such a value.",
+    advice:
+        "Set a cluster-wide default for min.insync.replicas, and delete the values of single \
+         brokers.",
     kafka_references: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
 });
 
@@ -22,7 +27,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in image.configs().for_brokers() {
         let Some(&record) = configs.get(MIN_ISR_KEY) else { continue };
         let value = image.config_value(record).unwrap_or_default();
-        let value = context.redact_if_secret(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record).to_owned();
+        let value = context
+            .redact_if_secret(ConfigResourceType::BROKER, MIN_ISR_KEY, &value, record)
+            .to_owned();
         if resource.name.is_empty() {
             default = Some(value);
             continue;
@@ -37,8 +44,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let record = image.features().record(ELR_VERSION);
         violations.add(Id::Config(resource, MIN_ISR_KEY.into()), record, detail);
         let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR_KEY, "2"));
-        violations.add_fix(Fix::new("set a default for the cluster, such as 2").command(context.admin_command(set)));
+        violations.add_fix(
+            Fix::new("set a default for the cluster, such as 2")
+                .command(context.admin_command(set)),
+        );
     }
-    let is_per_broker = |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
+    let is_per_broker =
+        |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
     violations.add_fix_per_object(None, |id| delete_config_fix(id).filter(|_| is_per_broker(id)));
 }

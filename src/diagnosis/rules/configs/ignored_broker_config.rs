@@ -1,12 +1,14 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::why_broker_ignores;
 
-pub(crate) const RULE: Rule = rule!("ignored-broker-config", Severity::Warning, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("ignored-broker-config",
+    Severity::Warning, Check::State(check), {
     title: "Dynamic configs that brokers ignore",
     summary: SummaryTemplate::WithCount("dynamic broker config(s) {has|have} no effect"),
-    meaning: "Brokers ignore such a config when they start, with a line in their log: the value is not allowed, or \
-              the key cannot be set there. They fall back to the cluster default, then to the configuration file. \
-              Checked against Kafka 4.4.",
+    meaning:
+        "Brokers ignore such a config when they start, with a line in their log: the value is \
+         not allowed, or the key cannot be set there. They fall back to the cluster default, then \
+         to the configuration file. Checked against Kafka 4.4.",
     advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
     kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
     server_log_messages: &["config contains invalid values*these configs will be ignored"],
@@ -23,16 +25,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 continue;
             };
             violations.add_lazy(|| {
-                let shown = match context.redact_if_secret(ConfigResourceType::BROKER, key, &value, record) {
-                    "" => "an empty value",
-                    value => value,
-                };
+                let shown =
+                    match context.redact_if_secret(ConfigResourceType::BROKER, key, &value, record)
+                    {
+                        "" => "an empty value",
+                        value => value,
+                    };
                 let config = Id::Config(resource.clone(), key.clone());
                 (config, Some(record), format!("{shown}: {why}"))
             });
         }
     }
     violations.add_fix_per_object(None, |id| {
-        delete_config_fix(id).map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
+        delete_config_fix(id)
+            .map(|(delete, command)| (format!("set a valid value, or {delete}"), command))
     });
 }

@@ -2,9 +2,12 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Check::State(check), {
     title: "Configs of topics that do not exist",
-    summary: SummaryTemplate::WithCount("config(s) {belongs to a topic that does|belong to topics that do} not exist"),
-    meaning: "Kafka deletes a topic's configs with the topic, unless it was created, configured and deleted in one \
-              batch. A later topic with the same name inherits these configs.",
+    summary: SummaryTemplate::WithCount(
+        "config(s) {belongs to a topic that does|belong to topics that do} not exist",
+    ),
+    meaning:
+        "Kafka deletes a topic's configs with the topic, unless it was created, configured and \
+         deleted in one batch. A later topic with the same name inherits these configs.",
     advice: "Create a topic of that name and delete it again, or create it and delete the configs.",
     kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord)",
 });
@@ -12,7 +15,9 @@ pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Ch
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     for (resource, configs) in image.configs().iter() {
-        if resource.kind != ConfigResourceType::TOPIC.0 || image.topics().by_name(&resource.name).is_some() {
+        if resource.kind != ConfigResourceType::TOPIC.0
+            || image.topics().by_name(&resource.name).is_some()
+        {
             continue;
         }
         for (key, record) in configs.iter() {

@@ -2,12 +2,18 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, CHECK, {
     title: "Dynamic thread counts that a broker refuses at its next start",
-    summary: SummaryTemplate::WithCount("dynamic thread count(s) {is|are} refused at the next start"),
-    meaning: "A broker at most doubles or halves a thread count in one step. At its start it goes from the value in \
-              its file straight to the last dynamic one. If that is too far, it drops all dynamic configs that are set \
-              in the same place. From 4.1 on it starts with the values in its newest snapshot instead.",
+    summary: SummaryTemplate::WithCount(
+        "dynamic thread count(s) {is|are} refused at the next start",
+    ),
+    meaning:
+        "A broker at most doubles or halves a thread count in one step. At its start it goes \
+         from the value in its file straight to the last dynamic one. If that is too far, it \
+         drops all dynamic configs that are set in the same place. From 4.1 on it starts with the \
+         values in its newest snapshot instead.",
     advice: "Put the value into server.properties.",
-    kafka_references: "DynamicThreadPool.validateReconfiguration, DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
+    kafka_references:
+        "DynamicThreadPool.validateReconfiguration, \
+         DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
     server_log_messages: &["Dynamic thread count update validation failed"],
 });
 
@@ -28,7 +34,9 @@ fn sets_thread_count(change: &Change) -> bool {
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let mut reported = HashSet::new();
-    for (key, broker) in THREAD_COUNT_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|b| b.id)) {
+    for (key, broker) in
+        THREAD_COUNT_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|b| b.id))
+    {
         let settings = context.configs.broker_settings(broker, key);
         let Some(setting) = settings.first() else { continue };
         let name = match setting.source {
@@ -37,24 +45,39 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             _ => continue,
         };
         let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
-        let saved = value_in_snapshot(context, kept, &resource, key)
-            .filter(|_| context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1);
+        let saved = value_in_snapshot(context, kept, &resource, key).filter(|_| {
+            context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1
+        });
         let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
         let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
         let number = |value: &str| value.trim().parse::<u32>().ok();
         let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
-        let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else { continue };
+        let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else {
+            continue;
+        };
         let id = Id::Config(resource, key.into());
-        if (start / 2..=start.saturating_mul(2)).contains(&requested) || !reported.insert(id.clone()) {
+        if (start / 2..=start.saturating_mul(2)).contains(&requested)
+            || !reported.insert(id.clone())
+        {
             continue;
         }
         let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
-        let unless = if is_known { String::new() } else { format!(", unless its file sets {low} to {high}") };
-        violations.set_summary_if_one(format!("broker {broker} refuses {key}={requested} at its next start{unless}"));
-        let detail =
-            format!("{requested}, but broker {broker} starts with {start}; it drops the configs beside it, too");
+        let unless = if is_known {
+            String::new()
+        } else {
+            format!(", unless its file sets {low} to {high}")
+        };
+        violations.set_summary_if_one(format!(
+            "broker {broker} refuses {key}={requested} at its next start{unless}"
+        ));
+        let detail = format!(
+            "{requested}, but broker {broker} starts with {start}; it drops the configs beside \
+             it, too"
+        );
         violations.add(id, setting.record, detail);
-        violations.add_fix(format!("put {key}={requested} into server.properties before the next restart"));
+        violations.add_fix(format!(
+            "put {key}={requested} into server.properties before the next restart"
+        ));
     }
 }
 

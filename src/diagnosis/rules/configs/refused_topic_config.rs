@@ -5,13 +5,17 @@ pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Che
     summary: SummaryTemplate::WithCount(
         "topic config(s) {has a value|have values} that {keeps|keep} every broker from starting",
     ),
-    meaning: "A broker reads the configs of all topics when it starts, even those it has no replicas of, and stops \
-              with \"Error starting LogManager\" at an invalid value. Running brokers keep working until their next \
-              restart. Checked against Kafka 4.4. A value that was valid when it was set can break an upgrade if the \
-              new release has a higher minimum.",
-    advice: "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the controllers accept this \
-             even when no broker is up. Do it before a broker is restarted or upgraded.",
-    kafka_references: "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
+    meaning:
+        "A broker reads the configs of all topics when it starts, even those it has no replicas \
+         of, and stops with \"Error starting LogManager\" at an invalid value. Running brokers \
+         keep working until their next restart. Checked against Kafka 4.4. A value that was valid \
+         when it was set can break an upgrade if the new release has a higher minimum.",
+    advice:
+        "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the \
+         controllers accept this even when no broker is up. Do it before a broker is restarted or \
+         upgraded.",
+    kafka_references:
+        "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
     server_log_messages: &["Error starting LogManager"],
 });
 
@@ -23,8 +27,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut topics: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for refused in image.invalid_topic_configs() {
         let is_new = violations.add_lazy(|| {
-            let shown =
-                context.redact_if_secret(ConfigResourceType::TOPIC, refused.key, &refused.value, refused.record);
+            let shown = context.redact_if_secret(
+                ConfigResourceType::TOPIC,
+                refused.key,
+                &refused.value,
+                refused.record,
+            );
             let key = Id::Config(refused.resource.clone(), refused.key.clone());
             (key, Some(refused.record), format!("{shown}: {}", refused.reason))
         });
@@ -36,11 +44,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Kafka: clients find controllers by their registrations.
     let can_reach_controllers = context.metadata_version() >= levels::CONTROLLER_REGISTRATION;
     if !can_reach_controllers {
-        violations.add_fix("start a broker of the release that allowed the value, then change it there");
-    } else if image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0)) {
+        violations
+            .add_fix("start a broker of the release that allowed the value, then change it there");
+    } else if image
+        .quorum()
+        .voter_ids()
+        .iter()
+        .any(|id| image.cluster().brokers().contains_key(&id.0))
+    {
         // Kafka: a combined node exits when its broker fails.
-        let detail = "the controllers are brokers, too: start them first with process.roles=controller, and only the \
-                    controller listener in listeners";
+        let detail = "the controllers are brokers, too: start them first with \
+             process.roles=controller, and only the controller listener in listeners";
         violations.add_fix(detail);
     }
     for (topic, keys) in topics.iter().take(MAX_TOPICS_WITH_FIX) {
@@ -51,7 +65,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             ..ConfigChange::default()
         };
         let action = format!("delete {} of topic {topic}", join_and(keys));
-        violations.add_fix(Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))));
+        violations.add_fix(
+            Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))),
+        );
     }
     if let more @ 1.. = topics.len().saturating_sub(MAX_TOPICS_WITH_FIX) {
         violations.add_fix(format!("the same for {}", counted(more, "more topic", "more topics")));

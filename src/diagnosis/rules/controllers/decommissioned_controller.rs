@@ -1,13 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("decommissioned-controller", Severity::Info, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("decommissioned-controller",
+    Severity::Info, Check::State(check), {
     title: "Controllers that are decommissioned",
     summary: SummaryTemplate::WithNames("controller", "{is|are} decommissioned"),
-    meaning: "Its registration lists the feature __decommissioned_controller, which a patched Kafka writes because \
-              nothing removes a registration below metadata.version 4.4-IV2 (33). Patched Kafka ignores the \
-              controller when it decides on an upgrade; stock Kafka still checks what it supports.",
-    advice: "Take the id out of controller.quorum.voters on every node. To delete the registration, raise \
-             metadata.version to 4.4-IV2 and unregister the controller.",
+    meaning:
+        "Its registration lists the feature __decommissioned_controller, which a patched Kafka \
+         writes because nothing removes a registration below metadata.version 4.4-IV2 (33). \
+         Patched Kafka ignores the controller when it decides on an upgrade; stock Kafka still \
+         checks what it supports.",
+    advice:
+        "Take the id out of controller.quorum.voters on every node. To delete the registration, \
+         raise metadata.version to 4.4-IV2 and unregister the controller.",
     kafka_references: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
 });
 
@@ -18,7 +22,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     // A decommissioned voter is a separate error with different advice.
     let voters = context.cluster_features().all_voters();
-    for (id, decommission) in context.decommissions.current().filter(|(id, _)| !voters.contains(id)) {
-        violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
+    for (id, decommission) in context.decommissions.current().filter(|(id, _)| !voters.contains(id))
+    {
+        violations.add(
+            Id::Controller(id),
+            decommission.first_record,
+            context.describe_decommission(decommission),
+        );
     }
 }

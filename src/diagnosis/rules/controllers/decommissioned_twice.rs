@@ -1,17 +1,24 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("decommissioned-twice", Severity::Warning, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("decommissioned-twice",
+    Severity::Warning, Check::State(check), {
     title: "Controllers that were decommissioned twice",
-    summary: SummaryTemplate::WithNames("controller", "{was|were} decommissioned twice without registering in between"),
-    meaning: "A patched Kafka writes nothing for a controller that is decommissioned already. A second record means \
-              that something else wrote one, or that the leader did not know of the first.",
+    summary: SummaryTemplate::WithNames(
+        "controller", "{was|were} decommissioned twice without registering in between",
+    ),
+    meaning:
+        "A patched Kafka writes nothing for a controller that is decommissioned already. A \
+         second record means that something else wrote one, or that the leader did not know of \
+         the first.",
     advice: "Compare both records: the later one wins, and its feature ranges may differ.",
     kafka_references: "RegisterControllerRecord, KAFKA-20395",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (id, decommission) in
-        context.decommissions.iter().filter(|(_, period)| period.last_decommission_record != period.first_record)
+    for (id, decommission) in context
+        .decommissions
+        .iter()
+        .filter(|(_, period)| period.last_decommission_record != period.first_record)
     {
         let again = context.format_at(decommission.last_decommission_record);
         let detail = format!("{}, and again {again}", context.describe_decommission(decommission));

@@ -2,12 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::State(check), {
     title: "Controllers that claim to support every level",
-    summary: SummaryTemplate::WithNames("controller", "{claims|claim} to support every level, but {is|are} not decommissioned"),
-    meaning: "No software registers ranges up to 32767. Somebody opened them so that a controller that has left no \
-              longer blocks upgrades, but nothing records why. A controller that is still in use would accept a \
-              level that it cannot read.",
-    advice: "If the controller runs, restart it: it registers what it supports. If it has left, decommission it with \
-             a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
+    summary: SummaryTemplate::WithNames(
+        "controller", "{claims|claim} to support every level, but {is|are} not decommissioned",
+    ),
+    meaning:
+        "No software registers ranges up to 32767. Somebody opened them so that a controller \
+         that has left no longer blocks upgrades, but nothing records why. A controller that is \
+         still in use would accept a level that it cannot read.",
+    advice:
+        "If the controller runs, restart it: it registers what it supports. If it has left, \
+         decommission it with a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
 });
 
@@ -21,6 +25,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(Id::Controller(node.id), node.registration, open);
     }
     violations.add_fix_when("if it runs", "restart it: it registers what it supports");
-    let when = if can_unregister_controllers(context) { IF_NODE_GONE } else { "if it has left (patched Kafka)" };
+    let when = if can_unregister_controllers(context) {
+        IF_NODE_GONE
+    } else {
+        "if it has left (patched Kafka)"
+    };
     violations.add_fix_per_object(when, |id| retire_controller_fix(context, id));
 }

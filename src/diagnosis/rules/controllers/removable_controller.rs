@@ -1,11 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("removable-controller", Severity::Warning, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("removable-controller",
+    Severity::Warning, Check::State(check), {
     title: "Decommissioned controllers whose registration can be removed",
-    summary: SummaryTemplate::WithNames("controller", "{is|are} decommissioned but still registered"),
-    meaning: "From metadata.version 4.4-IV2 (33) on a registration can be deleted. Until that is done, stock Kafka \
-              checks whether this controller supports the next level.",
-    advice: "Take the id out of controller.quorum.voters on every node, then unregister the controller.",
+    summary: SummaryTemplate::WithNames(
+        "controller", "{is|are} decommissioned but still registered",
+    ),
+    meaning:
+        "From metadata.version 4.4-IV2 (33) on a registration can be deleted. Until that is \
+         done, stock Kafka checks whether this controller supports the next level.",
+    advice:
+        "Take the id out of controller.quorum.voters on every node, then unregister the \
+         controller.",
     kafka_references: "UnregisterControllerRecord, KIP-1312",
 });
 
@@ -14,7 +20,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     for (id, decommission) in context.decommissions.current() {
-        violations.add(Id::Controller(id), decommission.first_record, context.describe_decommission(decommission));
+        violations.add(
+            Id::Controller(id),
+            decommission.first_record,
+            context.describe_decommission(decommission),
+        );
     }
     violations.add_fix("take the id out of controller.quorum.voters on every node");
     violations.add_fix_per_object(None, |id| retire_controller_fix(context, id));

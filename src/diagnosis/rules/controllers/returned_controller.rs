@@ -3,22 +3,31 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check::State(check), {
     title: "Controllers that came back after they were decommissioned",
     summary: SummaryTemplate::WithCount("decommissioned controller(s) {has|have} registered again"),
-    meaning: "A controller that was decommissioned started again. Its new registration counts again when an upgrade \
-              is decided.",
-    advice: "If that was not intended, stop it, take the id out of controller.quorum.voters and decommission it \
-             again; from metadata.version 4.4-IV2 on unregister it.",
+    meaning:
+        "A controller that was decommissioned started again. Its new registration counts again \
+         when an upgrade is decided.",
+    advice:
+        "If that was not intended, stop it, take the id out of controller.quorum.voters and \
+         decommission it again; from metadata.version 4.4-IV2 on unregister it.",
     kafka_references: "ClusterControlManager.registerController, KAFKA-20395",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         // Unregistration is the expected end of a decommission.
-        let Some(end) = decommission.ended_by.filter(|end| context.image().records().controller_record(*end).is_some())
+        let Some(end) = decommission
+            .ended_by
+            .filter(|end| context.image().records().controller_record(*end).is_some())
         else {
             continue;
         };
-        let (began, cleared) = (context.describe_decommission(decommission), context.format_at(end));
-        violations.add(Id::Controller(id), end, format!("{began}, cleared {cleared} by its registration"));
+        let (began, cleared) =
+            (context.describe_decommission(decommission), context.format_at(end));
+        violations.add(
+            Id::Controller(id),
+            end,
+            format!("{began}, cleared {cleared} by its registration"),
+        );
     }
     let when = "if that was not intended";
     violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");

@@ -2,11 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check::State(check), {
     title: "Controllers that are registered but not voters",
-    summary: SummaryTemplate::WithNames("controller", "{is|are} registered but not {a voter|voters}"),
-    meaning: "It left the quorum, or has not been added yet. Controllers are never fenced, so its registration stays, \
-              and its supported feature ranges can still block an upgrade.",
-    advice: "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below that level, stock \
-             Kafka needs the node to start once on the newer release. Patched Kafka can decommission it.",
+    summary: SummaryTemplate::WithNames(
+        "controller", "{is|are} registered but not {a voter|voters}",
+    ),
+    meaning:
+        "It left the quorum, or has not been added yet. Controllers are never fenced, so its \
+         registration stays, and its supported feature ranges can still block an upgrade.",
+    advice:
+        "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below \
+         that level, stock Kafka needs the node to start once on the newer release. Patched Kafka \
+         can decommission it.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
     server_log_messages: &["Invalid update version * Controller * only supports versions"],
 });
@@ -16,17 +21,26 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if voters.is_empty() {
         return;
     }
-    // The highest level that all brokers and voters support. A non-voter may block the upgrade to it.
+    // The highest level that all brokers and voters support. A non-voter may block the upgrade to
+    // it.
     let nodes = context.cluster_features();
     let voter_nodes = nodes.controllers.values().filter(|node| voters.contains(&NodeId(node.id)));
-    let newest = nodes.brokers.values().chain(voter_nodes).map(|node| node.supported_range(METADATA_VERSION).1).min();
+    let newest = nodes
+        .brokers
+        .values()
+        .chain(voter_nodes)
+        .map(|node| node.supported_range(METADATA_VERSION).1)
+        .min();
     let (mut blocking, mut stale_ids) = (0, Vec::new());
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.decommission_record.is_some() {
             continue;
         }
-        let own = nodes.controllers.get(&controller.id).map(|node| node.supported_range(METADATA_VERSION).1);
+        let own = nodes
+            .controllers
+            .get(&controller.id)
+            .map(|node| node.supported_range(METADATA_VERSION).1);
         blocking += usize::from(own < newest);
         let since = context.format_since(controller.registration);
         let detail = format!("registered {since}; voters are {}", voters.iter().join(", "));
@@ -47,11 +61,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 /// Adds the steps for a stale registration, which depend only on metadata.version.
 fn add_fixes(context: &Context<'_>, stale_ids: &[i32], violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
-        return violations.add_fix_per_object(IF_NODE_GONE, |id| retire_controller_fix(context, id));
+        return violations
+            .add_fix_per_object(IF_NODE_GONE, |id| retire_controller_fix(context, id));
     }
     let each = if stale_ids.len() == 1 { "id" } else { "each of the ids" };
-    let start =
-        format!("start a controller with {each} {} on the new release once: it registers again", join_and(stale_ids));
+    let start = format!(
+        "start a controller with {each} {} on the new release once: it registers again",
+        join_and(stale_ids)
+    );
     violations.add_fix_when("stock Kafka", start);
     violations.add_fix_per_object("patched Kafka", |id| retire_controller_fix(context, id));
 }

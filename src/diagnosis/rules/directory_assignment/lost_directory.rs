@@ -6,19 +6,28 @@ pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
         "partition",
         "{has a replica in a log directory|have replicas in log directories} that failed",
     ),
-    meaning: "The broker reported the directory as failed (the reserved id LOST), and cannot serve these replicas. \
-              They stay offline until the directory is back or they are moved.",
-    advice: "Repair or replace the disk and restart the broker: replicas whose directory is lost are copied again \
-             from their leaders. Or move them to other brokers with kafka-reassign-partitions.sh.",
-    kafka_references: "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
+    meaning:
+        "The broker reported the directory as failed (the reserved id LOST), and cannot serve \
+         these replicas. They stay offline until the directory is back or they are moved.",
+    advice:
+        "Repair or replace the disk and restart the broker: replicas whose directory is lost are \
+         copied again from their leaders. Or move them to other brokers with \
+         kafka-reassign-partitions.sh.",
+    kafka_references:
+        "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
 });
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| partition.has_dir_status(DirectoryStatus::Lost),
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Lost));
+        let on = partition
+            .context
+            .brokers
+            .describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Lost));
         (partition.state.last_record(), format!("lost on broker {on}"))
     },
     consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-    add_fixes: Some(|_, violations| violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)),
+    add_fixes: Some(|_, violations| {
+        violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)
+    }),
 };

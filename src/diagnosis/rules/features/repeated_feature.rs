@@ -3,10 +3,12 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check::State(check), {
     title: "Registrations that list a feature twice",
     summary: SummaryTemplate::WithCount("registration(s) {lists|list} a feature more than once"),
-    meaning: "Kafka makes a map of the list, in which the last entry of a name counts; a reader that takes \
-              the first sees another range. No release writes such a list by itself.",
-    advice: "Restart the node: it registers again. If a controller has left, find out whether its registration was \
-             written by hand.",
+    meaning:
+        "Kafka makes a map of the list, in which the last entry of a name counts; a reader that \
+         takes the first sees another range. No release writes such a list by itself.",
+    advice:
+        "Restart the node: it registers again. If a controller has left, find out whether its \
+         registration was written by hand.",
     kafka_references: "BrokerRegistration, ControllerRegistration",
 });
 
@@ -14,7 +16,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
     let controllers = nodes.controllers.values().map(|m| (Id::Controller(m.id), m));
-    for (id, node) in brokers.chain(controllers).filter(|(_, node)| !node.repeated_features.is_empty()) {
+    for (id, node) in
+        brokers.chain(controllers).filter(|(_, node)| !node.repeated_features.is_empty())
+    {
         violations.add(id, node.registration, node.repeated_features.join(", "));
     }
 }

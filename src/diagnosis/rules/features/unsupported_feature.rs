@@ -5,11 +5,14 @@ use crate::predict::upgrade::RegisteredNode;
 pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Check::State(check), {
     title: "Nodes that do not support a finalized feature",
     summary: SummaryTemplate::WithNames("node", "{does|do} not support a finalized feature"),
-    meaning: "A broker that registers must support every finalized level, so this one was down when the level was \
-              raised: it cannot come back on its old release. A controller stops when it reads the level. Controllers \
-              are not checked if they are decommissioned, or below metadata.version 3.7-IV0.",
-    advice: "Upgrade the node before you start it. If it will not come back, unregister it; a controller needs \
-             metadata.version 4.4-IV2 for that.",
+    meaning:
+        "A broker that registers must support every finalized level, so this one was down when \
+         the level was raised: it cannot come back on its old release. A controller stops when it \
+         reads the level. Controllers are not checked if they are decommissioned, or below \
+         metadata.version 3.7-IV0.",
+    advice:
+        "Upgrade the node before you start it. If it will not come back, unregister it; a \
+         controller needs metadata.version 4.4-IV2 for that.",
     kafka_references: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
     server_log_messages: &["Unable to register because the broker does not support"],
 });
@@ -18,29 +21,43 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
     if let (Some(release), Some((level, record))) =
         (context.overrides.active_controller_release, context.image().features().metadata_version())
-        && let Some(needed) = levels::first_production_release(level).filter(|needed| *needed > release)
+        && let Some(needed) =
+            levels::first_production_release(level).filter(|needed| *needed > release)
     {
         let version = MetadataVersionText(level);
-        violations.set_summary_if_one(format!("Kafka {release} does not start on metadata.version {version}"));
-        violations.add(Id::Feature(METADATA_VERSION.into()), record, format!("raised {}", context.format_at(record)));
+        violations.set_summary_if_one(format!(
+            "Kafka {release} does not start on metadata.version {version}"
+        ));
+        violations.add(
+            Id::Feature(METADATA_VERSION.into()),
+            record,
+            format!("raised {}", context.format_at(record)),
+        );
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
     }
     let brokers = nodes.brokers.values().map(|m| (Id::Broker(m.id), m));
-    let controllers = nodes.controllers.values().filter(|m| nodes.checks_controller_ranges() && !m.decommissioned);
+    let controllers = nodes
+        .controllers
+        .values()
+        .filter(|m| nodes.checks_controller_ranges() && !m.decommissioned);
     let controllers = controllers.map(|m| (Id::Controller(m.id), m));
     for (id, node) in brokers.chain(controllers) {
         // kraft.version is decided by the voters, not by registrations.
         let finalized = nodes.finalized_levels().filter(|(name, _)| *name != KRAFT_VERSION);
-        let mismatches: Vec<_> = finalized.filter_map(|(name, level)| describe_mismatch(node, name, level)).collect();
+        let mismatches: Vec<_> =
+            finalized.filter_map(|(name, level)| describe_mismatch(node, name, level)).collect();
         if !mismatches.is_empty() {
             violations.add(id, node.registration, mismatches.join(", "));
         }
     }
     violations.add_fix("upgrade the node before you start it");
-    let unregister_controller =
-        |id: &Id| retire_controller_fix(context, id).filter(|_| can_unregister_controllers(context));
-    violations.add_fix_per_object(IF_NODE_GONE, |id| unregister_broker_fix(id).or_else(|| unregister_controller(id)));
+    let unregister_controller = |id: &Id| {
+        retire_controller_fix(context, id).filter(|_| can_unregister_controllers(context))
+    };
+    violations.add_fix_per_object(IF_NODE_GONE, |id| {
+        unregister_broker_fix(id).or_else(|| unregister_controller(id))
+    });
 }
 
 /// Describes the mismatch if the node does not support `level`.
@@ -49,7 +66,8 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
     if (min..=max).contains(&level) {
         return None;
     }
-    // A registration that omits a feature of its release was not written by Kafka and proves nothing.
+    // A registration that omits a feature of its release was not written by Kafka and proves
+    // nothing.
     let release = levels::first_production_release(node.supported_range(METADATA_VERSION).1);
     let knows = release.and_then(|release| features::supported_range(name, release));
     if !node.supported_ranges.contains_key(name) && knows.is_some() {

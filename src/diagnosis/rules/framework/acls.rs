@@ -1,7 +1,7 @@
 //! ACLs sorted by resource pattern, and detection of redundant ones.
 //!
-//! A cluster may have hundreds of thousands, so each ACL is compared only with those that cover the same resources,
-//! which are looked up by name.
+//! A cluster may have hundreds of thousands, so each ACL is compared only with those that cover the
+//! same resources, which are looked up by name.
 
 use crate::base::ids::Uuid;
 use crate::image::Image;
@@ -47,7 +47,11 @@ impl<'a> Acl<'a> {
             _ => "neither allows nor denies",
         };
         let operation = self.operation.display_name();
-        format!("{verb} {} {operation} on {}", self.describe_principal_and_host(), self.describe_resource())
+        format!(
+            "{verb} {} {operation} on {}",
+            self.describe_principal_and_host(),
+            self.describe_resource()
+        )
     }
 
     /// Describes the principal and host: "User:alice", "everyone from 10.0.0.1".
@@ -88,7 +92,9 @@ impl<'a> Acl<'a> {
         }
         match (self.pattern_type, self.resource_name.bytes()) {
             (AclPatternType::LITERAL, WILDCARD) => format!("every {kind}"),
-            (AclPatternType::PREFIXED, _) => format!("{kind}s that begin with {}", self.resource_name),
+            (AclPatternType::PREFIXED, _) => {
+                format!("{kind}s that begin with {}", self.resource_name)
+            }
             _ => format!("{kind} {}", self.resource_name),
         }
     }
@@ -98,10 +104,14 @@ impl<'a> Acl<'a> {
         self.pattern_type == AclPatternType::LITERAL && self.resource_name.bytes() == WILDCARD
     }
 
-    /// Whether it applies to every user on every host, and to the cluster or to every resource of its type.
+    /// Whether it applies to every user on every host, and to the cluster or to every resource of
+    /// its type.
     pub(crate) fn covers_everyone_everywhere(&self) -> bool {
-        let is_everywhere = self.is_wildcard_resource() || self.resource_type == AclResourceType::CLUSTER;
-        is_everywhere && self.principal.bytes() == WILDCARD_PRINCIPAL && self.host.bytes() == WILDCARD
+        let is_everywhere =
+            self.is_wildcard_resource() || self.resource_type == AclResourceType::CLUSTER;
+        is_everywhere
+            && self.principal.bytes() == WILDCARD_PRINCIPAL
+            && self.host.bytes() == WILDCARD
     }
 
     fn resource_key(&self) -> ResourcePattern<'a> {
@@ -154,26 +164,43 @@ impl<'a> Acls<'a> {
     /// Lists who may perform `operation` on a resource: "User:alice", "everyone but not User:bob".
     // Kafka: StandardAuthorizerData.findResult: DENY takes precedence.
     #[cfg(feature = "cli")]
-    pub(crate) fn allowed_principals(&self, operation: Operation, kind: AclResourceType, name: &str) -> Vec<String> {
+    pub(crate) fn allowed_principals(
+        &self,
+        operation: Operation,
+        kind: AclResourceType,
+        name: &str,
+    ) -> Vec<String> {
         let is_relevant = |acl: &&Acl<'a>| {
-            [Operation::ALL_OPERATIONS, operation].contains(&acl.operation) && acl.applies_to(kind, name)
+            [Operation::ALL_OPERATIONS, operation].contains(&acl.operation)
+                && acl.applies_to(kind, name)
         };
-        let with_permission =
-            |permission| self.iter().filter(is_relevant).filter(move |acl| acl.permission == permission);
+        let with_permission = |permission| {
+            self.iter().filter(is_relevant).filter(move |acl| acl.permission == permission)
+        };
         let denied: Vec<&Acl<'a>> = with_permission(Permission::DENY).collect();
         with_permission(Permission::ALLOW)
             .filter(|acl| !denied.iter().any(|deny| deny.covers_principal_and_host(acl)))
             .map(|acl| {
                 let overlaps = |deny: &&&Acl<'a>| {
-                    let is_any = |text: Text<'_>| [WILDCARD_PRINCIPAL, WILDCARD].contains(&text.bytes());
-                    (deny.principal == acl.principal || is_any(deny.principal) || is_any(acl.principal))
+                    let is_any =
+                        |text: Text<'_>| [WILDCARD_PRINCIPAL, WILDCARD].contains(&text.bytes());
+                    (deny.principal == acl.principal
+                        || is_any(deny.principal)
+                        || is_any(acl.principal))
                         && (deny.host == acl.host || is_any(deny.host) || is_any(acl.host))
                 };
-                let exceptions: Vec<String> =
-                    denied.iter().filter(overlaps).map(|deny| deny.describe_principal_and_host()).collect();
+                let exceptions: Vec<String> = denied
+                    .iter()
+                    .filter(overlaps)
+                    .map(|deny| deny.describe_principal_and_host())
+                    .collect();
                 match exceptions.as_slice() {
                     [] => acl.describe_principal_and_host(),
-                    exceptions => format!("{} but not {}", acl.describe_principal_and_host(), exceptions.join(" or ")),
+                    exceptions => format!(
+                        "{} but not {}",
+                        acl.describe_principal_and_host(),
+                        exceptions.join(" or ")
+                    ),
                 }
             })
             .sorted()
@@ -201,11 +228,14 @@ impl<'a> Acls<'a> {
             }) {
                 prefixes.pop();
             }
-            if first.pattern_type == AclPatternType::PREFIXED && prefixes.len() < MAX_TOPIC_NAME_LEN {
+            if first.pattern_type == AclPatternType::PREFIXED && prefixes.len() < MAX_TOPIC_NAME_LEN
+            {
                 prefixes.push(first);
             }
-            let all = (first.resource_type.0, Text::new(WILDCARD), Reverse(AclPatternType::LITERAL.0));
-            let mut patterns: Vec<ResourcePattern<'a>> = prefixes.iter().map(|acl| acl.resource_key()).collect();
+            let all =
+                (first.resource_type.0, Text::new(WILDCARD), Reverse(AclPatternType::LITERAL.0));
+            let mut patterns: Vec<ResourcePattern<'a>> =
+                prefixes.iter().map(|acl| acl.resource_key()).collect();
             for more in [all, first.resource_key()] {
                 if !patterns.contains(&more) {
                     patterns.push(more);
@@ -238,8 +268,11 @@ fn intern<K: std::hash::Hash + Eq>(numbers: &mut HashMap<K, u32>, key: K) -> u32
 
 impl<'a, 'l> AclIndex<'a, 'l> {
     fn new(all: &'l [Acl<'a>]) -> Self {
-        let mut index =
-            Self { pattern_ids: HashMap::new(), string_ids: HashMap::new(), acls: HashMap::with_capacity(all.len()) };
+        let mut index = Self {
+            pattern_ids: HashMap::new(),
+            string_ids: HashMap::new(),
+            acls: HashMap::with_capacity(all.len()),
+        };
         for acl in all {
             let resource_pattern = intern(&mut index.pattern_ids, acl.resource_key());
             let principal = intern(&mut index.string_ids, acl.principal);
@@ -250,10 +283,18 @@ impl<'a, 'l> AclIndex<'a, 'l> {
         index
     }
 
-    /// Finds an ACL on one of `patterns` that fully covers `acl`. Like Kafka, checks DENY before ALLOW.
-    fn find_covering(&self, acl: &Acl<'a>, patterns: &[ResourcePattern<'a>]) -> Option<&'l Acl<'a>> {
+    /// Finds an ACL on one of `patterns` that fully covers `acl`. Like Kafka, checks DENY before
+    /// ALLOW.
+    fn find_covering(
+        &self,
+        acl: &Acl<'a>,
+        patterns: &[ResourcePattern<'a>],
+    ) -> Option<&'l Acl<'a>> {
         let own_or_wildcard = |own: Text<'a>, any: &'static [u8]| {
-            [own, Text::new(any)].into_iter().dedup().filter_map(|text| self.string_ids.get(&text).copied())
+            [own, Text::new(any)]
+                .into_iter()
+                .dedup()
+                .filter_map(|text| self.string_ids.get(&text).copied())
         };
         let permissions: &[Permission] = match acl.permission {
             Permission::ALLOW => &[Permission::DENY, Permission::ALLOW],
@@ -262,10 +303,13 @@ impl<'a, 'l> AclIndex<'a, 'l> {
         };
         for &permission in permissions {
             for operation in covering_operations(acl.operation, permission) {
-                for &resource_pattern in patterns.iter().filter_map(|pattern| self.pattern_ids.get(pattern)) {
+                for &resource_pattern in
+                    patterns.iter().filter_map(|pattern| self.pattern_ids.get(pattern))
+                {
                     for principal in own_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
                         for host in own_or_wildcard(acl.host, WILDCARD) {
-                            let key = (resource_pattern, principal, host, operation.0, permission.0);
+                            let key =
+                                (resource_pattern, principal, host, operation.0, permission.0);
                             let by = self.acls.get(&key).copied();
                             if let Some(by) = by.filter(|by| !by.is_equivalent(acl)) {
                                 return Some(by);
@@ -280,9 +324,12 @@ impl<'a, 'l> AclIndex<'a, 'l> {
 }
 
 /// The operations with which an ACL of `permission` overrides or covers one for `operation`.
-// Kafka: StandardAuthorizerData.findResult: DENY takes precedence, and allowing READ, WRITE, DELETE or ALTER implies
-// DESCRIBE.
-fn covering_operations(operation: Operation, permission: Permission) -> impl Iterator<Item = Operation> {
+// Kafka: StandardAuthorizerData.findResult: DENY takes precedence, and allowing READ, WRITE, DELETE
+// or ALTER implies DESCRIBE.
+fn covering_operations(
+    operation: Operation,
+    permission: Permission,
+) -> impl Iterator<Item = Operation> {
     use Operation as O;
     let implying: &'static [O] = match (permission, operation) {
         (Permission::ALLOW, O::DESCRIBE) => &[O::READ, O::WRITE, O::DELETE, O::ALTER],
@@ -290,5 +337,7 @@ fn covering_operations(operation: Operation, permission: Permission) -> impl Ite
         _ => &[],
     };
     let is_specific = (O::READ..=O::TWO_PHASE_COMMIT).contains(&operation);
-    std::iter::once(O::ALL_OPERATIONS).chain(is_specific.then_some(operation)).chain(implying.iter().copied())
+    std::iter::once(O::ALL_OPERATIONS)
+        .chain(is_specific.then_some(operation))
+        .chain(implying.iter().copied())
 }

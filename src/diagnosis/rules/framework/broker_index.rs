@@ -10,7 +10,8 @@ use std::collections::HashMap;
 // Kafka: DirectoryId, and BrokerRegistration.hasOnlineDir.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DirectoryStatus {
-    /// Registered by the broker, or impossible to check: MIGRATING and UNASSIGNED name no directory.
+    /// Registered by the broker, or impossible to check: MIGRATING and UNASSIGNED name no
+    /// directory.
     Online,
 
     /// LOST: it was in a directory that failed.
@@ -45,7 +46,10 @@ impl BrokerIndex {
         for broker in image.cluster().brokers().values() {
             let view = image.broker_view(broker);
             let registration = view.as_ref().map(|view| view.registration);
-            let endpoints = registration.iter().flat_map(|record| record.end_points.iter()).filter(|_| !broker.fenced);
+            let endpoints = registration
+                .iter()
+                .flat_map(|record| record.end_points.iter())
+                .filter(|_| !broker.fenced);
             let mut shares_address = false;
             for address in endpoints.map(|e| (e.host.to_str().to_lowercase(), e.port)) {
                 let first = *addresses.entry(address).or_insert(broker.id);
@@ -56,11 +60,16 @@ impl BrokerIndex {
             }
             let mut features = registration.iter().flat_map(|record| record.features.iter());
             let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
-            let directories: Vec<Uuid> = view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
+            let directories: Vec<Uuid> =
+                view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
             all.directory_owners.extend(directories.iter().map(|id| (*id, broker.id)));
             let max_metadata_version = level.map_or(0, |f| f.max_supported_version);
-            *all.by_id.entry(broker.id) =
-                BrokerInfo { state: broker.state(), directories, max_metadata_version, shares_address };
+            *all.by_id.entry(broker.id) = BrokerInfo {
+                state: broker.state(),
+                directories,
+                max_metadata_version,
+                shares_address,
+            };
         }
         // Lookups are faster in a table that is mostly empty.
         all.directory_owners.reserve(all.directory_owners.len());
@@ -98,7 +107,10 @@ impl BrokerIndex {
 
     /// Each replica of a partition, with the status of its directory.
     #[inline(always)]
-    pub(crate) fn dir_statuses(&self, view: &PartitionView<'_>) -> impl Iterator<Item = (i32, DirectoryStatus)> {
+    pub(crate) fn dir_statuses(
+        &self,
+        view: &PartitionView<'_>,
+    ) -> impl Iterator<Item = (i32, DirectoryStatus)> {
         let replicas = view.replicas.iter().zip(view.directories.iter());
         replicas.map(
             #[inline(always)]

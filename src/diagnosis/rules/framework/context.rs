@@ -1,4 +1,5 @@
-//! The input of the rules: the state, effective configs, replica placement, and what the operator has supplied.
+//! The input of the rules: the state, effective configs, replica placement, and what the operator
+//! has supplied.
 
 use super::acls::Acls;
 use super::broker_index::BrokerIndex;
@@ -32,7 +33,8 @@ pub struct Context<'a> {
     pub overrides: &'a ClusterOverrides,
     /// The node's `server.properties`, if it was found or given.
     pub server_properties: Option<&'a ServerProperties>,
-    /// The time that was given, or else when the last record was appended or the last broker stopped.
+    /// The time that was given, or else when the last record was appended or the last broker
+    /// stopped.
     pub now: Timestamp,
     /// The values in force.
     pub configs: EffectiveConfigs<'a>,
@@ -40,7 +42,8 @@ pub struct Context<'a> {
     pub min_isr: MinIsrResolver<'a>,
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElectionPolicy<'a>,
-    /// The problem that reports missing or unreadable records. Objects absent from the state may be in those records.
+    /// The problem that reports missing or unreadable records. Objects absent from the state may be
+    /// in those records.
     pub missing_records_defect: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
     pub node_and_directory_id: Option<(NodeId, Option<Uuid>)>,
@@ -48,13 +51,15 @@ pub struct Context<'a> {
     pub brokers: BrokerIndex,
     /// Whether eligible leader replicas are enabled.
     pub elr_enabled: bool,
-    /// Counts for every broker that a partition references, registered or not. Empty during the partition pass.
+    /// Counts for every broker that a partition references, registered or not. Empty during the
+    /// partition pass.
     pub partition_counts_by_broker: BTreeMap<i32, BrokerPartitionCounts<'a>>,
     /// Partitions affected by brokers that are down. Empty during the partition pass.
     pub down_broker_impact: PartitionImpact,
     /// Partitions affected by brokers that share an address. Empty during the partition pass.
     pub shared_address_impact: PartitionImpact,
-    /// Offline partitions that are not simply waiting for a broker to start. Empty during the partition pass.
+    /// Offline partitions that are not simply waiting for a broker to start. Empty during the
+    /// partition pass.
     pub unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
@@ -85,7 +90,8 @@ impl<'a> Context<'a> {
             min_isr: MinIsrResolver::from_configs(configs),
             unclean_elections: UncleanElectionPolicy::new(configs),
             missing_records_defect: state.image().log().find_record_loss_defect(),
-            node_and_directory_id: identity.and_then(|identity| Some((identity.node_id?, identity.directory_id))),
+            node_and_directory_id: identity
+                .and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
             partition_counts_by_broker: BTreeMap::new(),
@@ -109,7 +115,8 @@ impl<'a> Context<'a> {
         self.image().log()
     }
 
-    /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is in a snapshot.
+    /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is
+    /// in a snapshot.
     pub(crate) fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
             Some(origin) if origin.in_snapshot => format!("since before {}", Utc(origin.time)),
@@ -125,10 +132,19 @@ impl<'a> Context<'a> {
     }
 
     /// A broker's value for a key, trimmed and safe to display, with the record that set it.
-    pub(crate) fn redacted_broker_config(&self, broker: i32, key: &str) -> Option<(Option<String>, Option<RecordRef>)> {
+    pub(crate) fn redacted_broker_config(
+        &self,
+        broker: i32,
+        key: &str,
+    ) -> Option<(Option<String>, Option<RecordRef>)> {
         let setting = self.configs.broker_settings(broker, key).into_iter().next()?;
-        let is_hidden = |value: &str| self.has_bad_crc(setting.record) || is_secret_static_config(&setting.key, value);
-        let value = setting.value.as_deref().map(|value| if is_hidden(value) { REDACTED } else { value.trim() });
+        let is_hidden = |value: &str| {
+            self.has_bad_crc(setting.record) || is_secret_static_config(&setting.key, value)
+        };
+        let value = setting
+            .value
+            .as_deref()
+            .map(|value| if is_hidden(value) { REDACTED } else { value.trim() });
         Some((value.map(str::to_owned), setting.record))
     }
 
@@ -140,7 +156,11 @@ impl<'a> Context<'a> {
         value: &'v str,
         record: RecordRef,
     ) -> &'v str {
-        if self.has_bad_crc(Some(record)) || is_secret_config(kind, key, value) { REDACTED } else { value }
+        if self.has_bad_crc(Some(record)) || is_secret_config(kind, key, value) {
+            REDACTED
+        } else {
+            value
+        }
     }
 
     /// A record without a valid CRC could hold another key's secret.
@@ -148,10 +168,13 @@ impl<'a> Context<'a> {
         record.is_some_and(|record| !self.image().records().has_valid_crc(record))
     }
 
-    /// Describes when a decommission began: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the leader of epoch 2".
+    /// Describes when a decommission began: "decommissioned at 2026-01-01 00:00:00 UTC by 3001, the
+    /// leader of epoch 2".
     pub(crate) fn describe_decommission(&self, decommission: &DecommissionPeriod) -> String {
         let text = format!("decommissioned {}", self.format_at(decommission.first_record));
-        let Some(origin) = self.log().origin(decommission.first_record).filter(|origin| !origin.in_snapshot) else {
+        let Some(origin) =
+            self.log().origin(decommission.first_record).filter(|origin| !origin.in_snapshot)
+        else {
             return text;
         };
         match self.image().quorum().leader_of(origin.epoch) {
@@ -161,7 +184,9 @@ impl<'a> Context<'a> {
     }
 
     /// The registered brokers, by ascending id.
-    pub(crate) fn registered_brokers(&self) -> impl Iterator<Item = &'a Arc<Broker>> + Clone + use<'a> {
+    pub(crate) fn registered_brokers(
+        &self,
+    ) -> impl Iterator<Item = &'a Arc<Broker>> + Clone + use<'a> {
         self.image().cluster().brokers().values()
     }
 
@@ -202,7 +227,8 @@ impl<'a> Context<'a> {
         self.features.get_or_init(|| ClusterFeatures::from_image(self.image(), self.overrides))
     }
 
-    /// The node's quorum-state, unless an earlier state was requested: the file describes only the end of the log.
+    /// The node's quorum-state, unless an earlier state was requested: the file describes only the
+    /// end of the log.
     pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
         let is_at_end = !self.overrides.is_past_state && !self.log().has_records_past_cutoff();
         self.log().side_files().quorum_state.as_ref().filter(|_| is_at_end)
@@ -212,12 +238,16 @@ impl<'a> Context<'a> {
         self.activity.get_or_init(|| LogActivity::from_log(self.log()))
     }
 
-    /// Milliseconds that the cluster has run since a record was written. Time in which it was off does not count.
+    /// Milliseconds that the cluster has run since a record was written. Time in which it was off
+    /// does not count.
     pub(crate) fn cluster_uptime_ms_since(&self, record: RecordRef) -> i64 {
-        self.log().origin(record).map_or(0, |origin| self.activity().uptime_ms(origin.time, self.now))
+        self.log()
+            .origin(record)
+            .map_or(0, |origin| self.activity().uptime_ms(origin.time, self.now))
     }
 
-    /// Whether a record is less than two minutes old, which is too early to know what follows from it.
+    /// Whether a record is less than two minutes old, which is too early to know what follows from
+    /// it.
     pub(crate) fn is_recent(&self, record: RecordRef) -> bool {
         self.log().origin(record).is_some_and(|origin| !origin.in_snapshot)
             && self.cluster_uptime_ms_since(record) < 120_000
@@ -226,7 +256,9 @@ impl<'a> Context<'a> {
     /// Whether the broker came up recently, and after `record` was written.
     pub(crate) fn was_just_unfenced_after(&self, broker: i32, record: RecordRef) -> bool {
         let recently_unfenced = self.recently_unfenced.get_or_init(|| {
-            let unfenced = self.registered_brokers().filter(|b| !b.fenced && self.is_recent(b.fenced_change_record));
+            let unfenced = self
+                .registered_brokers()
+                .filter(|b| !b.fenced && self.is_recent(b.fenced_change_record));
             unfenced.map(|b| (b.id, b.fenced_change_record)).collect()
         });
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);

@@ -34,7 +34,8 @@ impl DecommissionHistory {
                 self.metadata_version = after.map(|(level, _)| level);
             }
             Change::Controller { id, after, .. } => {
-                let is_decommissioned = after.as_ref().is_some_and(|c| c.decommission_record.is_some());
+                let is_decommissioned =
+                    after.as_ref().is_some_and(|c| c.decommission_record.is_some());
                 self.on_registration(*id, record, is_decommissioned);
             }
             _ => {}
@@ -43,7 +44,8 @@ impl DecommissionHistory {
 
     fn on_registration(&mut self, id: i32, record: RecordRef, is_decommissioned: bool) {
         let existing = self.by_controller.get_mut(&id);
-        let open = existing.and_then(|periods| periods.back_mut().filter(|last| last.ended_by.is_none()));
+        let open =
+            existing.and_then(|periods| periods.back_mut().filter(|last| last.ended_by.is_none()));
         match (open, is_decommissioned) {
             (Some(open), true) => open.last_decommission_record = record,
             (Some(open), false) => open.ended_by = Some(record),

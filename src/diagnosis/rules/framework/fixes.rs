@@ -1,4 +1,5 @@
-//! Actions with their commands, for the fixes that several rules share. Each fits [`Violations::add_fix_per_object`].
+//! Actions with their commands, for the fixes that several rules share. Each fits
+//! [`Violations::add_fix_per_object`].
 
 use super::{Context, Violations};
 use crate::base::ids::NodeId;
@@ -11,17 +12,20 @@ use crate::model::Id;
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
 
 /// The action for offline partitions whose only complete replica is in a missing log directory.
-pub(crate) const RESTORE_DISK_FIX: &str = "restore the disk and restart the broker: no other replica is known to be complete. \
-                                       If the disk is lost, so are the records that only it had";
+pub(crate) const RESTORE_DISK_FIX: &str = "restore the disk and restart the broker: no other replica is known to be complete. If \
+     the disk is lost, so are the records that only it had";
 
 pub(crate) fn unregister_broker_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Broker(id) = object else { return None };
     Some((format!("unregister broker {id}"), AdminCommand::UnregisterBroker(NodeId(*id))))
 }
 
-/// Unregisters a controller, or decommissions it where metadata.version does not allow that yet. A voter gets no
-/// command: it has to leave the quorum first.
-pub(crate) fn retire_controller_fix(context: &Context<'_>, object: &Id) -> Option<(String, AdminCommand)> {
+/// Unregisters a controller, or decommissions it where metadata.version does not allow that yet. A
+/// voter gets no command: it has to leave the quorum first.
+pub(crate) fn retire_controller_fix(
+    context: &Context<'_>,
+    object: &Id,
+) -> Option<(String, AdminCommand)> {
     let Id::Controller(id) = object else { return None };
     let id = Some(NodeId(*id)).filter(|id| !context.image().quorum().voter_ids().contains(id))?;
     Some(if can_unregister_controllers(context) {
@@ -36,14 +40,20 @@ pub(crate) fn can_unregister_controllers(context: &Context<'_>) -> bool {
 }
 
 /// Adds the fixes that take the voters among the objects out of the quorum.
-pub(crate) fn add_remove_voter_fixes(context: &Context<'_>, violations: &mut Violations<'_>, when: &'static str) {
+pub(crate) fn add_remove_voter_fixes(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    when: &'static str,
+) {
     let Some(set) = context.image().quorum().voters() else {
-        return violations.add_fix_when(when, "take it out of controller.quorum.voters on every node");
+        return violations
+            .add_fix_when(when, "take it out of controller.quorum.voters on every node");
     };
     violations.add_fix_per_object(when, |object| {
         let (Id::Voter(id) | Id::Controller(id)) = object else { return None };
         let voter = set.voters.iter().find(|voter| voter.id.0 == *id)?;
-        let remove = AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id };
+        let remove =
+            AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id };
         Some((format!("remove voter {id}"), remove))
     });
 }
@@ -60,6 +70,7 @@ pub(crate) fn delete_config_fix(object: &Id) -> Option<(String, AdminCommand)> {
     };
     // Only brokers have a default entity.
     let name = Some(&*resource.name).filter(|name| !name.is_empty());
-    let change = (name.is_some() || entity_type == "brokers").then(|| ConfigChange::delete(entity_type, name, key))?;
+    let change = (name.is_some() || entity_type == "brokers")
+        .then(|| ConfigChange::delete(entity_type, name, key))?;
     Some((format!("delete {}", object.describe(None)), AdminCommand::AlterConfigs(change)))
 }

@@ -1,5 +1,5 @@
-//! What a rule is made of, what it gets to see, and how it reports. Every rule file imports this module with `*`,
-//! so it also re-exports what several rules need from elsewhere.
+//! What a rule is made of, what it gets to see, and how it reports. Every rule file imports this
+//! module with `*`, so it also re-exports what several rules need from elsewhere.
 
 mod acls;
 mod broker_index;
@@ -18,8 +18,8 @@ pub(crate) use broker_map::BrokerMap;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
-    IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers, delete_config_fix,
-    retire_controller_fix, unregister_broker_fix,
+    IF_NODE_GONE, RESTORE_DISK_FIX, add_remove_voter_fixes, can_unregister_controllers,
+    delete_config_fix, retire_controller_fix, unregister_broker_fix,
 };
 pub(crate) use partition_context::{DegradationCause, PartitionContext};
 pub(crate) use placement::{BrokerPartitionCounts, PartitionImpact, PartitionName};
@@ -28,7 +28,9 @@ pub(crate) use violations::{AcceptedObjects, SummaryTemplate, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 pub(crate) use crate::base::problem::{Code, ConsequenceKind, Fix, RuleCode, Severity};
-pub(crate) use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted, join_and, join_with_noun};
+pub(crate) use crate::base::text::{
+    ByteSize, HumanDuration, Thousands, Utc, counted, join_and, join_with_noun,
+};
 pub(crate) use crate::history::log_activity::{LeaderElection, NodeRole};
 pub(crate) use crate::history::shutdown::{Shutdown, stopped_voters_if_no_quorum};
 pub(crate) use crate::image::{Broker, BrokerState, Change, ConfigResource, Partition, Topic};

@@ -52,9 +52,18 @@ impl<'a> PartitionContext<'a> {
         topic_min_isr: Option<i32>,
     ) -> Self {
         let view = context.image().records().partition_view(state);
-        let dir_status_bits = context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
+        let dir_status_bits =
+            context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
-        Self { context, topic, state, view, min_isr, dir_status_bits, degradation_cause: OnceCell::new() }
+        Self {
+            context,
+            topic,
+            state,
+            view,
+            min_isr,
+            dir_status_bits,
+            degradation_cause: OnceCell::new(),
+        }
     }
 
     /// Its topic and number.
@@ -68,14 +77,22 @@ impl<'a> PartitionContext<'a> {
         if !self.state.is_offline() && !self.state.is_under_replicated() {
             return DegradationCause::NotDegraded;
         }
-        *self
-            .degradation_cause
-            .get_or_init(|| if self.state.is_offline() { self.offline_cause() } else { self.under_replication_cause() })
+        *self.degradation_cause.get_or_init(|| {
+            if self.state.is_offline() {
+                self.offline_cause()
+            } else {
+                self.under_replication_cause()
+            }
+        })
     }
 
     fn offline_cause(&self) -> DegradationCause {
-        let LeaderCandidates { electable, electable_once_active, out_of_sync_active, last_known_leader } =
-            self.leader_candidates();
+        let LeaderCandidates {
+            electable,
+            electable_once_active,
+            out_of_sync_active,
+            last_known_leader,
+        } = self.leader_candidates();
         let is_stuck = electable.is_empty()
             && !self.will_elect_unclean(&out_of_sync_active)
             && self.lossless_unclean_candidate().is_none();
@@ -93,7 +110,8 @@ impl<'a> PartitionContext<'a> {
     fn under_replication_cause(&self) -> DegradationCause {
         let brokers = &self.context.brokers;
         // A broker in controlled shutdown is not a problem yet.
-        let is_away = |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
+        let is_away =
+            |id: i32| brokers.is_down(id) || brokers.state(id) == BrokerState::ShuttingDown;
         let mut cause = DegradationCause::BrokerDown;
         for id in self.out_of_sync_replicas().filter(|id| !is_away(*id)) {
             if brokers.shares_address(id) {
@@ -132,8 +150,8 @@ impl<'a> PartitionContext<'a> {
     /// How many in-sync replicas the leader requires.
     // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
     pub(crate) fn required_isr_count(&self) -> i32 {
-        let clamps =
-            self.context.brokers.max_metadata_version(self.state.leader().0) >= levels::CONTROLLER_REGISTRATION;
+        let clamps = self.context.brokers.max_metadata_version(self.state.leader().0)
+            >= levels::CONTROLLER_REGISTRATION;
         let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
         if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }
     }
@@ -144,13 +162,16 @@ impl<'a> PartitionContext<'a> {
     }
 
     /// The brokers whose replica is in such a directory.
-    pub(crate) fn replicas_with_dir_status(&self, directory: DirectoryStatus) -> impl Iterator<Item = i32> {
+    pub(crate) fn replicas_with_dir_status(
+        &self,
+        directory: DirectoryStatus,
+    ) -> impl Iterator<Item = i32> {
         let replicas = self.context.brokers.dir_statuses(&self.view);
         replicas.filter_map(move |(broker, status)| (status == directory).then_some(broker))
     }
 
-    /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses its own config, which
-    /// may differ from the leader's.
+    /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses
+    /// its own config, which may differ from the leader's.
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
     pub(crate) fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
@@ -168,14 +189,19 @@ impl<'a> PartitionContext<'a> {
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
     pub(crate) fn leader_candidates(&self) -> LeaderCandidates {
         use DirectoryStatus::{Lost, OnOtherBroker, Removed};
-        let gone = [Lost, Removed, OnOtherBroker].into_iter().filter(|status| self.has_dir_status(*status));
-        let without_disk: BTreeSet<i32> = gone.flat_map(|status| self.replicas_with_dir_status(status)).collect();
-        let active = |id| self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id);
+        let gone = [Lost, Removed, OnOtherBroker]
+            .into_iter()
+            .filter(|status| self.has_dir_status(*status));
+        let without_disk: BTreeSet<i32> =
+            gone.flat_map(|status| self.replicas_with_dir_status(status)).collect();
+        let active = |id| {
+            self.context.brokers.state(id) == BrokerState::Active && !without_disk.contains(&id)
+        };
         LeaderCandidates::new(&self.view, self.context.elr_enabled, active)
     }
 
-    /// The replica that an unclean election would choose, if it is in the ELR and so has all committed records. Kafka
-    /// consults the ELR only when the ISR is empty.
+    /// The replica that an unclean election would choose, if it is in the ELR and so has all
+    /// committed records. Kafka consults the ELR only when the ISR is empty.
     pub(crate) fn lossless_unclean_candidate(&self) -> Option<i32> {
         let first = self.leader_candidates().out_of_sync_active.first().copied();
         first.filter(|id| self.context.elr_enabled && ReplicaSet::new(self.view.elr).contains(*id))

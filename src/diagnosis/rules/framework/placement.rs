@@ -52,17 +52,21 @@ impl<'a> BrokerPartitionCounts<'a> {
         self.online_out_of_sync += next.online_out_of_sync;
         self.pending_truncations += next.pending_truncations;
         self.first_partition = self.first_partition.or(next.first_partition);
-        self.first_offline_until_start = self.first_offline_until_start.or(next.first_offline_until_start);
-        self.first_pending_truncation = self.first_pending_truncation.or(next.first_pending_truncation);
+        self.first_offline_until_start =
+            self.first_offline_until_start.or(next.first_offline_until_start);
+        self.first_pending_truncation =
+            self.first_pending_truncation.or(next.first_pending_truncation);
     }
 
-    /// Whether a partition may need this broker as its leader, or for records that other replicas lack.
+    /// Whether a partition may need this broker as its leader, or for records that other replicas
+    /// lack.
     pub(crate) fn is_in_isr_or_elr(&self) -> bool {
         self.in_sync > 0 || self.leaderships > 0 || self.in_elr_or_last_known > 0
     }
 }
 
-/// Partitions affected by brokers that are down or unreachable. Each counts once, however many brokers it lacks.
+/// Partitions affected by brokers that are down or unreachable. Each counts once, however many
+/// brokers it lacks.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PartitionImpact {
     /// Partitions without a leader.

@@ -14,9 +14,11 @@ pub struct Rule {
     pub title: &'static str,
     /// How its problem is put in one line.
     pub summary: SummaryTemplate,
-    /// What it means for the cluster, in complete sentences. Mentions if Kafka's tools count differently.
+    /// What it means for the cluster, in complete sentences. Mentions if Kafka's tools count
+    /// differently.
     pub meaning: &'static str,
-    /// What to do in general, in complete sentences. It may name a tool, but command lines belong in fixes.
+    /// What to do in general, in complete sentences. It may name a tool, but command lines belong
+    /// in fixes.
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
     pub kafka_references: &'static str,
@@ -26,7 +28,8 @@ pub struct Rule {
     pub check: Check,
 }
 
-/// Builds a [`Rule`] from its id, severity and check, and its texts. `server_log_messages` may be left out.
+/// Builds a [`Rule`] from its id, severity and check, and its texts. `server_log_messages` may be
+/// left out.
 macro_rules! rule {
     ($id:literal, $severity:expr, $check:expr, {
         title: $title:expr,
@@ -63,10 +66,11 @@ impl Rule {
 pub enum Check {
     /// Runs on every partition, in the shared pass.
     Partitions {
-        /// Whether a partition violates the rule. Called millions of times, so test what is cheap first.
+        /// Whether a partition violates the rule. Called millions of times, so test what is cheap
+        /// first.
         is_violated: fn(&PartitionContext<'_>) -> bool,
-        /// Returns the responsible record and a description. Called only for violations that are listed or looked up in
-        /// a baseline.
+        /// Returns the responsible record and a description. Called only for violations that are
+        /// listed or looked up in a baseline.
         describe: fn(&PartitionContext<'_>) -> (RecordRef, String),
         /// Categories of violations that are counted separately.
         consequences: &'static [ConsequencePredicate],
@@ -75,10 +79,11 @@ pub enum Check {
     },
     /// Runs once, after the partition pass.
     State(fn(&Context<'_>, &mut Violations<'_>)),
-    /// Keeps some changes during the replay and reports at the end, for what the final state no longer shows.
+    /// Keeps some changes during the replay and reports at the end, for what the final state no
+    /// longer shows.
     Log {
-        /// Whether the rule needs a change. Must be cheap. Not called for new partitions and routine changes: see
-        /// `EventFilter::SkipRoutineChanges`.
+        /// Whether the rule needs a change. Must be cheap. Not called for new partitions and
+        /// routine changes: see `EventFilter::SkipRoutineChanges`.
         should_keep: fn(&Change) -> bool,
         /// How many changes to keep. Later ones are only counted.
         max_changes: usize,

@@ -1,7 +1,9 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
 use super::{PartitionImpact, Rule};
-use crate::base::problem::{AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity};
+use crate::base::problem::{
+    AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity,
+};
 use crate::base::text::{Thousands, join_and};
 use crate::image::{Image, record_location};
 use crate::kafka::admin_commands::AdminCommand;
@@ -12,13 +14,14 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// How a rule's problem is summarized. In the phrase, `(s)` is a plural ending and `{is|are}` a singular and a plural.
+/// How a rule's problem is summarized. In the phrase, `(s)` is a plural ending and `{is|are}` a
+/// singular and a plural.
 #[derive(Clone, Copy, Debug)]
 pub enum SummaryTemplate {
     /// The count, then the phrase: "ACL(s) {is|are} shadowed".
     WithCount(&'static str),
-    /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and "{is|are} down", that is
-    /// "brokers 1 and 2 are down" or "12 brokers are down".
+    /// A few objects by name or many as a count of the noun, then the phrase. With "broker" and
+    /// "{is|are} down", that is "brokers 1 and 2 are down" or "12 brokers are down".
     WithNames(&'static str, &'static str),
 }
 
@@ -26,10 +29,14 @@ impl SummaryTemplate {
     /// The phrase in the singular or the plural.
     pub(crate) fn phrase(self, is_one: bool) -> String {
         let (Self::WithCount(template) | Self::WithNames(_, template)) = self;
-        let (is_used, ending) = if is_one { ([true, true, false], "") } else { ([true, false, true], "s") };
+        let (is_used, ending) =
+            if is_one { ([true, true, false], "") } else { ([true, false, true], "s") };
         // The parts are, in turn, common text, a singular and a plural.
         let parts = template.split(['{', '|', '}']).zip(is_used.into_iter().cycle());
-        parts.filter_map(|(part, is_used)| is_used.then_some(part)).collect::<String>().replace("(s)", ending)
+        parts
+            .filter_map(|(part, is_used)| is_used.then_some(part))
+            .collect::<String>()
+            .replace("(s)", ending)
     }
 }
 
@@ -37,7 +44,8 @@ impl SummaryTemplate {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct AcceptedObjects {
-    /// Tree paths of the objects, locations for read problems, or summaries for problems between copies.
+    /// Tree paths of the objects, locations for read problems, or summaries for problems between
+    /// copies.
     pub(crate) objects: BTreeSet<String>,
     /// Set if there were too many objects to list: any objects are then accepted, up to this count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -96,14 +104,22 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds an object, with a description and the responsible record, if any.
-    pub(crate) fn add(&mut self, object: Id, record: impl Into<Option<RecordRef>>, detail: impl Into<String>) {
+    pub(crate) fn add(
+        &mut self,
+        object: Id,
+        record: impl Into<Option<RecordRef>>,
+        detail: impl Into<String>,
+    ) {
         let record = record.into();
         self.add_lazy(|| (object, record, detail.into()));
     }
 
-    /// Lazy variant of `add` for millions of objects: calls `describe` only to list the object or look it up in the
-    /// baseline. Returns false if the baseline accepts it.
-    pub(crate) fn add_lazy(&mut self, describe: impl FnOnce() -> (Id, Option<RecordRef>, String)) -> bool {
+    /// Lazy variant of `add` for millions of objects: calls `describe` only to list the object or
+    /// look it up in the baseline. Returns false if the baseline accepts it.
+    pub(crate) fn add_lazy(
+        &mut self,
+        describe: impl FnOnce() -> (Id, Option<RecordRef>, String),
+    ) -> bool {
         let (image, mut id) = (self.image, None);
         let is_counted = self.add_lazy_by_path(|| {
             let (object, record, detail) = describe();
@@ -122,7 +138,8 @@ impl<'a> Violations<'a> {
         is_counted
     }
 
-    /// Like `add_lazy`, with a name and a tree path in place of an id. For what is not a state object.
+    /// Like `add_lazy`, with a name and a tree path in place of an id. For what is not a state
+    /// object.
     pub(crate) fn add_lazy_by_path(
         &mut self,
         describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
@@ -135,8 +152,15 @@ impl<'a> Violations<'a> {
                 return false;
             }
             if room {
-                let location = record.map(|record| record_location(self.image.log(), record)).unwrap_or_default();
-                self.affected.first_objects.push(AffectedObject { name, tree_path, description, location });
+                let location = record
+                    .map(|record| record_location(self.image.log(), record))
+                    .unwrap_or_default();
+                self.affected.first_objects.push(AffectedObject {
+                    name,
+                    tree_path,
+                    description,
+                    location,
+                });
             }
         }
         self.affected.count += 1;
@@ -178,9 +202,18 @@ impl<'a> Violations<'a> {
     }
 
     /// Records a consequence: the number of affected partitions and the name of the first.
-    pub(crate) fn add_consequence(&mut self, kind: ConsequenceKind, partitions: u64, first: Option<String>) {
+    pub(crate) fn add_consequence(
+        &mut self,
+        kind: ConsequenceKind,
+        partitions: u64,
+        first: Option<String>,
+    ) {
         if partitions > 0 {
-            self.consequences.push(Consequence { kind, partition_count: partitions, first_partition: first });
+            self.consequences.push(Consequence {
+                kind,
+                partition_count: partitions,
+                first_partition: first,
+            });
         }
     }
 
@@ -198,7 +231,8 @@ impl<'a> Violations<'a> {
         self.add_fix(Fix::new(self.rule.advice));
     }
 
-    /// Adds a fix for each of the first few objects for which `fix` returns an action and its command.
+    /// Adds a fix for each of the first few objects for which `fix` returns an action and its
+    /// command.
     pub(crate) fn add_fix_per_object(
         &mut self,
         when: impl Into<Option<&'static str>>,
@@ -206,7 +240,9 @@ impl<'a> Violations<'a> {
     ) {
         let (when, before) = (when.into(), self.fixes.len());
         for (action, command) in self.first_ids.iter().filter_map(fix) {
-            self.fixes.push(Fix::new(action).when(when).command(command.command(&admin_endpoints(self.image))));
+            self.fixes.push(
+                Fix::new(action).when(when).command(command.command(&admin_endpoints(self.image))),
+            );
         }
         if self.fixes.len() > before && self.affected.count > self.first_ids.len() as u64 {
             self.add_fix(Fix::new("do the same for the others").when(when));
@@ -243,9 +279,13 @@ impl<'a> Violations<'a> {
         &self.first_ids
     }
 
-    /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any others.
+    /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any
+    /// others.
     pub(crate) fn add_fix_for_consequence(&mut self, kind: ConsequenceKind, action: &str) {
-        let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind) else { return };
+        let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind)
+        else {
+            return;
+        };
         if part.partition_count >= self.affected.count {
             return self.add_fix(Fix::new(action));
         }
@@ -260,13 +300,16 @@ impl<'a> Violations<'a> {
 
     /// How many the baseline accepted.
     pub(crate) fn baselined_count(&self) -> u64 {
-        self.baselined_by_path_count + if self.is_within_baseline() { self.affected.count } else { 0 }
+        self.baselined_by_path_count
+            + if self.is_within_baseline() { self.affected.count } else { 0 }
     }
 
     /// Whether the count is within the limit of a baseline that could not list every object.
     fn is_within_baseline(&self) -> bool {
         let max_count = self.baseline.and_then(|baseline| baseline.max_count);
-        max_count.is_some_and(|max_count| self.affected.count + self.baselined_by_path_count <= max_count)
+        max_count.is_some_and(|max_count| {
+            self.affected.count + self.baselined_by_path_count <= max_count
+        })
     }
 
     /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
@@ -275,26 +318,48 @@ impl<'a> Violations<'a> {
             return None;
         }
         self.affected.is_described_by_summary &= self.affected.count == 1;
-        let summary = self.summary_if_one.take().filter(|_| self.affected.count == 1).unwrap_or_else(|| self.summary());
+        let summary = self
+            .summary_if_one
+            .take()
+            .filter(|_| self.affected.count == 1)
+            .unwrap_or_else(|| self.summary());
         if self.fixes.is_empty() {
             self.add_general_advice();
         }
-        let location = self.affected.first_objects.first().map(|first| first.location.clone()).unwrap_or_default();
+        let location = self
+            .affected
+            .first_objects
+            .first()
+            .map(|first| first.location.clone())
+            .unwrap_or_default();
         let mut problem = Problem::new(self.rule.code(), location, summary).severity(self.severity);
         problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);
-        Some(Problem { affected: Some(self.affected), consequences: self.consequences, fixes: self.fixes, ..problem })
+        Some(Problem {
+            affected: Some(self.affected),
+            consequences: self.consequences,
+            fixes: self.fixes,
+            ..problem
+        })
     }
 
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
     fn summary(&self) -> String {
         let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
         let (phrase, s) = (self.summary_template.phrase(is_one), if is_one { "" } else { "s" });
-        let SummaryTemplate::WithNames(noun, _) = self.summary_template else { return format!("{count} {phrase}") };
+        let SummaryTemplate::WithNames(noun, _) = self.summary_template else {
+            return format!("{count} {phrase}");
+        };
         // Brokers and controllers are only named if they are not mixed.
-        let kind =
-            self.first_ids.first().map(Id::kind).filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));
-        let names: Vec<String> =
-            self.first_ids.iter().map(|id| id.name(id.topic_name_unless_taken(self.image))).collect();
+        let kind = self
+            .first_ids
+            .first()
+            .map(Id::kind)
+            .filter(|kind| self.first_ids.iter().all(|id| id.kind() == *kind));
+        let names: Vec<String> = self
+            .first_ids
+            .iter()
+            .map(|id| id.name(id.topic_name_unless_taken(self.image)))
+            .collect();
         let total = self.image.topics().partition_count() as u64;
         let subject = match kind.filter(|_| names.len() as u64 == self.affected.count) {
             Some(Kind::Partition) => join_and(&names),

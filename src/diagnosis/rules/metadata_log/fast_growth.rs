@@ -4,10 +4,13 @@ use crate::history::log_activity::RecordType;
 pub(crate) const RULE: Rule = rule!("fast-growth", Severity::Warning, Check::State(check), {
     title: "Logs that grow by more than 1 GiB a day",
     summary: SummaryTemplate::WithCount("log(s) {grows|grow} by more than 1 GiB a day"),
-    meaning: "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that means constant \
-              churn: flapping brokers, automated topic creation and deletion, or configs that an operator writes in a \
-              loop. Only logs of an hour or more are checked.",
-    advice: "See what grows with `kraftlens growth`, and look at those records with `kraftlens records`.",
+    meaning:
+        "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that \
+         means constant churn: flapping brokers, automated topic creation and deletion, or \
+         configs that an operator writes in a loop. Only logs of an hour or more are checked.",
+    advice:
+        "See what grows with `kraftlens growth`, and look at those records with `kraftlens \
+         records`.",
     kafka_references: "QuorumController, KIP-876",
 });
 

@@ -3,12 +3,14 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check::State(check), {
     title: "Logs with an overdue snapshot",
     summary: SummaryTemplate::WithCount("log(s) {is|are} long overdue for a snapshot"),
-    meaning: "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 MiB) and, from \
-              3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without one old segments are never \
-              deleted: the disk fills, and starts take longer and longer. Only complete directories are checked; a copy \
-              without its snapshots looks the same.",
-    advice: "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. `kraftlens verify` \
-             shows whether the state can be read.",
+    meaning:
+        "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 \
+         MiB) and, from 3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without \
+         one old segments are never deleted: the disk fills, and starts take longer and longer. \
+         Only complete directories are checked; a copy without its snapshots looks the same.",
+    advice:
+        "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. \
+         `kraftlens verify` shows whether the state can be read.",
     kafka_references: "SnapshotGenerator, KIP-876",
 });
 
@@ -26,17 +28,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.batches().filter(|batch| {
         let base = batch.header.base_offset;
-        !batch.in_snapshot() && batch.may_be_applied() && base >= since && log.is_within_cutoff(base)
+        !batch.in_snapshot()
+            && batch.may_be_applied()
+            && base >= since
+            && log.is_within_cutoff(base)
     });
     let (mut bytes, mut batches) = (0u64, 0u64);
-    // Find the longest time that one process ran. A restart resets the snapshot interval, and a pause stops it.
+    // Find the longest time that one process ran. A restart resets the snapshot interval, and a
+    // pause stops it.
     let activity = context.activity();
     let pauses: HashSet<Offset> = activity.controller_gaps.iter().map(|gap| gap.after).collect();
     let own = activity
         .registrations
         .iter()
         .filter(|node| context.node_and_directory_id.is_none_or(|(id, _)| id.0 == node.id));
-    let restarts: HashSet<Offset> = own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
+    let restarts: HashSet<Offset> =
+        own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
     let (mut longest_run, mut current_run, mut before) = (0i64, 0i64, None);
     for batch in after {
         let header = batch.header;
@@ -47,7 +54,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if restarts.contains(&before.last_offset()) || is_pause && header.epoch > before.epoch {
             current_run = 0;
         } else if !is_pause {
-            current_run = current_run.saturating_add(header.max_timestamp.millis_since(before.max_timestamp));
+            current_run =
+                current_run.saturating_add(header.max_timestamp.millis_since(before.max_timestamp));
         }
         longest_run = longest_run.max(current_run);
     }
@@ -57,8 +65,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let is_busy = batches >= longest_run_ms / MINUTE_MS;
     // 3.4, which brought the migration, is also the first release with time-based snapshots.
     let has_interval = context.metadata_version() >= levels::ZK_MIGRATION;
-    let is_late =
-        has_interval && is_busy && limit(SNAPSHOT_INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
+    let is_late = has_interval
+        && is_busy
+        && limit(SNAPSHOT_INTERVAL_KEY).is_some_and(|limit| far_exceeds(longest_run_ms, limit));
     if !is_late && !limit(SNAPSHOT_BYTES_KEY).is_some_and(|limit| far_exceeds(bytes, limit)) {
         return;
     }
@@ -66,8 +75,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         Offset(0) => "no snapshot".to_owned(),
         end => format!("the last snapshot ends at offset {end}"),
     };
-    let detail = format!("{since}, {:#} and {} of log since", ByteSize(bytes), HumanDuration(longest_run));
-    let amount = if is_late { HumanDuration(longest_run).to_string() } else { format!("{:#} of log", ByteSize(bytes)) };
+    let detail =
+        format!("{since}, {:#} and {} of log since", ByteSize(bytes), HumanDuration(longest_run));
+    let amount = if is_late {
+        HumanDuration(longest_run).to_string()
+    } else {
+        format!("{:#} of log", ByteSize(bytes))
+    };
     violations.set_summary_if_one(format!("no snapshot has been written for {amount}"));
     violations.add_file(&segment.path, None, detail);
 }

@@ -3,14 +3,19 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
     title: "Brokers in ZooKeeper mode whose migration cannot start",
-    summary: SummaryTemplate::WithNames("broker", "{expects|expect} a migration from ZooKeeper that cannot start"),
-    meaning: "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka never \
-              migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A broker that is \
-              restarted in KRaft mode finds none of its partitions here, treats them all as strays, and renames or \
-              deletes them.",
-    advice: "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they keep working. Stop \
-             the controllers, empty their metadata log directories, format them again with the cluster id that \
-             ZooKeeper has, and start them with zookeeper.metadata.migration.enable=true and zookeeper.connect.",
+    summary: SummaryTemplate::WithNames(
+        "broker", "{expects|expect} a migration from ZooKeeper that cannot start",
+    ),
+    meaning:
+        "The controllers were first started without zookeeper.metadata.migration.enable, and \
+         Kafka never migrates into such a cluster. Topics, configs and ACLs exist only in \
+         ZooKeeper. A broker that is restarted in KRaft mode finds none of its partitions here, \
+         treats them all as strays, and renames or deletes them.",
+    advice:
+        "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they \
+         keep working. Stop the controllers, empty their metadata log directories, format them \
+         again with the cluster id that ZooKeeper has, and start them with \
+         zookeeper.metadata.migration.enable=true and zookeeper.connect.",
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
 });
 
@@ -29,7 +34,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let image = context.image();
     let state = match image.zk_migration() {
-        Some((_, record)) => format!("the migration state is NONE {}", context.format_since(record)),
+        Some((_, record)) => {
+            format!("the migration state is NONE {}", context.format_since(record))
+        }
         None => "the log has no migration record".to_owned(),
     };
     let topics = match image.topics().len() {

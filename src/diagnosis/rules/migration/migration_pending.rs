@@ -3,28 +3,37 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHECK, {
     title: "A migration from ZooKeeper that has not copied anything yet",
     summary: SummaryTemplate::WithCount("migration(s) from ZooKeeper {is|are} not finished"),
-    meaning: "The controllers wait until every one of them is ready and all brokers of the ZooKeeper cluster have \
-              registered. Then the active one copies the metadata in one transaction. Until then, topics, configs and \
-              ACLs exist only in ZooKeeper. Kafka 3.4 swapped the codes of this state and the next.",
+    meaning:
+        "The controllers wait until every one of them is ready and all brokers of the ZooKeeper \
+         cluster have registered. Then the active one copies the metadata in one transaction. \
+         Until then, topics, configs and ACLs exist only in ZooKeeper. Kafka 3.4 swapped the \
+         codes of this state and the next.",
     advice: "If a controller is not ready, or a broker has not registered: set \
-             zookeeper.metadata.migration.enable=true and zookeeper.connect there, on brokers also \
-             controller.quorum.voters, and restart it. If the copy started but did not finish, the log of the \
-             controller that was active says why; the next one aborts it and copies again. Leave the brokers in \
-             ZooKeeper mode until then.",
+         zookeeper.metadata.migration.enable=true and zookeeper.connect there, on brokers also \
+         controller.quorum.voters, and restart it. If the copy started but did not finish, the \
+         log of the controller that was active says why; the next one aborts it and copies again. \
+         Leave the brokers in ZooKeeper mode until then.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
 });
 
-const CHECK: Check =
-    Check::State(|context, violations| report_migration_state(context, violations, ZkMigrationState::PRE_MIGRATION));
+const CHECK: Check = Check::State(|context, violations| {
+    report_migration_state(context, violations, ZkMigrationState::PRE_MIGRATION)
+});
 
-/// The highest level of the releases that can migrate. Later ones do not record the migration state.
+/// The highest level of the releases that can migrate. Later ones do not record the migration
+/// state.
 pub(super) const MAX_LEVEL_WITH_ZK_MIGRATION: i16 = 21;
 
-pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Violations<'_>, wanted: ZkMigrationState) {
+pub(crate) fn report_migration_state(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    wanted: ZkMigrationState,
+) {
     let image = context.image();
     let level = context.metadata_version();
-    let migration =
-        image.zk_migration().filter(|(state, _)| *state == wanted.0 && level <= MAX_LEVEL_WITH_ZK_MIGRATION);
+    let migration = image
+        .zk_migration()
+        .filter(|(state, _)| *state == wanted.0 && level <= MAX_LEVEL_WITH_ZK_MIGRATION);
     let Some((_, record_ref)) = migration else { return };
     let mut detail = wanted.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
@@ -38,14 +47,16 @@ pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Vio
             context.format_at(copy.begin_record)
         ));
     }
-    const ENABLE_MIGRATION: &str = "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
+    const ENABLE_MIGRATION: &str =
+        "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
     let mut reasons = Vec::new();
     let brokers = image.cluster().brokers();
     if brokers.is_empty() {
         detail.push_str("; no broker has registered yet");
         reasons.push("no broker has registered".to_owned());
         violations.add_fix(format!(
-            "{ENABLE_MIGRATION} each broker, with controller.quorum.voters, and restart it in ZooKeeper mode"
+            "{ENABLE_MIGRATION} each broker, with controller.quorum.voters, and restart it in \
+             ZooKeeper mode"
         ));
     }
     let records = image.records();
@@ -63,10 +74,16 @@ pub(crate) fn report_migration_state(context: &Context<'_>, violations: &mut Vio
         violations.add_fix(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart"));
     }
     if !reasons.is_empty() {
-        violations
-            .set_summary_if_one(format!("the migration from ZooKeeper is not finished: {}", reasons.join(", and ")));
+        violations.set_summary_if_one(format!(
+            "the migration from ZooKeeper is not finished: {}",
+            reasons.join(", and ")
+        ));
     }
-    let in_zk_mode = brokers.values().filter(|broker| is_zk_broker(context, broker)).map(|broker| broker.id).join(", ");
+    let in_zk_mode = brokers
+        .values()
+        .filter(|broker| is_zk_broker(context, broker))
+        .map(|broker| broker.id)
+        .join(", ");
     if !in_zk_mode.is_empty() {
         detail.push_str(&format!("; brokers in ZooKeeper mode: {in_zk_mode}"));
     }

@@ -8,10 +8,13 @@ pub(crate) const RULE: Rule = rule!("shared-node-id", Severity::Error, Check::St
         "broker",
         "{has|have} the id(s) of {a controller|controllers}, and will not start in KRaft mode",
     ),
-    meaning: "Brokers and controllers share one range of ids. A broker in ZooKeeper mode is never a combined node, so \
-              these are two processes. Kafka refuses to start a broker whose id is among the voters.",
-    advice: "Go back to ZooKeeper, and migrate again with controllers that have unused ids. Do not renumber the broker, \
-             and do not give it the controller role.",
+    meaning:
+        "Brokers and controllers share one range of ids. A broker in ZooKeeper mode is never a \
+         combined node, so these are two processes. Kafka refuses to start a broker whose id is \
+         among the voters.",
+    advice:
+        "Go back to ZooKeeper, and migrate again with controllers that have unused ids. Do not \
+         renumber the broker, and do not give it the controller role.",
     kafka_references: "KafkaConfig.validateValues, KIP-866",
 });
 
@@ -25,8 +28,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if context.missing_records_defect.is_none() && has_no_migrated_data(context) {
         violations.add_fix(
-            "nothing was copied yet: stop the controllers and format them with unused ids. Do not renumber the broker, \
-             and do not give it the controller role",
+            "nothing was copied yet: stop the controllers and format them with unused ids. Do \
+             not renumber the broker, and do not give it the controller role",
         );
     }
 }

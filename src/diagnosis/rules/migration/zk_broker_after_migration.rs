@@ -2,14 +2,18 @@ use super::migration_not_enabled::migration_never_began;
 use super::migration_pending::is_zk_broker;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("zk-broker-after-migration", Severity::Error, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("zk-broker-after-migration",
+    Severity::Error, Check::State(check), {
     title: "Brokers that a migration from ZooKeeper left behind",
-    summary: SummaryTemplate::WithNames("broker", "{is|are} still in ZooKeeper mode, but the migration is over"),
-    meaning: "The migration was finished before the broker had restarted in KRaft mode. It gets no more updates: it \
-              serves stale metadata, and its replicas fall behind.",
+    summary: SummaryTemplate::WithNames(
+        "broker", "{is|are} still in ZooKeeper mode, but the migration is over",
+    ),
+    meaning:
+        "The migration was finished before the broker had restarted in KRaft mode. It gets no \
+         more updates: it serves stale metadata, and its replicas fall behind.",
     advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \
-             zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its replicas with \
-             kafka-reassign-partitions.sh and unregister it.",
+         zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its \
+         replicas with kafka-reassign-partitions.sh and unregister it.",
     kafka_references: "KRaftMigrationDriver, RegisterBrokerRecord.IsMigratingZkBroker, KAFKA-20960",
 });
 
@@ -41,6 +45,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let restart = "restart it in KRaft mode: with process.roles=broker, and without \
                    zookeeper.metadata.migration.enable and zookeeper.connect";
     violations.add_fix(Fix::new(restart).with_brokers_to_start(left));
-    violations.add_fix_when(IF_NODE_GONE, "move its replicas elsewhere with kafka-reassign-partitions.sh");
+    violations.add_fix_when(
+        IF_NODE_GONE,
+        "move its replicas elsewhere with kafka-reassign-partitions.sh",
+    );
     violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
 }

@@ -3,16 +3,21 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, {
     title: "Partitions whose epochs went backwards",
-    summary: SummaryTemplate::WithNames("partition", "{has an epoch|have epochs} that went backwards"),
-    meaning: "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new leader as stale \
-              and do not follow it. No controller writes this: the log may contain records from another cluster or an \
-              older copy.",
-    advice: "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart the brokers that \
-             hold the partition, so that they load its current state.",
+    summary: SummaryTemplate::WithNames(
+        "partition", "{has an epoch|have epochs} that went backwards",
+    ),
+    meaning:
+        "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new \
+         leader as stale and do not follow it. No controller writes this: the log may contain \
+         records from another cluster or an older copy.",
+    advice:
+        "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart \
+         the brokers that hold the partition, so that they load its current state.",
     kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
 });
 
-const CHECK: Check = Check::Log { should_keep: is_epoch_decrease, max_changes: MAX_KEPT_EVENTS, check };
+const CHECK: Check =
+    Check::Log { should_keep: is_epoch_decrease, max_changes: MAX_KEPT_EVENTS, check };
 
 fn is_epoch_decrease(change: &Change) -> bool {
     PartitionEvent::from_change(change).is_some_and(|event| describe_decrease(&event).is_some())

@@ -4,8 +4,10 @@ use crate::model::availability::has_duplicates;
 pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK, {
     title: "Partitions in an invalid state",
     summary: SummaryTemplate::WithNames("partition", "{is|are} in an invalid state"),
-    meaning: "The replica lists contradict each other, for example a leader outside the ISR or a duplicate replica. \
-              No controller writes this. Brokers do not validate it, so their behavior is undefined.",
+    meaning:
+        "The replica lists contradict each other, for example a leader outside the ISR or a \
+         duplicate replica. No controller writes this. Brokers do not validate it, so their \
+         behavior is undefined.",
     advice: "Find out from the partition's history what wrote the record. A reassignment with \
              kafka-reassign-partitions.sh sets the replicas again.",
     kafka_references: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
@@ -13,11 +15,13 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
-        !is_trivially_valid(partition) && fault_flags_and_messages(partition).iter().any(|(is_broken, _)| *is_broken)
+        !is_trivially_valid(partition)
+            && fault_flags_and_messages(partition).iter().any(|(is_broken, _)| *is_broken)
     },
     describe: |partition| {
-        let faults =
-            fault_flags_and_messages(partition).into_iter().filter_map(|(is_present, text)| is_present.then_some(text));
+        let faults = fault_flags_and_messages(partition)
+            .into_iter()
+            .filter_map(|(is_present, text)| is_present.then_some(text));
         (partition.state.last_record(), faults.collect::<Vec<_>>().join("; "))
     },
     consequences: &[],
@@ -51,10 +55,19 @@ fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'stati
         (isr.is_empty() && !partition.context.elr_enabled, "an empty ISR"),
         (leader < -1, "a leader with a negative id"),
         (leader >= 0 && !in_sync.contains(leader), "a leader outside the ISR"),
-        (view.elr.iter().any(|id| in_sync.contains(id)), "an eligible leader replica that is in the ISR"),
+        (
+            view.elr.iter().any(|id| in_sync.contains(id)),
+            "an eligible leader replica that is in the ISR",
+        ),
         (!among_replicas.contains_all(view.elr), "an ELR member that is not a replica"),
-        (!among_replicas.contains_all(view.adding), "an adding replica that is not in the replica list"),
-        (!among_replicas.contains_all(view.removing), "a removing replica that is not in the replica list"),
+        (
+            !among_replicas.contains_all(view.adding),
+            "an adding replica that is not in the replica list",
+        ),
+        (
+            !among_replicas.contains_all(view.removing),
+            "a removing replica that is not in the replica list",
+        ),
     ]
 }
 

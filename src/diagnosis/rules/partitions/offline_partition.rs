@@ -5,10 +5,13 @@ use crate::model::availability::LeaderCandidates;
 pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check::State(check), {
     title: "Partitions that are offline though brokers are up",
     summary: SummaryTemplate::WithNames("partition", "{has|have} no leader"),
-    meaning: "Clients cannot read or write them, and starting a broker is not enough. Partitions that only need a \
-              broker to come back are reported under broker-down.",
-    advice: "Start a broker that is in the ISR or the ELR of the partition. Only when none of them comes back, elect \
-             a leader from the rest in an unclean election: records that it lacks are lost.",
+    meaning:
+        "Clients cannot read or write them, and starting a broker is not enough. Partitions that \
+         only need a broker to come back are reported under broker-down.",
+    advice:
+        "Start a broker that is in the ISR or the ELR of the partition. Only when none of them \
+         comes back, elect a leader from the rest in an unclean election: records that it lacks \
+         are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
     server_log_messages: &["Cannot trigger unclean leader election for offline partition"],
 });
@@ -46,9 +49,15 @@ impl ElectionPrediction {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut first_by_prediction = BTreeMap::new();
     for &(topic, state) in &context.unexplained_offline {
-        let partition = PartitionContext::new(context, topic, state, context.min_isr.topic_override(topic));
-        let object =
-            || (Id::Partition(topic.id(), state.id()), Some(state.leader_record()), describe_prediction(&partition));
+        let partition =
+            PartitionContext::new(context, topic, state, context.min_isr.topic_override(topic));
+        let object = || {
+            (
+                Id::Partition(topic.id(), state.id()),
+                Some(state.leader_record()),
+                describe_prediction(&partition),
+            )
+        };
         if !violations.add_lazy(object) {
             continue;
         }
@@ -64,56 +73,75 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// The fix for the first partition with this prediction.
 fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
-    let LeaderCandidates { electable, last_known_leader, out_of_sync_active, .. } = partition.leader_candidates();
+    let LeaderCandidates { electable, last_known_leader, out_of_sync_active, .. } =
+        partition.leader_candidates();
     let name = partition.name();
     let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
-    let election = partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
+    let election =
+        partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
         ElectionPrediction::CleanElection => electable.first().copied(),
         ElectionPrediction::ManualElectionFromElr => partition.lossless_unclean_candidate(),
-        ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => last_known_leader
-            .filter(|id| out_of_sync_active.contains(id))
-            .or_else(|| out_of_sync_active.first().copied()),
+        ElectionPrediction::UncleanElection | ElectionPrediction::NoCompleteReplica => {
+            last_known_leader
+                .filter(|id| out_of_sync_active.contains(id))
+                .or_else(|| out_of_sync_active.first().copied())
+        }
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match prediction {
-        ElectionPrediction::CleanElection => {
-            Fix::new(format!("check that a controller is active: it elects {leader} for {name} without loss"))
-        }
+        ElectionPrediction::CleanElection => Fix::new(format!(
+            "check that a controller is active: it elects {leader} for {name} without loss"
+        )),
         ElectionPrediction::ManualElectionFromElr => {
-            Fix::new(format!("elect {leader} for {name}, which loses no committed record")).command(election)
+            Fix::new(format!("elect {leader} for {name}, which loses no committed record"))
+                .command(election)
         }
-        ElectionPrediction::UncleanElection => {
-            Fix::new(format!("wait: a controller elects {leader} for {name}, and any records it lacks are lost"))
-        }
+        ElectionPrediction::UncleanElection => Fix::new(format!(
+            "wait: a controller elects {leader} for {name}, and any records it lacks are lost"
+        )),
         ElectionPrediction::NoCompleteReplica => {
-            Fix::new(format!("elect {leader} for {name}, which loses any records it lacks")).command(election)
+            Fix::new(format!("elect {leader} for {name}, which loses any records it lacks"))
+                .command(election)
         }
     }
 }
 
 /// Describes which replica can lead next, and whether records would be lost.
 fn describe_prediction(partition: &PartitionContext<'_>) -> String {
-    let LeaderCandidates { electable, electable_once_active: awaited, last_known_leader, out_of_sync_active } =
-        partition.leader_candidates();
+    let LeaderCandidates {
+        electable,
+        electable_once_active: awaited,
+        last_known_leader,
+        out_of_sync_active,
+    } = partition.leader_candidates();
     let describe_ids = |ids: &[i32]| partition.context.brokers.describe_ids(ids.iter().copied());
-    let membership =
-        |id: i32| if partition.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" };
+    let membership = |id: i32| {
+        if partition.view.isr.iter().any(|other| other == id) { "in the ISR" } else { "in the ELR" }
+    };
     let complete = describe_ids(&awaited);
     let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
     if let Some(first) = electable.first() {
-        let (list, others) = (membership(*first), unless_none(format!("; {complete} has all records too")));
-        return format!("{first} is up and {list}: an active controller elects it without loss{others}");
+        let (list, others) =
+            (membership(*first), unless_none(format!("; {complete} has all records too")));
+        return format!(
+            "{first} is up and {list}: an active controller elects it without loss{others}"
+        );
     }
     if let Some(first) = partition.lossless_unclean_candidate() {
-        return format!("{first} is up and in the ELR, so it has all committed records; {complete} is in the ISR");
+        return format!(
+            "{first} is up and in the ELR, so it has all committed records; {complete} is in the \
+             ISR"
+        );
     }
     if partition.will_elect_unclean(&out_of_sync_active) {
-        let (first, lost) =
-            (out_of_sync_active[0], unless_none(format!(": records that only {complete} has are lost")));
+        let (first, lost) = (
+            out_of_sync_active[0],
+            unless_none(format!(": records that only {complete} has are lost")),
+        );
         return format!(
-            "an active controller elects {first} although it lacks records, because unclean.leader.election.enable is \
-             on{lost}"
+            "an active controller elects {first} although it lacks records, because \
+             unclean.leader.election.enable is on{lost}"
         );
     }
     let alive = match (out_of_sync_active.is_empty(), partition.state.replica_count()) {
@@ -128,7 +156,10 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
         }
         (None, Some(last)) => {
             let last = describe_ids(&[last]);
-            format!("no replica is known to be complete; electing {last}, the last leader, may lose records")
+            format!(
+                "no replica is known to be complete; electing {last}, the last leader, may lose \
+                 records"
+            )
         }
         (None, None) => format!("no replica is known to be complete; {alive}"),
     }

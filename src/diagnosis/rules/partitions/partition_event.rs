@@ -19,7 +19,8 @@ impl<'a> PartitionEvent<'a> {
     }
 }
 
-/// Adds each event for which `describe` returns a text, with its time, and counts those that were not kept.
+/// Adds each event for which `describe` returns a text, with its time, and counts those that were
+/// not kept.
 pub(super) fn report_partition_events(
     context: &Context<'_>,
     kept: &CollectedChanges,
@@ -33,7 +34,9 @@ pub(super) fn report_partition_events(
             && let Some(detail) = describe(&event)
         {
             let id = Id::Partition(event.topic, event.after.id());
-            violations.add_lazy(|| (id, Some(*record), format!("{detail} {}", context.format_at(*record))));
+            violations.add_lazy(|| {
+                (id, Some(*record), format!("{detail} {}", context.format_at(*record)))
+            });
         }
     }
     violations.add_unlisted(kept.omitted_count);

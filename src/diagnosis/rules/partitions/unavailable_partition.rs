@@ -6,12 +6,14 @@ pub(crate) const RULE: Rule = rule!("unavailable-partition", Severity::Error, CH
         "partition",
         "{is|are} led by {a broker|brokers} that {is|are} fenced or not registered",
     ),
-    meaning: "Clients are sent to a broker that does not answer. A running controller elects another leader as soon \
-              as it fences a broker, so this is either transient, or no controller has been active since. \
-              kafka-topics --unavailable-partitions counts these together with partitions without a leader; \
-              OfflinePartitionsCount leaves them out.",
+    meaning:
+        "Clients are sent to a broker that does not answer. A running controller elects another \
+         leader as soon as it fences a broker, so this is either transient, or no controller has \
+         been active since. kafka-topics --unavailable-partitions counts these together with \
+         partitions without a leader; OfflinePartitionsCount leaves them out.",
     advice: "Check that a controller is active. It elects new leaders automatically.",
-    kafka_references: "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
+    kafka_references:
+        "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
 });
 
 const CHECK: Check = Check::Partitions {

@@ -4,14 +4,16 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
     title: "Past unclean elections",
     summary: SummaryTemplate::WithNames("partition", "had {an unclean election|unclean elections}"),
-    meaning: "An out-of-sync replica was elected, and the records it lacked are lost. Reported for elections that are \
-              still in the log, if the partition has recovered since.",
+    meaning:
+        "An out-of-sync replica was elected, and the records it lacked are lost. Reported for \
+         elections that are still in the log, if the partition has recovered since.",
     advice: "Inform the topic owners, with the time. Topics that must not lose data need \
              unclean.leader.election.enable=false.",
     kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
 });
 
-const CHECK: Check = Check::Log { should_keep: is_unclean_election, max_changes: MAX_KEPT_EVENTS, check };
+const CHECK: Check =
+    Check::Log { should_keep: is_unclean_election, max_changes: MAX_KEPT_EVENTS, check };
 
 /// A partition that starts recovering had an unclean election.
 fn is_unclean_election(change: &Change) -> bool {
@@ -40,20 +42,31 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<St
     let topic = image.topics().by_id(event.topic)?;
     let now = image.partition_view(topic.partition(event.after.id())?);
     let before = image.partition_view(event.before);
-    let mut complete = before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
-    let down = complete.find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
+    let mut complete =
+        before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
+    let down = complete
+        .find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
     let name = format!("{}-{}", topic.name(), event.after.id());
-    Some(format!("back up the directory {name} on broker {down} before you start it: it truncates to the new leader"))
+    Some(format!(
+        "back up the directory {name} on broker {down} before you start it: it truncates to the \
+         new leader"
+    ))
 }
 
-/// Whether the only replica or the last leader was elected, or another rule already reports the election.
+/// Whether the only replica or the last leader was elected, or another rule already reports the
+/// election.
 fn is_harmless_or_reported(context: &Context<'_>, event: &PartitionEvent<'_>) -> bool {
     let PartitionEvent { topic, before, after } = event;
     let image = context.image();
-    let now = image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
+    let now =
+        image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
     let view = image.partition_view(before);
     let last = view.last_known_elr;
-    now.is_some_and(|(topic, now)| super::recovering_partition::is_lossy_recovery(context, topic, now))
-        || before.replica_count() == 1
-        || (view.isr.is_empty() && view.elr.is_empty() && last.len() == 1 && last.first() == Some(after.leader().0))
+    now.is_some_and(|(topic, now)| {
+        super::recovering_partition::is_lossy_recovery(context, topic, now)
+    }) || before.replica_count() == 1
+        || (view.isr.is_empty()
+            && view.elr.is_empty()
+            && last.len() == 1
+            && last.first() == Some(after.leader().0))
 }

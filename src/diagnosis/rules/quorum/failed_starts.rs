@@ -4,9 +4,11 @@ use crate::history::shutdown::has_broker_files;
 pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
     title: "A single node that is started again and again, and never comes up",
     summary: SummaryTemplate::WithCount("node(s) {was|were} started repeatedly and never came up"),
-    meaning: "The only voter is elected once at each start, so its epochs count its starts. In three or more in a \
-              row the controller never became active, or the broker of the same node never registered. A broker gives \
-              up after initial.broker.registration.timeout.ms (a minute), and stops the process.",
+    meaning:
+        "The only voter is elected once at each start, so its epochs count its starts. In three \
+         or more in a row the controller never became active, or the broker of the same node \
+         never registered. A broker gives up after initial.broker.registration.timeout.ms (a \
+         minute), and stops the process.",
     advice: "Read the first error in the node's server log. Another restart will not help.",
     kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",
     server_log_messages: &["unable to register with the controller quorum"],
@@ -22,28 +24,41 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
     let (image, activity) = (context.image(), context.activity());
     let [voter] = image.quorum().voter_ids()[..] else { return &[] };
     let brokers = activity.registrations.iter().filter(|node| node.role == NodeRole::Broker);
-    let registered = brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
+    let registered =
+        brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
     let has_failed = |start: &LeaderElection| {
         Some(start.offset) > registered
-            && start.active_until.is_none_or(|end| end.millis_since(start.time) < MAX_FAILED_START_MS)
+            && start
+                .active_until
+                .is_none_or(|end| end.millis_since(start.time) < MAX_FAILED_START_MS)
     };
-    let failed_start_elections = activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
+    let failed_start_elections =
+        activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {
         image.cluster().brokers().contains_key(&voter.0)
-            || context.node_and_directory_id.is_some_and(|(own, _)| own == voter) && has_broker_files(context.log())
+            || context.node_and_directory_id.is_some_and(|(own, _)| own == voter)
+                && has_broker_files(context.log())
     };
     if activity.trailing_failed_elections().len() >= MIN_FAILED_STARTS {
         // The very first start gets as far as writing the bootstrap records.
-        let has_led =
-            |start: &LeaderElection| start.active_until.is_some_and(|end| end.0.abs_diff(start.time.0) >= 1000);
+        let has_led = |start: &LeaderElection| {
+            start.active_until.is_some_and(|end| end.0.abs_diff(start.time.0) >= 1000)
+        };
         return activity.elections.rsplit(has_led).next().unwrap_or_default();
     }
-    if failed_start_elections.len() >= MIN_FAILED_STARTS && is_broker() { failed_start_elections } else { &[] }
+    if failed_start_elections.len() >= MIN_FAILED_STARTS && is_broker() {
+        failed_start_elections
+    } else {
+        &[]
+    }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let failed_start_elections = failed_start_elections(context);
-    let (Some(first), Some(last)) = (failed_start_elections.first(), failed_start_elections.last()) else { return };
+    let (Some(first), Some(last)) = (failed_start_elections.first(), failed_start_elections.last())
+    else {
+        return;
+    };
     let (node, count) = (last.leader, failed_start_elections.len());
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
     let detail = format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time));
@@ -53,7 +68,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "node {node} stopped at once in its last {count} starts: its server log says why"
         ));
     } else {
-        violations.set_summary_if_one(format!("node {node} is a broker, too, and did not register in {count} starts"));
-        violations.add_fix("check that the address in controller.quorum.voters leads to the controller listener");
+        violations.set_summary_if_one(format!(
+            "node {node} is a broker, too, and did not register in {count} starts"
+        ));
+        violations.add_fix(
+            "check that the address in controller.quorum.voters leads to the controller listener",
+        );
     }
 }

@@ -4,13 +4,15 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Check::State(check), {
     title: "Frequent controller elections",
     summary: SummaryTemplate::WithCount("period(s) in which the active controller kept changing"),
-    meaning: "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no partition gets a \
-              leader, no topic is created. Reported after six elections at most 15 minutes apart. Elections around a \
-              controller restart do not count.",
-    advice: "Check the controller logs for what preceded each election: a fetch timeout, or a leader that resigned. \
-             The usual causes are a slow disk under the metadata log, too little CPU, long GC pauses, or a network \
-             that drops connections. Until that is fixed, a higher controller.quorum.fetch.timeout.ms (default: 2000) \
-             helps.",
+    meaning:
+        "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no \
+         partition gets a leader, no topic is created. Reported after six elections at most 15 \
+         minutes apart. Elections around a controller restart do not count.",
+    advice:
+        "Check the controller logs for what preceded each election: a fetch timeout, or a leader \
+         that resigned. The usual causes are a slow disk under the metadata log, too little CPU, \
+         long GC pauses, or a network that drops connections. Until that is fixed, a higher \
+         controller.quorum.fetch.timeout.ms (default: 2000) helps.",
     kafka_references: "LeaderChangeMessage, KafkaRaftClient",
 });
 
@@ -25,11 +27,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let activity = context.activity();
     // Before 3.7 a combined node registers only as a broker.
     let voters = context.image().quorum().voter_ids();
-    let controllers = activity
-        .registrations
-        .iter()
-        .filter(|node| node.role == NodeRole::Controller || voters.iter().any(|id| id.0 == node.id));
-    let mut starts: Vec<i64> = controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
+    let controllers = activity.registrations.iter().filter(|node| {
+        node.role == NodeRole::Controller || voters.iter().any(|id| id.0 == node.id)
+    });
+    let mut starts: Vec<i64> =
+        controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
     // A machine that wakes up elects a leader, too.
     starts.extend(activity.controller_gaps.iter().map(|gap| gap.to.0));
     starts.sort_unstable();
@@ -47,19 +49,30 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let elections: Vec<&LeaderElection> =
         activity.elections.iter().take_while(is_new).filter(is_without_restart).collect();
-    let is_close = |a: &&LeaderElection, b: &&LeaderElection| b.time.millis_since(a.time) <= MAX_ELECTION_GAP_MS;
+    let is_close = |a: &&LeaderElection, b: &&LeaderElection| {
+        b.time.millis_since(a.time) <= MAX_ELECTION_GAP_MS
+    };
     for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
         let (first, last, count) = (run[0], run[run.len() - 1], run.len());
         // The newest run decides. A single voter is elected each time it starts.
         let is_over = activity.uptime_ms(last.time, context.now) > 86_400_000;
-        violations.set_severity(if is_over || voters.len() == 1 { Severity::Info } else { Severity::Warning });
+        violations.set_severity(if is_over || voters.len() == 1 {
+            Severity::Info
+        } else {
+            Severity::Warning
+        });
         let leaders = run.iter().map(|election| election.leader.0).sorted().dedup().join(", ");
         let duration = HumanDuration(last.time.millis_since(first.time));
         let (from, epoch) = (Utc(first.time), last.epoch);
-        let detail =
-            format!("{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were {leaders}");
-        violations.set_summary_if_one(format!("the active controller changed {count} times within {duration}"));
-        let record = context.image().quorum().leader_of(first.epoch).map(|leadership| leadership.record);
+        let detail = format!(
+            "{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were \
+             {leaders}"
+        );
+        violations.set_summary_if_one(format!(
+            "the active controller changed {count} times within {duration}"
+        ));
+        let record =
+            context.image().quorum().leader_of(first.epoch).map(|leadership| leadership.record);
         violations.add(Id::EpochLeader(first.epoch), record, detail);
     }
 }

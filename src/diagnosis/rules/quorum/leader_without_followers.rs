@@ -1,13 +1,18 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("leader-without-followers", Severity::Error, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("leader-without-followers",
+    Severity::Error, Check::State(check), {
     title: "A leader that wins every election, but that no voter follows",
-    summary: SummaryTemplate::WithCount("leader(s) {is|are} elected, but no voter fetches from {it|them}"),
-    meaning: "A candidate connects to the voters for their votes, but they must connect to the leader to fetch. If \
-              only the first works, the leader resigns after a few seconds and is elected again. It never becomes the \
-              active controller, and nothing is committed.",
-    advice: "Check that the other voters can connect to the leader: its address, the firewall, certificates and \
-             authentication. Do not format, and do not delete quorum-state.",
+    summary: SummaryTemplate::WithCount(
+        "leader(s) {is|are} elected, but no voter fetches from {it|them}",
+    ),
+    meaning:
+        "A candidate connects to the voters for their votes, but they must connect to the leader \
+         to fetch. If only the first works, the leader resigns after a few seconds and is elected \
+         again. It never becomes the active controller, and nothing is committed.",
+    advice:
+        "Check that the other voters can connect to the leader: its address, the firewall, \
+         certificates and authentication. Do not format, and do not delete quorum-state.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
     server_log_messages: &[
         "we still don't know the high water mark",
@@ -21,19 +26,35 @@ const MIN_ELECTIONS: usize = 4;
 /// The elections that this rule reports; empty if there are too few.
 pub(super) fn elections_without_followers<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
     let elections = context.activity().trailing_failed_elections();
-    if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 { elections } else { &[] }
+    if elections.len() >= MIN_ELECTIONS && context.image().quorum().voter_ids().len() > 1 {
+        elections
+    } else {
+        &[]
+    }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (quorum, elections) = (context.image().quorum(), elections_without_followers(context));
     let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
     let (leader, since) = (last.leader, Utc(first.time));
-    let won = quorum.leader_history().iter().filter(|won| won.epoch >= first.epoch && won.leader == leader);
+    let won = quorum
+        .leader_history()
+        .iter()
+        .filter(|won| won.epoch >= first.epoch && won.leader == leader);
     violations.set_summary_if_one(format!(
-        "nothing has been committed since {since}: node {leader} is elected, but no voter follows it"
+        "nothing has been committed since {since}: node {leader} is elected, but no voter \
+         follows it"
     ));
-    let detail = format!("{} elections up to epoch {}, and no record from any winner", elections.len(), last.epoch);
-    violations.add(Id::EpochLeader(first.epoch), quorum.leader_of(first.epoch).map(|won| won.record), detail);
+    let detail = format!(
+        "{} elections up to epoch {}, and no record from any winner",
+        elections.len(),
+        last.epoch
+    );
+    violations.add(
+        Id::EpochLeader(first.epoch),
+        quorum.leader_of(first.epoch).map(|won| won.record),
+        detail,
+    );
     // A leader change lists only the votes that made the majority.
     let granting: BTreeSet<NodeId> = won.flat_map(|won| &won.granting_voters).copied().collect();
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
@@ -41,11 +62,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !voted.is_empty() {
         let voted = join_and(&voted);
         violations.add_fix(format!(
-            "check the connection from node {voted} to node {leader}: address, firewall and authentication"
+            "check the connection from node {voted} to node {leader}: address, firewall and \
+             authentication"
         ));
     }
     if !not_voted.is_empty() {
-        violations
-            .add_fix(format!("check that the other voters run: no vote of node {} is recorded", join_and(&not_voted)));
+        violations.add_fix(format!(
+            "check that the other voters run: no vote of node {} is recorded",
+            join_and(&not_voted)
+        ));
     }
 }

@@ -5,9 +5,10 @@ use crate::model::SideFile;
 pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::State(check), {
     title: "A node that kept running after too many voters were stopped",
     summary: SummaryTemplate::WithCount("quorum(s) lost {its|their} majority"),
-    meaning: "Stopping a combined node also stops a voter. Without a majority of the voters there is no active \
-              controller: no partition gets a new leader, and no broker can start. The log just ends, as after a \
-              shutdown, but the files of this node show that it was not stopped.",
+    meaning:
+        "Stopping a combined node also stops a voter. Without a majority of the voters there is \
+         no active controller: no partition gets a new leader, and no broker can start. The log \
+         just ends, as after a shutdown, but the files of this node show that it was not stopped.",
     advice: "Start the nodes that are down, with their disks. Nothing needs to be repaired.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
     server_log_messages: &[
@@ -18,14 +19,17 @@ pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::Sta
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (Some(down), Some(file), Some((own, _))) =
-        (stopped_voters_if_no_quorum(context.image()), context.quorum_state(), context.node_and_directory_id)
-    else {
+    let (Some(down), Some(file), Some((own, _))) = (
+        stopped_voters_if_no_quorum(context.image()),
+        context.quorum_state(),
+        context.node_and_directory_id,
+    ) else {
         return;
     };
     let brokers = down.iter().filter_map(|id| context.image().cluster().brokers().get(id));
-    let Some(last) =
-        brokers.map(|broker| broker.fenced_change_record).min_by_key(|r| context.cluster_uptime_ms_since(*r))
+    let Some(last) = brokers
+        .map(|broker| broker.fenced_change_record)
+        .min_by_key(|r| context.cluster_uptime_ms_since(*r))
     else {
         return;
     };
@@ -33,7 +37,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let has_no_leader = file.leader_id.0 < 0
         || down.contains(&file.leader_id.0)
             && context.cluster_uptime_ms_since(last) <= Shutdown::MAX_CONTROLLER_STOP_LAG_MS;
-    if has_no_leader && !down.contains(&own.0) && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled {
+    if has_no_leader
+        && !down.contains(&own.0)
+        && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled
+    {
         let (nodes, time) = (join_with_noun("node", &down), context.format_at(last));
         violations.set_summary_if_one(format!(
             "the quorum lost its majority {time}: node {own} kept running without {nodes}"

@@ -3,8 +3,10 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Check::State(check), {
     title: "Periods without an active controller",
     summary: SummaryTemplate::WithCount("period(s) without an active controller"),
-    meaning: "An active controller writes a record twice a second even when idle (metadata.max.idle.interval.ms). A \
-              minute or more without a record means that the controllers were stopped, or could not elect a leader.",
+    meaning:
+        "An active controller writes a record twice a second even when idle \
+         (metadata.max.idle.interval.ms). A minute or more without a record means that the \
+         controllers were stopped, or could not elect a leader.",
     advice: "If the controllers were not stopped on purpose, check their logs for that period.",
     kafka_references: "NoOpRecord, KIP-835",
 });
@@ -16,8 +18,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
-        let (from, to, duration) = (Utc(gap.from), Utc(gap.to), HumanDuration(gap.to.millis_since(gap.from)));
-        let detail = format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);
+        let (from, to, duration) =
+            (Utc(gap.from), Utc(gap.to), HumanDuration(gap.to.millis_since(gap.from)));
+        let detail =
+            format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);
         violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);
     }
 }

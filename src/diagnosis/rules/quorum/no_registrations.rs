@@ -4,12 +4,14 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check::State(check), {
     title: "A leader with which no node has registered",
     summary: SummaryTemplate::WithCount("leader(s) {has|have} received no registration at all"),
-    meaning: "A majority of the controllers fetches from the leader, but neither a controller nor a broker has ever \
-              registered. So all of them fail to reach the address that the leader advertises, often because a host \
-              name did not resolve when they started. The disks are intact.",
+    meaning:
+        "A majority of the controllers fetches from the leader, but neither a controller nor a \
+         broker has ever registered. So all of them fail to reach the address that the leader \
+         advertises, often because a host name did not resolve when they started. The disks are \
+         intact.",
     advice: "Restart the controllers one by one, then the brokers. If that does not help, look for \
-             ControllerRegistrationManager in the logs of the controllers, and check that their host names resolve. \
-             Do not format or delete anything.",
+         ControllerRegistrationManager in the logs of the controllers, and check that their host \
+         names resolve. Do not format or delete anything.",
     kafka_references: "ControllerRegistrationManager, BrokerLifecycleManager",
 });
 
@@ -20,7 +22,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
     let level = context.metadata_version();
     let has_beginning = !context.log().segments().is_empty() && context.log().snapshot().is_none();
-    if level < levels::CONTROLLER_REGISTRATION || !has_beginning || context.missing_records_defect.is_some() {
+    if level < levels::CONTROLLER_REGISTRATION
+        || !has_beginning
+        || context.missing_records_defect.is_some()
+    {
         return;
     }
     let activity = context.activity();
@@ -31,9 +36,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let leader = context.image().quorum().leader_history().last();
-    if let Some(leader) = leader.filter(|_| failed_starts::failed_start_elections(context).is_empty()) {
+    if let Some(leader) =
+        leader.filter(|_| failed_starts::failed_start_elections(context).is_empty())
+    {
         let duration = HumanDuration(activity.total_uptime_ms());
-        violations.set_summary_if_one(format!("no controller and no broker has registered in {duration}"));
+        violations.set_summary_if_one(format!(
+            "no controller and no broker has registered in {duration}"
+        ));
         let detail = format!("leads as node {}, for {duration}", leader.leader);
         violations.add(Id::EpochLeader(leader.epoch), leader.record, detail);
     }

@@ -2,17 +2,22 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Check::State(check), {
     title: "ACLs that shut everyone out",
-    summary: SummaryTemplate::WithCount("ACL(s) {denies|deny} everyone every operation on a whole resource type"),
-    meaning: "DENY overrides ALLOW. With this ACL only super users can access resources of this type, and ALLOW ACLs \
-              on them have no effect.",
-    advice: "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as long as \
-             allow.everyone.if.no.acl.found is false.",
+    summary: SummaryTemplate::WithCount(
+        "ACL(s) {denies|deny} everyone every operation on a whole resource type",
+    ),
+    meaning:
+        "DENY overrides ALLOW. With this ACL only super users can access resources of this type, \
+         and ALLOW ACLs on them have no effect.",
+    advice:
+        "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as \
+         long as allow.everyone.if.no.acl.found is false.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        let denies_all = acl.operation == AclOperation::ALL_OPERATIONS && acl.permission == AclPermissionType::DENY;
+        let denies_all = acl.operation == AclOperation::ALL_OPERATIONS
+            && acl.permission == AclPermissionType::DENY;
         if denies_all && acl.covers_everyone_everywhere() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }

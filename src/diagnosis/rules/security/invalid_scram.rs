@@ -4,14 +4,19 @@ use crate::kafka::codes::ScramMechanism;
 pub(crate) const RULE: Rule = rule!("invalid-scram", Severity::Warning, Check::State(check), {
     title: "SCRAM credentials that are weak or unusable",
     summary: SummaryTemplate::WithCount("SCRAM credential(s) {is|are} weak or unusable"),
-    meaning: "Kafka accepts no fewer than 4096 iterations: with fewer, passwords are guessed faster from a copy of this \
-              log. No password fits keys that do not have 32 bytes with SHA-256, or 64 with SHA-512. Nobody can log in \
-              with an unknown mechanism, and no tool lists it. A broker that starts stops reading credentials at the \
-              first such one, so other users cannot log in there either. The next snapshot writes the mechanism as 0, \
-              which merges a user's unknown credentials.",
-    advice: "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512 and 4096 iterations or \
-             more. Nothing removes a credential with an unknown mechanism.",
-    kafka_references: "ScramMechanism, ScramControlManager, ScramSaslServer.verifyClientProof, ScramImage, ScramPublisher",
+    meaning:
+        "Kafka accepts no fewer than 4096 iterations: with fewer, passwords are guessed faster \
+         from a copy of this log. No password fits keys that do not have 32 bytes with SHA-256, \
+         or 64 with SHA-512. Nobody can log in with an unknown mechanism, and no tool lists it. A \
+         broker that starts stops reading credentials at the first such one, so other users \
+         cannot log in there either. The next snapshot writes the mechanism as 0, which merges a \
+         user's unknown credentials.",
+    advice:
+        "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512 and \
+         4096 iterations or more. Nothing removes a credential with an unknown mechanism.",
+    kafka_references:
+        "ScramMechanism, ScramControlManager, ScramSaslServer.verifyClientProof, ScramImage, \
+         ScramPublisher",
 });
 
 /// Kafka's minimum iteration count for both mechanisms.
@@ -20,10 +25,14 @@ const MIN_ITERATIONS: i32 = 4096;
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     for ((mechanism, user), &record) in image.scram() {
-        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record) else { continue };
+        let Some(MetadataRecord::UserScramCredential(credential)) = image.records().read(record)
+        else {
+            continue;
+        };
         let wrong_length = |needed: usize| {
-            let length =
-                [credential.stored_key.len(), credential.server_key.len()].into_iter().find(|n| *n != needed)?;
+            let length = [credential.stored_key.len(), credential.server_key.len()]
+                .into_iter()
+                .find(|n| *n != needed)?;
             Some(format!("a key has {length} bytes instead of {needed}, so no password fits"))
         };
         let unusable = match ScramMechanism(*mechanism) {
@@ -31,8 +40,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             ScramMechanism::SHA_512 => wrong_length(64),
             _ => Some(format!("mechanism {mechanism} is unknown")),
         };
-        let weak =
-            (credential.iterations < MIN_ITERATIONS).then(|| format!("only {} iterations", credential.iterations));
+        let weak = (credential.iterations < MIN_ITERATIONS)
+            .then(|| format!("only {} iterations", credential.iterations));
         if let Some(detail) = unusable.into_iter().chain(weak).reduce(|a, b| format!("{a}; {b}")) {
             violations.add(Id::Scram(*mechanism, user.clone()), record, detail);
         }

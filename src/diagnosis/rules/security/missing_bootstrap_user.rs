@@ -3,16 +3,23 @@ use crate::image::State;
 
 pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning, CHECK, {
     title: "SCRAM users that formatting asked for, but that do not exist",
-    summary: SummaryTemplate::WithCount("SCRAM user(s) that formatting asked for {does|do} not exist"),
-    meaning: "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user given to \
-              --add-scram on another node, or at a later time, is silently ignored. If the beginning of the log is gone, \
-              the user may also have been deleted, and this is only a note.",
+    summary: SummaryTemplate::WithCount(
+        "SCRAM user(s) that formatting asked for {does|do} not exist",
+    ),
+    meaning:
+        "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user \
+         given to --add-scram on another node, or at a later time, is silently ignored. If the \
+         beginning of the log is gone, the user may also have been deleted, and this is only a \
+         note.",
     advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
 });
 
-const CHECK: Check =
-    Check::Log { should_keep: |change| deleted_auth_record(change).is_some(), max_changes: 10_000, check };
+const CHECK: Check = Check::Log {
+    should_keep: |change| deleted_auth_record(change).is_some(),
+    max_changes: 10_000,
+    check,
+};
 
 /// The record of the ACL, credential or token that a change deletes.
 fn deleted_auth_record(change: &Change) -> Option<RecordRef> {
@@ -25,7 +32,10 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     if image.features().metadata_version().is_none() || context.missing_records_defect.is_some() {
         return;
     }
-    let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log))) else { return };
+    let Some(bootstrap) = context.log().open_bootstrap().map(|log| State::read(Arc::new(log)))
+    else {
+        return;
+    };
     if context.log().first_applied_offset().0 > 0 {
         violations.set_severity(Severity::Info);
     }
@@ -36,8 +46,14 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         };
         let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_auth_record(change));
         if !image.scram().contains_key(key) && !deleted.any(is_user) {
-            violations.set_summary_if_one(format!("formatting asked for the SCRAM user {user}, who does not exist"));
-            violations.add(Id::Scram(*mechanism, user.clone()), None, "only in this node's bootstrap.checkpoint");
+            violations.set_summary_if_one(format!(
+                "formatting asked for the SCRAM user {user}, who does not exist"
+            ));
+            violations.add(
+                Id::Scram(*mechanism, user.clone()),
+                None,
+                "only in this node's bootstrap.checkpoint",
+            );
         }
     }
 }

@@ -2,11 +2,15 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::State(check), {
     title: "ACLs that let everyone in everywhere",
-    summary: SummaryTemplate::WithCount("ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type"),
-    meaning: "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported when it grants \
-              more than DESCRIBE on the cluster or on all resources of a type. Anyone with ALTER on the cluster can \
-              grant themselves any permission.",
-    advice: "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
+    summary: SummaryTemplate::WithCount(
+        "ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type",
+    ),
+    meaning:
+        "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported \
+         when it grants more than DESCRIBE on the cluster or on all resources of a type. Anyone \
+         with ALTER on the cluster can grant themselves any permission.",
+    advice:
+        "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
 });
 
@@ -19,7 +23,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 | AclOperation::DESCRIBE_TOKENS
                 | AclOperation::IDEMPOTENT_WRITE
         );
-        if acl.permission == AclPermissionType::ALLOW && !harmless && acl.covers_everyone_everywhere() {
+        if acl.permission == AclPermissionType::ALLOW
+            && !harmless
+            && acl.covers_everyone_everywhere()
+        {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

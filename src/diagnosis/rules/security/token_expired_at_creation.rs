@@ -1,13 +1,18 @@
 use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("token-expired-at-creation", Severity::Warning, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("token-expired-at-creation",
+    Severity::Warning, Check::State(check), {
     title: "Delegation tokens that expired before they were issued",
-    summary: SummaryTemplate::WithCount("delegation token(s) expired before {it was|they were} issued"),
-    meaning: "Nobody could ever log in with them: the requested lifetime was too short or negative, or the clocks of \
-              the controllers differ.",
+    summary: SummaryTemplate::WithCount(
+        "delegation token(s) expired before {it was|they were} issued",
+    ),
+    meaning:
+        "Nobody could ever log in with them: the requested lifetime was too short or negative, \
+         or the clocks of the controllers differ.",
     advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
-             delegation.token.max.lifetime.ms on each. Then create the token again with kafka-delegation-tokens.sh.",
+         delegation.token.max.lifetime.ms on each. Then create the token again with \
+         kafka-delegation-tokens.sh.",
     kafka_references: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
 });
 
@@ -19,7 +24,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let end = token.max_timestamp.min(token.expiration_timestamp);
         if end <= token.issue_timestamp {
-            let detail = format!("issued {}, expired {}", Utc(Timestamp(token.issue_timestamp)), Utc(Timestamp(end)));
+            let detail = format!(
+                "issued {}, expired {}",
+                Utc(Timestamp(token.issue_timestamp)),
+                Utc(Timestamp(end))
+            );
             violations.add(Id::Token(id.clone()), record, detail);
         }
     }

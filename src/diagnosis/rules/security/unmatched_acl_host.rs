@@ -3,12 +3,17 @@ use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Check::State(check), {
     title: "ACLs that can never match a client address",
-    summary: SummaryTemplate::WithCount("ACL(s) {has a host|have hosts} that never {matches|match} a client"),
-    meaning: "Kafka compares the host of an ACL with the address of the client, as Java writes it: a host name never \
-              matches, nor does a short form of an IPv6 address. Such a DENY has no effect. Ranges (10.0.0.0/8) are \
-              matched by brokers of 4.4 and later, and may be added from metadata.version 4.4-IV1 (32) on: an older \
-              range takes effect with the upgrade.",
-    advice: "Add an ACL with the address that the authorizer's log shows, and remove this one with kafka-acls.sh.",
+    summary: SummaryTemplate::WithCount(
+        "ACL(s) {has a host|have hosts} that never {matches|match} a client",
+    ),
+    meaning:
+        "Kafka compares the host of an ACL with the address of the client, as Java writes it: a \
+         host name never matches, nor does a short form of an IPv6 address. Such a DENY has no \
+         effect. Ranges (10.0.0.0/8) are matched by brokers of 4.4 and later, and may be added \
+         from metadata.version 4.4-IV1 (32) on: an older range takes effect with the upgrade.",
+    advice:
+        "Add an ACL with the address that the authorizer's log shows, and remove this one with \
+         kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.findResult, CidrUtils",
 });
 
@@ -38,8 +43,12 @@ fn mismatch_reason(host: &str, level: i16) -> Option<String> {
             Err(_) => return Some("that is not a CIDR range".to_owned()),
         };
         return match bits.parse::<u8>() {
-            Ok(bits) if bits <= max_bits => (level < MIN_LEVEL_FOR_CIDR)
-                .then(|| format!("metadata.version {} does not support CIDR ranges", MetadataVersionText(level))),
+            Ok(bits) if bits <= max_bits => (level < MIN_LEVEL_FOR_CIDR).then(|| {
+                format!(
+                    "metadata.version {} does not support CIDR ranges",
+                    MetadataVersionText(level)
+                )
+            }),
             _ => Some("that is not a CIDR range".to_owned()),
         };
     }

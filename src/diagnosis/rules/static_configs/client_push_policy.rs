@@ -2,9 +2,13 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("client-push-policy", Severity::Warning, Check::State(check), {
     title: "Brokers with a different client config policy",
-    summary: SummaryTemplate::WithNames("broker", "{has|have} a different client config policy than the others"),
-    meaning: "Clients can push their configs to brokers that set client.configs.policy.class.name (a draft). If \
-              brokers differ in this setting, the result depends on which broker a client connects to.",
+    summary: SummaryTemplate::WithNames(
+        "broker", "{has|have} a different client config policy than the others",
+    ),
+    meaning:
+        "Clients can push their configs to brokers that set client.configs.policy.class.name (a \
+         draft). If brokers differ in this setting, the result depends on which broker a client \
+         connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",
     kafka_references: "client.configs.policy.class.name",
 });
@@ -16,8 +20,9 @@ pub(super) const CLIENT_CONFIGS_MAX_BYTES_KEY: &str = "client.configs.max.bytes"
 pub(super) fn client_config_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
     let policy = |id: i32| match context.redacted_broker_config(id, CLIENT_CONFIGS_POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
-        None => (context.broker_reported_configs.knows_static_configs(id) || context.server_properties.is_some())
-            .then_some((id, None)),
+        None => (context.broker_reported_configs.knows_static_configs(id)
+            || context.server_properties.is_some())
+        .then_some((id, None)),
     };
     context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()
 }
@@ -28,10 +33,15 @@ pub(super) fn report_outliers(
     violations: &mut Violations<'_>,
     values: &[(i32, Option<String>)],
 ) {
-    let counts = values.iter().filter_map(|(_, value)| value.as_deref()).sorted().dedup_with_count();
+    let counts =
+        values.iter().filter_map(|(_, value)| value.as_deref()).sorted().dedup_with_count();
     let Some((count, common)) = counts.max() else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
-        let detail = format!("{}; {} {common}", value.as_deref().unwrap_or("not set"), format_others_have(count));
+        let detail = format!(
+            "{}; {} {common}",
+            value.as_deref().unwrap_or("not set"),
+            format_others_have(count)
+        );
         violations.add(Id::Broker(*broker), context.broker_registration(*broker), detail);
     }
 }

@@ -1,21 +1,31 @@
-use super::client_push_policy::{CLIENT_CONFIGS_MAX_BYTES_KEY, client_config_policies, report_outliers};
+use super::client_push_policy::{
+    CLIENT_CONFIGS_MAX_BYTES_KEY, client_config_policies, report_outliers,
+};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check::State(check), {
     title: "Brokers with a different size limit for client configs",
-    summary: SummaryTemplate::WithNames("broker", "{has|have} a different size limit for client configs"),
-    meaning: "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE from some \
-              brokers but not from others. Only brokers with a client config policy are compared.",
+    summary: SummaryTemplate::WithNames(
+        "broker", "{has|have} a different size limit for client configs",
+    ),
+    meaning:
+        "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE \
+         from some brokers but not from others. Only brokers with a client config policy are \
+         compared.",
     advice: "Set client.configs.max.bytes to the same value on every broker.",
     kafka_references: "client.configs.max.bytes",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let with_policy = client_config_policies(context).into_iter().filter(|(_, policy)| policy.is_some());
+    let with_policy =
+        client_config_policies(context).into_iter().filter(|(_, policy)| policy.is_some());
     let size = |broker| {
         Some((
             broker,
-            Some(format!("{} bytes", context.redacted_broker_config(broker, CLIENT_CONFIGS_MAX_BYTES_KEY)?.0?)),
+            Some(format!(
+                "{} bytes",
+                context.redacted_broker_config(broker, CLIENT_CONFIGS_MAX_BYTES_KEY)?.0?
+            )),
         ))
     };
     let sizes: Vec<_> = with_policy.filter_map(|(broker, _)| size(broker)).collect();

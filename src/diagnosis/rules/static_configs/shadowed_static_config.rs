@@ -4,30 +4,58 @@ use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
     title: "Static configs that a dynamic config overrides",
-    summary: SummaryTemplate::WithCount("static config(s) {is|are} overridden by {a dynamic config|dynamic configs}"),
-    meaning: "A dynamic config overrides server.properties, even after a restart, so editing the file has no effect. \
-              Reported when the file's value is neither Kafka's default nor what most other brokers use.",
-    advice: "Keep one of the two. To make the file apply again, delete the dynamic config with kafka-configs.sh.",
+    summary: SummaryTemplate::WithCount(
+        "static config(s) {is|are} overridden by {a dynamic config|dynamic configs}",
+    ),
+    meaning:
+        "A dynamic config overrides server.properties, even after a restart, so editing the file \
+         has no effect. Reported when the file's value is neither Kafka's default nor what most \
+         other brokers use.",
+    advice:
+        "Keep one of the two. To make the file apply again, delete the dynamic config with \
+         kafka-configs.sh.",
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_reported_configs;
-    let keys: BTreeSet<_> = context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();
-    let reports: Vec<_> =
-        context.registered_brokers().filter_map(|b| Some((b.id, configs.reported_static_configs(b.id)?))).collect();
+    let keys: BTreeSet<_> =
+        context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();
+    let reports: Vec<_> = context
+        .registered_brokers()
+        .filter_map(|b| Some((b.id, configs.reported_static_configs(b.id)?)))
+        .collect();
     let mut per_broker = HashSet::new();
     for key in keys {
-        let common = LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
-        for (broker, own) in reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?))) {
-            let (Some(text), Some(effective)) = (&own.value, configs.effective_setting(broker, key)) else { continue };
-            let (value, effective_value) = (configs.display_value(own), configs.display_value(&effective));
+        let common =
+            LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
+        for (broker, own) in
+            reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?)))
+        {
+            let (Some(text), Some(effective)) =
+                (&own.value, configs.effective_setting(broker, key))
+            else {
+                continue;
+            };
+            let (value, effective_value) =
+                (configs.display_value(own), configs.display_value(&effective));
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
-            let is_default = definition(ConfigResourceType::BROKER, key).is_some_and(|known| known.is_default(text));
-            let is_outlier = || common.as_ref().is_some_and(|common| common.value != value && common.brokers.len() > 1);
-            let is_same =
-                if configs.should_redact(own) { effective.value == own.value } else { value == effective_value };
-            if is_same || [own, &effective].iter().any(|setting| setting.is_masked()) || is_default && !is_outlier() {
+            let is_default = definition(ConfigResourceType::BROKER, key)
+                .is_some_and(|known| known.is_default(text));
+            let is_outlier = || {
+                common
+                    .as_ref()
+                    .is_some_and(|common| common.value != value && common.brokers.len() > 1)
+            };
+            let is_same = if configs.should_redact(own) {
+                effective.value == own.value
+            } else {
+                value == effective_value
+            };
+            if is_same
+                || [own, &effective].iter().any(|setting| setting.is_masked())
+                || is_default && !is_outlier()
+            {
                 continue;
             }
             let is_own = effective.source == ConfigSource::Broker;

@@ -2,30 +2,43 @@ use super::static_config_drift::differing_static_configs;
 use crate::diagnosis::rules::framework::*;
 use crate::model::effective_configs::ConfigValue;
 
-pub(crate) const RULE: Rule = rule!("static-config-by-release", Severity::Info, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("static-config-by-release",
+    Severity::Info, Check::State(check), {
     title: "Static configs that differ between Kafka releases",
-    summary: SummaryTemplate::WithCount("config(s) {differs|differ} only between brokers on different releases"),
-    meaning: "Brokers on the same release agree, so the difference comes from the software, usually a new default. A \
-              broker's release is inferred from the highest metadata.version it supports.",
-    advice: "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in server.properties.",
+    summary: SummaryTemplate::WithCount(
+        "config(s) {differs|differ} only between brokers on different releases",
+    ),
+    meaning:
+        "Brokers on the same release agree, so the difference comes from the software, usually a \
+         new default. A broker's release is inferred from the highest metadata.version it \
+         supports.",
+    advice:
+        "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in \
+         server.properties.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Where brokers of one release differ, static-config-drift reports the key.
-    for (key, releases) in
-        differing_static_configs(context).into_iter().filter(|(_, all)| all.values().all(|one| one.len() == 1))
+    for (key, releases) in differing_static_configs(context)
+        .into_iter()
+        .filter(|(_, all)| all.values().all(|one| one.len() == 1))
     {
         // A key that only some releases know is no difference.
         let groups = releases.iter().map(|(level, groups)| (*level, &groups[0]));
-        let known: Vec<_> = groups.filter(|(_, group)| group.value != ConfigValue::Unknown).collect();
+        let known: Vec<_> =
+            groups.filter(|(_, group)| group.value != ConfigValue::Unknown).collect();
         let Some((_, newest)) = known.last() else { continue };
         if known.iter().any(|(_, group)| group.value != newest.value) {
-            let values = known
-                .iter()
-                .map(|(level, group)| format!("{} on brokers up to {}", group.value, MetadataVersionText(*level)));
+            let values = known.iter().map(|(level, group)| {
+                format!("{} on brokers up to {}", group.value, MetadataVersionText(*level))
+            });
             let (broker, detail) = (newest.brokers[0], values.collect::<Vec<_>>().join(", "));
-            violations.add(Id::StaticConfig(broker, key), context.broker_registration(broker), detail);
+            violations.add(
+                Id::StaticConfig(broker, key),
+                context.broker_registration(broker),
+                detail,
+            );
         }
     }
 }

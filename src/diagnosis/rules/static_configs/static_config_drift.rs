@@ -1,4 +1,6 @@
-use super::client_push_policy::{CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, format_others_have};
+use super::client_push_policy::{
+    CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, format_others_have,
+};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
@@ -7,40 +9,55 @@ use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
     title: "Brokers whose configuration files differ from the others",
-    summary: SummaryTemplate::WithCount("static config(s) {differs|differ} from most other brokers"),
-    meaning: "Each broker reports its configuration file when it registers (RegisterBrokerRecord version 5, a draft). \
-              Only brokers on the same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
-              dynamically overridden ones are ignored, and secrets are not compared.",
-    advice: "Align the files and restart the brokers that differ. If all brokers should use one value and the config \
-             can be changed at run time, set it as the cluster default with kafka-configs.sh.",
+    summary: SummaryTemplate::WithCount(
+        "static config(s) {differs|differ} from most other brokers",
+    ),
+    meaning:
+        "Each broker reports its configuration file when it registers (RegisterBrokerRecord \
+         version 5, a draft). Only brokers on the same release are compared. Per-node configs \
+         (node.id, listeners, log.dirs, ...) and dynamically overridden ones are ignored, and \
+         secrets are not compared.",
+    advice:
+        "Align the files and restart the brokers that differ. If all brokers should use one \
+         value and the config can be changed at run time, set it as the cluster default with \
+         kafka-configs.sh.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
 });
 
-/// For each release, by its highest metadata.version: its brokers grouped by value, the largest group first.
+/// For each release, by its highest metadata.version: its brokers grouped by value, the largest
+/// group first.
 type ValuesByRelease = BTreeMap<i16, Vec<BrokersWithValue>>;
 
-/// The reported keys whose static values are in force and differ between brokers. Leaves out keys that are per node by
-/// nature, and those of client config push, which have their own rules.
+/// The reported keys whose static values are in force and differ between brokers. Leaves out keys
+/// that are per node by nature, and those of client config push, which have their own rules.
 pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
     let configs = &context.broker_reported_configs;
-    let reports: Vec<_> =
-        context.registered_brokers().filter_map(|broker| configs.reported_static_configs(broker.id)).collect();
+    let reports: Vec<_> = context
+        .registered_brokers()
+        .filter_map(|broker| configs.reported_static_configs(broker.id))
+        .collect();
     let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();
     // Most keys are the same everywhere, which is much cheaper to see than a comparison.
     let value = |report: usize, key: &str| reports[report].get(key).map(|setting| &setting.value);
     let differs = |key: &str| (1..reports.len()).any(|report| value(report, key) != value(0, key));
-    // Secrets count as equal. A value that is masked only in a bundle would differ from the same one elsewhere.
+    // Secrets count as equal. A value that is masked only in a bundle would differ from the same
+    // one elsewhere.
     let is_masked = |key: &str| {
         let mut settings = reports.iter().filter_map(|report| report.get(key));
         settings.any(|setting| setting.is_masked()) && !is_secret_static_config(key, "")
     };
     let keys = keys.into_iter().filter(|key| {
-        ![CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY].contains(&&***key) && differs(key) && !is_masked(key)
+        ![CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY].contains(&&***key)
+            && differs(key)
+            && !is_masked(key)
     });
     let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
-    let comparisons =
-        comparisons.filter(|key| key.agreement != ConfigAgreement::PerNode && key.overriding_synonym.is_none());
-    comparisons.map(|comparison| (Arc::clone(&comparison.key), split_by_release(context, &comparison))).collect()
+    let comparisons = comparisons.filter(|key| {
+        key.agreement != ConfigAgreement::PerNode && key.overriding_synonym.is_none()
+    });
+    comparisons
+        .map(|comparison| (Arc::clone(&comparison.key), split_by_release(context, &comparison)))
+        .collect()
 }
 
 fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> ValuesByRelease {
@@ -51,20 +68,34 @@ fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Values
             let groups = releases.entry(context.brokers.max_metadata_version(broker)).or_default();
             match groups.last_mut().filter(|group| group.value == *value) {
                 Some(group) => group.brokers.push(broker),
-                None => groups.push(BrokersWithValue { value: value.clone(), brokers: vec![broker] }),
+                None => {
+                    groups.push(BrokersWithValue { value: value.clone(), brokers: vec![broker] })
+                }
             }
         }
     }
-    releases.values_mut().for_each(|groups| sort_by_key(groups, |group| Reverse(group.brokers.len())));
+    releases
+        .values_mut()
+        .for_each(|groups| sort_by_key(groups, |group| Reverse(group.brokers.len())));
     releases
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (key, releases) in differing_static_configs(context) {
         for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
-            for (broker, value) in others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value))) {
-                let detail = format!("{value}; {} {}", format_others_have(common.brokers.len()), common.value);
-                violations.add(Id::StaticConfig(broker, Arc::clone(&key)), context.broker_registration(broker), detail);
+            for (broker, value) in
+                others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value)))
+            {
+                let detail = format!(
+                    "{value}; {} {}",
+                    format_others_have(common.brokers.len()),
+                    common.value
+                );
+                violations.add(
+                    Id::StaticConfig(broker, Arc::clone(&key)),
+                    context.broker_registration(broker),
+                    detail,
+                );
             }
         }
     }

@@ -3,10 +3,13 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::State(check), {
     title: "A topic with the name of the metadata log",
     summary: SummaryTemplate::WithNames("topic", "{has|have} the name of the metadata log"),
-    meaning: "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its partition needs the \
-              same directory as the metadata log, so it can never hold data. The metadata is intact.",
-    advice: "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the directory alone. Do \
-             not delete, move or rename __cluster_metadata-0 by hand.",
+    meaning:
+        "A client created a topic __cluster_metadata, which releases up to 3.3 allowed. Its \
+         partition needs the same directory as the metadata log, so it can never hold data. The \
+         metadata is intact.",
+    advice:
+        "Find out who creates it, and delete the topic with kafka-topics.sh. That leaves the \
+         directory alone. Do not delete, move or rename __cluster_metadata-0 by hand.",
     kafka_references: "Topic.CLUSTER_METADATA_TOPIC_NAME",
     server_log_messages: &["already contained topic ID AAAAAAAAAAAAAAAAAAAAAQ"],
 });
@@ -18,7 +21,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let delete = context.admin_command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
     violations.add_fix(
-        Fix::new("find out who creates the topic, and delete it; that leaves the directory alone").command(delete),
+        Fix::new("find out who creates the topic, and delete it; that leaves the directory alone")
+            .command(delete),
     );
     violations.add_fix("do not delete, move or rename __cluster_metadata-0 by hand");
 }

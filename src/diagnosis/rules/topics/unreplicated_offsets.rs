@@ -1,13 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("unreplicated-offsets", Severity::Warning, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("unreplicated-offsets",
+    Severity::Warning, Check::State(check), {
     title: "Internal topics with a single replica",
     summary: SummaryTemplate::WithNames("topic", "{has|have} only one replica"),
-    meaning: "Consumer groups and transactions stop while the broker with their partition is down, however well the other \
-              topics are replicated. This is a warning if other topics are replicated and one broker holds all \
-              partitions. Clusters with a single broker are not checked.",
-    advice: "Add replicas with kafka-reassign-partitions.sh. Changing offsets.topic.replication.factor does not affect \
-             an existing topic.",
+    meaning:
+        "Consumer groups and transactions stop while the broker with their partition is down, \
+         however well the other topics are replicated. This is a warning if other topics are \
+         replicated and one broker holds all partitions. Clusters with a single broker are not \
+         checked.",
+    advice:
+        "Add replicas with kafka-reassign-partitions.sh. Changing \
+         offsets.topic.replication.factor does not affect an existing topic.",
     kafka_references: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
 });
 
@@ -16,12 +20,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if image.cluster().brokers().len() < 2 {
         return;
     }
-    let is_replicated = |topic: &Topic| topic.partitions().iter().any(|partition| partition.replica_count() > 1);
-    let internal = ["__consumer_offsets", "__transaction_state"].map(|name| image.topics().by_name(name));
+    let is_replicated =
+        |topic: &Topic| topic.partitions().iter().any(|partition| partition.replica_count() > 1);
+    let internal =
+        ["__consumer_offsets", "__transaction_state"].map(|name| image.topics().by_name(name));
     violations.set_severity(Severity::Info);
     for topic in internal.into_iter().flatten().filter(|topic| !is_replicated(topic)) {
-        let brokers: BTreeSet<i32> =
-            topic.partitions().iter().filter_map(|p| image.partition_view(p).replicas.first()).collect();
+        let brokers: BTreeSet<i32> = topic
+            .partitions()
+            .iter()
+            .filter_map(|p| image.partition_view(p).replicas.first())
+            .collect();
         let detail = match Vec::from_iter(brokers).as_slice() {
             [] => continue,
             [broker] => {
@@ -30,7 +39,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 }
                 format!("its clients stop whenever broker {broker} is down")
             }
-            brokers => format!("some of its clients stop whenever one of brokers {} is down", join_and(brokers)),
+            brokers => format!(
+                "some of its clients stop whenever one of brokers {} is down",
+                join_and(brokers)
+            ),
         };
         violations.add(Id::Topic(topic.id()), topic.record(), detail);
     }

@@ -2,11 +2,15 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-voters", Severity::Error, Check::State(check), {
     title: "A quorum without voters",
-    summary: SummaryTemplate::WithCount("quorum(s) {has|have} no voters, and never {elects|elect} a leader"),
-    meaning: "With kraft.version 1 the voters come only from the log, and it lists none, so the node waits forever. \
-              Setting controller.quorum.voters does not help, because it is ignored.",
-    advice: "Use the metadata of another controller. If none has voters, the last set is in an older copy or \
-             snapshot: `kraftlens history` shows those that this log had.",
+    summary: SummaryTemplate::WithCount(
+        "quorum(s) {has|have} no voters, and never {elects|elect} a leader",
+    ),
+    meaning:
+        "With kraft.version 1 the voters come only from the log, and it lists none, so the node \
+         waits forever. Setting controller.quorum.voters does not help, because it is ignored.",
+    advice:
+        "Use the metadata of another controller. If none has voters, the last set is in an older \
+         copy or snapshot: `kraftlens history` shows those that this log had.",
     kafka_references: "KRaftControlRecordStateMachine, KIP-853",
 });
 

@@ -1,25 +1,32 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("replaced-voter-directory", Severity::Error, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("replaced-voter-directory",
+    Severity::Error, Check::State(check), {
     title: "A metadata directory that is not the voter's",
     summary: SummaryTemplate::WithCount(
-        "metadata {directory does|directories do} not have the directory.id(s) of {its voter|their voters}",
+        "metadata {directory does|directories do} not have the directory.id(s) of {its \
+         voter|their voters}",
     ),
-    meaning: "In a dynamic quorum a voter is identified by its node id and directory id. On another disk the node is \
-              only an observer, and the quorum has one vote less than it seems. The disk was replaced, formatted \
-              again, or put into the wrong machine.",
-    advice: "If the directory.id belongs to another voter, put the disks back into their machines. Otherwise start \
-             the other voters first. While they have a leader, remove the old voter and add this node with \
-             kafka-metadata-quorum.sh. Without a leader both commands time out. If the missing voters never come \
-             back, stop this node, copy its metadata directory, write the directory.id of the voter into \
-             meta.properties, and start it: that is a last resort.",
+    meaning:
+        "In a dynamic quorum a voter is identified by its node id and directory id. On another \
+         disk the node is only an observer, and the quorum has one vote less than it seems. The \
+         disk was replaced, formatted again, or put into the wrong machine.",
+    advice:
+        "If the directory.id belongs to another voter, put the disks back into their machines. \
+         Otherwise start the other voters first. While they have a leader, remove the old voter \
+         and add this node with kafka-metadata-quorum.sh. Without a leader both commands time \
+         out. If the missing voters never come back, stop this node, copy its metadata directory, \
+         write the directory.id of the voter into meta.properties, and start it: that is a last \
+         resort.",
     kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
     server_log_messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let (Some((node, directory)), Some(set)) = (context.node_and_directory_id, image.quorum().voters()) else {
+    let (Some((node, directory)), Some(set)) =
+        (context.node_and_directory_id, image.quorum().voters())
+    else {
         return;
     };
     let voter = set.voters.iter().find(|voter| voter.id == node);
@@ -29,33 +36,50 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             Some(directory) => format!("directory.id {directory}"),
             None => "no directory.id".to_owned(),
         };
-        let owner = set.voters.iter().find(|other| directory.is_some_and(|own| other.directory_id == own));
+        let owner =
+            set.voters.iter().find(|other| directory.is_some_and(|own| other.directory_id == own));
         let detail = format!("{own} here, {} among the voters", voter.directory_id);
         violations.add(Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
-            violations.set_summary_if_one(format!("node {node} has the disk of voter {}, so it has no vote", owner.id));
-            let action =
-                format!("put the disk back into the machine of node {}, and find that of node {node}", owner.id);
+            violations.set_summary_if_one(format!(
+                "node {node} has the disk of voter {}, so it has no vote",
+                owner.id
+            ));
+            let action = format!(
+                "put the disk back into the machine of node {}, and find that of node {node}",
+                owner.id
+            );
             return violations.add_fix(action);
         }
         if directory.is_none() {
-            violations.set_summary_if_one(format!("node {node} has no directory.id, so it has no vote"));
-            let action = format!("write directory.id={} into its meta.properties before it starts", voter.directory_id);
+            violations
+                .set_summary_if_one(format!("node {node} has no directory.id, so it has no vote"));
+            let action = format!(
+                "write directory.id={} into its meta.properties before it starts",
+                voter.directory_id
+            );
             return violations.add_fix(action);
         }
         violations.set_summary_if_one(format!(
             "node {node} does not have the disk that voter {node} registered, so it has no vote"
         ));
         violations.add_fix_when(Fix::WHEN_NO_LEADER, "start the other voters first");
-        let remove =
-            context.admin_command(AdminCommand::RemoveController { id: node, directory_id: voter.directory_id });
-        violations.add_fix(Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove));
+        let remove = context.admin_command(AdminCommand::RemoveController {
+            id: node,
+            directory_id: voter.directory_id,
+        });
+        violations.add_fix(
+            Fix::new("remove the old voter").when(Fix::WHEN_QUORUM_HAS_LEADER).command(remove),
+        );
         let add = context.admin_command(AdminCommand::AddController);
         violations.add_fix(
-            Fix::new("then run this on the node, to add it again").when(Fix::WHEN_QUORUM_HAS_LEADER).command(add),
+            Fix::new("then run this on the node, to add it again")
+                .when(Fix::WHEN_QUORUM_HAS_LEADER)
+                .command(add),
         );
         let last_resort = format!(
-            "save a copy of the metadata directory, write directory.id={} into meta.properties, and start this node",
+            "save a copy of the metadata directory, write directory.id={} into meta.properties, \
+             and start this node",
             voter.directory_id
         );
         violations.add_fix_when("if the others are lost", last_resort);

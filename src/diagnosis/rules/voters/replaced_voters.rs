@@ -4,11 +4,13 @@ use crate::image::{Voter, VoterSet};
 pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check::State(check), {
     title: "Several voters that changed at once",
     summary: SummaryTemplate::WithCount("voter(s) changed together with others"),
-    meaning: "Kafka adds or removes one voter at a time, so that the old and new majorities always overlap. If \
-              several change in one record, both groups may elect a leader. The record was written by hand or by a \
-              tool that restores clusters.",
-    advice: "Make sure that no removed voter still runs with its old log. Compare the copies of all controllers \
-             (kraftlens compare) if one did.",
+    meaning:
+        "Kafka adds or removes one voter at a time, so that the old and new majorities always \
+         overlap. If several change in one record, both groups may elect a leader. The record was \
+         written by hand or by a tool that restores clusters.",
+    advice:
+        "Make sure that no removed voter still runs with its old log. Compare the copies of all \
+         controllers (kraftlens compare) if one did.",
     kafka_references: "VoterSet.hasOverlappingMajority, KIP-853",
 });
 

@@ -2,11 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("voter-kraft-version", Severity::Error, Check::State(check), {
     title: "Voters that do not support the finalized kraft.version",
-    summary: SummaryTemplate::WithCount("voter(s) {does|do} not support the finalized kraft.version"),
-    meaning: "The voter set lists which levels of kraft.version each voter supports. One that does not support the \
-              current level cannot read the voter set that it is part of: it stops, and the quorum loses a member.",
-    advice: "Upgrade the controller; when it starts it brings its entry up to date. If it will not come back, remove \
-             it from the voters.",
+    summary: SummaryTemplate::WithCount(
+        "voter(s) {does|do} not support the finalized kraft.version",
+    ),
+    meaning:
+        "The voter set lists which levels of kraft.version each voter supports. One that does \
+         not support the current level cannot read the voter set that it is part of: it stops, \
+         and the quorum loses a member.",
+    advice:
+        "Upgrade the controller; when it starts it brings its entry up to date. If it will not \
+         come back, remove it from the voters.",
     kafka_references: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
 });
 

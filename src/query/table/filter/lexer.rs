@@ -22,7 +22,8 @@ pub(super) enum TokenKind {
 }
 
 /// Each operator must come before its own prefixes.
-const SYMBOLS: [&str; 14] = ["==", "=~", "!=", "!~", "<=", ">=", "<>", "=", "<", ">", "~", "(", ")", ","];
+const SYMBOLS: [&str; 14] =
+    ["==", "=~", "!=", "!~", "<=", ">=", "<>", "=", "<", ">", "~", "(", ")", ","];
 
 /// Splits `text` into tokens. The last one is always `End`.
 pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, FilterError> {
@@ -30,17 +31,20 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, FilterError> {
     let mut rest = text.trim_start();
     while let Some(first) = rest.chars().next() {
         let start = text.len() - rest.len();
-        let (kind, length) = if let Some(symbol) = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
-            (TokenKind::Symbol(symbol), symbol.len())
-        } else if matches!(first, '"' | '\'') {
-            let unclosed = || FilterError::new(&(start..text.len()), "unclosed quote");
-            lex_quoted(rest, first).ok_or_else(|| unclosed().with_hint(format!("add the closing {first}")))?
-        } else if first == '!' {
-            return Err(FilterError::new(&(start..start + 1), "! is not an operator").with_hint("use not, != or !~"));
-        } else {
-            let length = word_length(rest);
-            (TokenKind::Word(rest[..length].to_owned()), length)
-        };
+        let (kind, length) =
+            if let Some(symbol) = SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
+                (TokenKind::Symbol(symbol), symbol.len())
+            } else if matches!(first, '"' | '\'') {
+                let unclosed = || FilterError::new(&(start..text.len()), "unclosed quote");
+                lex_quoted(rest, first)
+                    .ok_or_else(|| unclosed().with_hint(format!("add the closing {first}")))?
+            } else if first == '!' {
+                return Err(FilterError::new(&(start..start + 1), "! is not an operator")
+                    .with_hint("use not, != or !~"));
+            } else {
+                let length = word_length(rest);
+                (TokenKind::Word(rest[..length].to_owned()), length)
+            };
         tokens.push(Token { kind, span: start..start + length });
         rest = rest[length..].trim_start();
     }
@@ -69,8 +73,9 @@ pub(crate) fn quote_value(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// Lexes a quoted value and returns it with its length, quotes included. In double quotes, `\"`, `\\`, `\n`, `\r` and
-/// `\t` are escapes; other backslashes are kept for regular expressions. Single quotes have no escapes.
+/// Lexes a quoted value and returns it with its length, quotes included. In double quotes, `\"`,
+/// `\\`, `\n`, `\r` and `\t` are escapes; other backslashes are kept for regular expressions.
+/// Single quotes have no escapes.
 fn lex_quoted(rest: &str, quote: char) -> Option<(TokenKind, usize)> {
     let mut value = String::new();
     let mut chars = rest.char_indices().skip(1);

@@ -29,7 +29,11 @@ pub(super) fn describe_type(kind: FieldType) -> &'static str {
 }
 
 /// The value of an enumeration in its usual case. Fails for a value that the field can never have.
-pub(super) fn canonical_enum_value(field: &Field, text: String, span: &Range<usize>) -> Result<String, FilterError> {
+pub(super) fn canonical_enum_value(
+    field: &Field,
+    text: String,
+    span: &Range<usize>,
+) -> Result<String, FilterError> {
     let values = field.allowed_values();
     match values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
         Some(value) => Ok((*value).to_owned()),
@@ -42,7 +46,8 @@ pub(super) fn canonical_enum_value(field: &Field, text: String, span: &Range<usi
 /// Whether a word means null. The displayed forms `none` and `-` also do, except for text.
 pub(super) fn is_null_literal(word: &str, kind: FieldType) -> bool {
     let is_text = kind == FieldType::Text;
-    word.eq_ignore_ascii_case("null") || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")
+    word.eq_ignore_ascii_case("null")
+        || !is_text && (word.eq_ignore_ascii_case("none") || word == "-")
 }
 
 /// Parses a literal of type `kind`.
@@ -56,7 +61,9 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
             "false" | "no" => Some(false.into()),
             _ => None,
         },
-        FieldType::Time => word.parse().ok().map(Timestamp).or_else(|| parse_time(word)).map(Value::Time),
+        FieldType::Time => {
+            word.parse().ok().map(Timestamp).or_else(|| parse_time(word)).map(Value::Time)
+        }
         FieldType::Uuid => {
             let reserved = || {
                 [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST]

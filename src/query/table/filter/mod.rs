@@ -12,8 +12,9 @@
 //! operand    = FIELD | "len" "(" LIST ")" | value
 //! ```
 //!
-//! Null equals only null and the empty list, and is neither less nor greater than any value, so a test is always true
-//! or false. Null can also be written as it is displayed: `none`, `-`, or Kafka's -1 for broker ids.
+//! Null equals only null and the empty list, and is neither less nor greater than any value, so a
+//! test is always true or false. Null can also be written as it is displayed: `none`, `-`, or
+//! Kafka's -1 for broker ids.
 
 mod error;
 mod lexer;
@@ -38,41 +39,52 @@ impl Filter {
     /// Parses a filter for rows of `kind`.
     ///
     /// # Errors
-    /// Fails on a syntax error or an invalid field, operator or value. The error includes the position.
+    /// Fails on a syntax error or an invalid field, operator or value. The error includes the
+    /// position.
     pub fn parse(text: &str, kind: Kind) -> Result<Self, FilterError> {
         parser::parse(text, kind).map(Self)
     }
 
-    /// A substring search: in the topic name for topics and partitions, otherwise in all default columns. It ignores
-    /// case unless `text` contains an uppercase letter. `topic-3` also finds a partition. A glob must match the whole
-    /// value.
+    /// A substring search: in the topic name for topics and partitions, otherwise in all default
+    /// columns. It ignores case unless `text` contains an uppercase letter. `topic-3` also finds a
+    /// partition. A glob must match the whole value.
     pub(crate) fn from_search(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
         if let Some(glob) = GlobPattern::new(text) {
-            let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())));
+            let matches = |field| {
+                Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())))
+            };
             return Self(Expression::Any(fields.into_iter().map(matches).collect()));
         }
-        let one_partition = text.rsplit_once('-').filter(|_| kind == Kind::Partition).and_then(|(topic, number)| {
-            let number = Operand::Literal(number.parse::<i32>().ok()?.into());
-            let partition = Operand::Field(kind.field("partition").ok()?);
-            let suffix = Substring { is_suffix: true, ..Substring::new(topic) };
-            Some(Expression::All(vec![
-                Expression::Predicate(Predicate::Search(fields.clone(), suffix)),
-                Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
-            ]))
-        });
+        let one_partition = text.rsplit_once('-').filter(|_| kind == Kind::Partition).and_then(
+            |(topic, number)| {
+                let number = Operand::Literal(number.parse::<i32>().ok()?.into());
+                let partition = Operand::Field(kind.field("partition").ok()?);
+                let suffix = Substring { is_suffix: true, ..Substring::new(topic) };
+                Some(Expression::All(vec![
+                    Expression::Predicate(Predicate::Search(fields.clone(), suffix)),
+                    Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
+                ]))
+            },
+        );
         let anywhere = Expression::Predicate(Predicate::Search(fields, Substring::new(text)));
         Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
     }
 
     /// A search for a regular expression, in the same columns as [`Filter::from_search`].
     pub(crate) fn from_regex(regex: &regex::Regex, kind: Kind) -> Self {
-        let matches = |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
+        let matches =
+            |field| Expression::Predicate(Predicate::Matches(field, Matcher::Regex(regex.clone())));
         Self(Expression::Any(searched_fields(kind).into_iter().map(matches).collect()))
     }
 
-    /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on the partition.
-    pub(super) fn eval_all_for_topic<'a>(filters: &[Self], table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+    /// The result of the filters for all partitions of `object`'s topic, or `None` if it depends on
+    /// the partition.
+    pub(super) fn eval_all_for_topic<'a>(
+        filters: &[Self],
+        table: &Table<'a>,
+        object: &Object<'a>,
+    ) -> Option<bool> {
         three_valued_and(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
     }
 
@@ -129,7 +141,11 @@ struct Substring {
 
 impl Substring {
     fn new(text: &str) -> Self {
-        Self { text: text.to_owned(), ignore_case: !text.contains(char::is_uppercase), is_suffix: false }
+        Self {
+            text: text.to_owned(),
+            ignore_case: !text.contains(char::is_uppercase),
+            is_suffix: false,
+        }
     }
 
     fn occurs_in(&self, text: &str) -> bool {
@@ -137,7 +153,9 @@ impl Substring {
         if wanted.is_empty() {
             return true;
         }
-        let same = |part: &[u8]| if self.ignore_case { part.eq_ignore_ascii_case(wanted) } else { part == wanted };
+        let same = |part: &[u8]| {
+            if self.ignore_case { part.eq_ignore_ascii_case(wanted) } else { part == wanted }
+        };
         if self.is_suffix {
             return same(&text[text.len().saturating_sub(wanted.len())..]);
         }
@@ -186,13 +204,17 @@ impl Expression {
     /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
     fn eval_for_topic<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         match self {
-            Self::All(parts) => three_valued_and(parts.iter().map(|part| part.eval_for_topic(table, object))),
+            Self::All(parts) => {
+                three_valued_and(parts.iter().map(|part| part.eval_for_topic(table, object)))
+            }
             Self::Any(parts) => {
                 let not = |part: &Self| part.eval_for_topic(table, object).map(|result| !result);
                 three_valued_and(parts.iter().map(not)).map(|none| !none)
             }
             Self::Not(part) => part.eval_for_topic(table, object).map(|result| !result),
-            Self::Predicate(predicate) => predicate.is_same_per_topic().then(|| predicate.eval(table, object)),
+            Self::Predicate(predicate) => {
+                predicate.is_same_per_topic().then(|| predicate.eval(table, object))
+            }
         }
     }
 
@@ -221,7 +243,10 @@ impl Predicate {
         match self {
             Self::IsTrue(field) => table.comparable_value(field, object) == Value::Bool(true),
             Self::Compare(left, comparison, right) => {
-                match (left.read_int_without_decoding(object), right.read_int_without_decoding(object)) {
+                match (
+                    left.read_int_without_decoding(object),
+                    right.read_int_without_decoding(object),
+                ) {
                     // Fast path: most filters on large tables compare integers.
                     (Some(left), Some(right)) => comparison.eval_ints(left, right),
                     _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
@@ -248,10 +273,12 @@ impl Predicate {
                 Value::List(list) => list.iter().any(|value| matcher.matches(value)),
                 value => matcher.matches(&value),
             },
-            Self::Search(fields, part) => fields.iter().any(|field| match table.comparable_value(field, object) {
-                Value::Text(text) => part.occurs_in(&text),
-                value => part.occurs_in(&value.format(ValueFormat::Cell)),
-            }),
+            Self::Search(fields, part) => {
+                fields.iter().any(|field| match table.comparable_value(field, object) {
+                    Value::Text(text) => part.occurs_in(&text),
+                    value => part.occurs_in(&value.format(ValueFormat::Cell)),
+                })
+            }
         }
     }
 }
@@ -292,7 +319,9 @@ impl Comparison {
             (Self::Equal, ..) => equal(left, right),
             (Self::NotEqual, ..) => !equal(left, right),
             (_, Value::Null, _) | (_, _, Value::Null) => false,
-            (_, Value::Text(a), Value::Text(b)) => compare_text_values(a, b).is_some_and(|order| self.accepts(order)),
+            (_, Value::Text(a), Value::Text(b)) => {
+                compare_text_values(a, b).is_some_and(|order| self.accepts(order))
+            }
             _ => self.accepts(value_order(left, right)),
         }
     }

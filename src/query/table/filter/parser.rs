@@ -2,7 +2,9 @@
 
 use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
-use super::literal::{canonical_enum_value, describe_type, is_null_literal, parse_literal, type_in_filters};
+use super::literal::{
+    canonical_enum_value, describe_type, is_null_literal, parse_literal, type_in_filters,
+};
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
 use crate::base::text::GlobPattern;
 use crate::model::{Field, FieldType, Kind, Value};
@@ -17,7 +19,8 @@ const MAX_REGEX_BYTES: usize = 1 << 20;
 type Result<T> = std::result::Result<T, FilterError>;
 
 pub(super) fn parse(text: &str, object_kind: Kind) -> Result<Expression> {
-    let parsed = tokenize(text).and_then(|tokens| Parser { object_kind, tokens, position: 0, depth: 0 }.parse_all());
+    let parsed = tokenize(text)
+        .and_then(|tokens| Parser { object_kind, tokens, position: 0, depth: 0 }.parse_all());
     parsed.map_err(|error| FilterError { filter_text: text.to_owned(), ..error })
 }
 
@@ -89,7 +92,9 @@ impl Parser {
     fn expect_close(&mut self, open: &Range<usize>) -> Result<usize> {
         match self.next() {
             Token { kind: TokenKind::Symbol(")"), span } => Ok(span.end),
-            Token { kind: TokenKind::End, .. } => Err(FilterError::new(open, "unclosed parenthesis")),
+            Token { kind: TokenKind::End, .. } => {
+                Err(FilterError::new(open, "unclosed parenthesis"))
+            }
             token => Err(expected_here_error(&token.span, "a closing parenthesis")),
         }
     }
@@ -98,13 +103,18 @@ impl Parser {
         let expression = self.parse_or()?;
         if self.peek().kind != TokenKind::End {
             return Err(FilterError::new(&self.peek().span, "unexpected text after the condition")
-                .with_hint("join conditions with `and` or `or`; quote values that contain spaces or operators"));
+                .with_hint(
+                    "join conditions with `and` or `or`; quote values that contain spaces or \
+                     operators",
+                ));
         }
         Ok(expression)
     }
 
     fn parse_or(&mut self) -> Result<Expression> {
-        self.parse_joined("or", Expression::Any, |parser| parser.parse_joined("and", Expression::All, Self::parse_not))
+        self.parse_joined("or", Expression::Any, |parser| {
+            parser.parse_joined("and", Expression::All, Self::parse_not)
+        })
     }
 
     fn parse_joined(
@@ -141,7 +151,8 @@ impl Parser {
 
     fn parse_predicate(&mut self) -> Result<Expression> {
         let left = self.parse_term()?;
-        let is_negated = (self.peek_is_word(1, "in") || self.peek_is_word(1, "contains")) && self.eat_word("not")
+        let is_negated = (self.peek_is_word(1, "in") || self.peek_is_word(1, "contains"))
+            && self.eat_word("not")
             || self.peek_is_symbol("!~");
         let operator = self.peek().kind.clone();
         let predicate = Expression::Predicate(match operator {
@@ -170,28 +181,34 @@ impl Parser {
         let is_joined = is_flag && (self.peek_is_word(0, "and") || self.peek_is_word(0, "or"));
         if matches!(self.peek().kind, TokenKind::Word(_) | TokenKind::Quoted(_)) && !is_joined {
             return Err(expected_here_error(&self.peek().span, "an operator").with_hint(
-                "= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with `and` or `or`; quote \
-                 values with spaces",
+                "= != < <= > >= ~ !~ =~ in, not in, contains, is null; join conditions with \
+                 `and` or `or`; quote values with spaces",
             ));
         }
         if is_flag {
             return Ok(Predicate::IsTrue(field));
         }
         let name = field.name;
-        let hint =
-            if field.value_type.is_numeric() { format!("{name} > 0") } else { format!("for example {name} != null") };
+        let hint = if field.value_type.is_numeric() {
+            format!("{name} > 0")
+        } else {
+            format!("for example {name} != null")
+        };
         Err(wrong_type_error(field, &left.span, ": a comparison is missing").with_hint(hint))
     }
 
     fn parse_term(&mut self) -> Result<Term> {
         let Token { kind, mut span } = self.next();
         let kind = match kind {
-            TokenKind::Word(word) if word.eq_ignore_ascii_case("len") && self.peek_is_symbol("(") => {
+            TokenKind::Word(word)
+                if word.eq_ignore_ascii_case("len") && self.peek_is_symbol("(") =>
+            {
                 let (open, name) = (self.next().span, self.next());
                 let TokenKind::Word(word) = name.kind else {
                     return Err(FilterError::new(&name.span, "len() needs a list field"));
                 };
-                let (field, _) = self.expect_list(&Term { kind: self.field_or_word(word), span: name.span })?;
+                let (field, _) =
+                    self.expect_list(&Term { kind: self.field_or_word(word), span: name.span })?;
                 span.end = self.expect_close(&open)?;
                 TermKind::Length(field)
             }
@@ -199,16 +216,21 @@ impl Parser {
             TokenKind::Quoted(value) => TermKind::Quoted(value),
             TokenKind::End => return Err(expected_here_error(&span, "a field or value")),
             TokenKind::Symbol(symbol) => {
-                return Err(FilterError::new(&span, format!("a field or value was expected here, not {symbol}")));
+                return Err(FilterError::new(
+                    &span,
+                    format!("a field or value was expected here, not {symbol}"),
+                ));
             }
         };
         Ok(Term { kind, span })
     }
 
-    /// Parses the right-hand side. For text and ids a bare word is always a literal, so `status = fenced` works even
-    /// though there is a `fenced` field.
+    /// Parses the right-hand side. For text and ids a bare word is always a literal, so
+    /// `status = fenced` works even though there is a `fenced` field.
     fn parse_right_term(&mut self, left_type: Option<FieldType>) -> Result<Term> {
-        if let (TokenKind::Word(word), Some(FieldType::Text | FieldType::Uuid)) = (&self.peek().kind, left_type) {
+        if let (TokenKind::Word(word), Some(FieldType::Text | FieldType::Uuid)) =
+            (&self.peek().kind, left_type)
+        {
             return Ok(Term { kind: TermKind::Word(word.clone()), span: self.next().span });
         }
         self.parse_term()
@@ -219,12 +241,20 @@ impl Parser {
     }
 
     fn expect_field(&self, term: &Term) -> Result<&'static Field> {
-        if let TermKind::Field(field) = term.kind { Ok(field) } else { Err(self.not_a_field_error(term)) }
+        if let TermKind::Field(field) = term.kind {
+            Ok(field)
+        } else {
+            Err(self.not_a_field_error(term))
+        }
     }
 
     fn not_a_field_error(&self, term: &Term) -> FilterError {
-        let TermKind::Word(word) = &term.kind else { return expected_here_error(&term.span, "a field") };
-        let all = || format!("they have {}", self.object_kind.fields().map(|field| field.name).format(", "));
+        let TermKind::Word(word) = &term.kind else {
+            return expected_here_error(&term.span, "a field");
+        };
+        let all = || {
+            format!("they have {}", self.object_kind.fields().map(|field| field.name).format(", "))
+        };
         FilterError::new(&term.span, format!("{} have no field {word}", self.object_kind.plural()))
             .with_hint(self.suggest_field(word).unwrap_or_else(all))
     }
@@ -237,7 +267,8 @@ impl Parser {
     fn expect_list(&self, term: &Term) -> Result<(&'static Field, FieldType)> {
         let field = self.expect_field(term)?;
         field.value_type.element_type().map(|element| (field, element)).ok_or_else(|| {
-            let lists = self.object_kind.fields().filter(|field| field.value_type.element_type().is_some());
+            let lists =
+                self.object_kind.fields().filter(|field| field.value_type.element_type().is_some());
             let hint = match lists.map(|field| field.name).join(", ").as_str() {
                 "" => format!("{} have no list fields", self.object_kind.plural()),
                 names => format!("the list fields are {names}"),
@@ -275,8 +306,11 @@ impl Parser {
             if is_ordered || matches!(comparison, Comparison::Equal | Comparison::NotEqual) {
                 return Ok(());
             }
-            Err(FilterError::new(&operator.span, format!("{} has no order", describe_type(value_type)))
-                .with_hint("= and != compare it; len() gives the length of a list"))
+            Err(FilterError::new(
+                &operator.span,
+                format!("{} has no order", describe_type(value_type)),
+            )
+            .with_hint("= and != compare it; len() gives the length of a list"))
         };
         left.value_type().map_or(Ok(()), check_order)?;
         // A list of values: replicas = (1, 2, 3).
@@ -288,11 +322,15 @@ impl Parser {
             return Ok(Predicate::Compare(Operand::Field(field), comparison, list));
         }
         let right = self.parse_right_term(left.value_type())?;
-        // A word on the left that is no literal of the right side's type is probably a misspelled field.
+        // A word on the left that is no literal of the right side's type is probably a misspelled
+        // field.
         let fits = |value_type: &FieldType| !matches!(&left.kind, TermKind::Word(word) if parse_literal(word, *value_type).is_none());
-        let value_type =
-            left.value_type().or(right.value_type().filter(fits)).ok_or_else(|| self.not_a_field_error(left))?;
-        let (b, a) = (self.type_check_term(&right, value_type)?, self.type_check_term(left, value_type)?);
+        let value_type = left
+            .value_type()
+            .or(right.value_type().filter(fits))
+            .ok_or_else(|| self.not_a_field_error(left))?;
+        let (b, a) =
+            (self.type_check_term(&right, value_type)?, self.type_check_term(left, value_type)?);
         check_order(value_type)?;
         let a = a.normalized_for(&b, &left.span)?;
         let b = b.normalized_for(&a, &right.span)?;
@@ -301,14 +339,20 @@ impl Parser {
 
     /// Checks that a term has type `wanted`, or parses it as a literal of that type.
     fn type_check_term(&self, term: &Term, wanted: FieldType) -> Result<Operand> {
-        let fits = term.value_type().is_some_and(|own| own == wanted || own.is_numeric() && wanted.is_numeric());
+        let fits = term
+            .value_type()
+            .is_some_and(|own| own == wanted || own.is_numeric() && wanted.is_numeric());
         let mismatch = format!(", but the other side is {}", describe_type(wanted));
         match &term.kind {
             TermKind::Field(field) if fits => Ok(Operand::Field(field)),
             TermKind::Field(field) => Err(wrong_type_error(field, &term.span, &mismatch)),
             TermKind::Length(field) if fits => Ok(Operand::Length(field)),
-            TermKind::Length(_) => Err(FilterError::new(&term.span, format!("len() gives a number{mismatch}"))),
-            TermKind::Word(word) if is_null_literal(word, wanted) => Ok(Operand::Literal(Value::Null)),
+            TermKind::Length(_) => {
+                Err(FilterError::new(&term.span, format!("len() gives a number{mismatch}")))
+            }
+            TermKind::Word(word) if is_null_literal(word, wanted) => {
+                Ok(Operand::Literal(Value::Null))
+            }
             TermKind::Word(word) | TermKind::Quoted(word) => {
                 self.literal(word, &term.span, wanted).map(Operand::Literal)
             }
@@ -319,13 +363,22 @@ impl Parser {
         parse_literal(word, wanted).ok_or_else(|| {
             let hint = match wanted {
                 FieldType::Time => Some("write times as 2026-01-01T00:00:00Z"),
-                FieldType::Size => Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024"),
+                FieldType::Size => {
+                    Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024")
+                }
                 FieldType::Bool => Some("use true, false, yes or no"),
-                FieldType::Uuid => Some("ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too"),
-                _ => wanted.element_type().map(|_| "write a list as (1, 2, 3); `contains` searches one"),
+                FieldType::Uuid => Some(
+                    "ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too",
+                ),
+                _ => wanted
+                    .element_type()
+                    .map(|_| "write a list as (1, 2, 3); `contains` searches one"),
             };
             let hint = hint.map(str::to_owned).or_else(|| self.suggest_field(word));
-            FilterError { hint, ..FilterError::new(span, format!("{word} is not {}", describe_type(wanted))) }
+            FilterError {
+                hint,
+                ..FilterError::new(span, format!("{word} is not {}", describe_type(wanted)))
+            }
         })
     }
 
@@ -336,10 +389,15 @@ impl Parser {
             let Token { kind, span } = self.next();
             values.push(match kind {
                 TokenKind::Word(word) if is_null_literal(&word, wanted) => Value::Null,
-                TokenKind::Word(word) | TokenKind::Quoted(word) => self.literal(&word, &span, wanted)?,
+                TokenKind::Word(word) | TokenKind::Quoted(word) => {
+                    self.literal(&word, &span, wanted)?
+                }
                 TokenKind::End => return Err(FilterError::new(&open, "unclosed list")),
                 TokenKind::Symbol(symbol) => {
-                    return Err(FilterError::new(&span, format!("a value was expected here, not {symbol}")));
+                    return Err(FilterError::new(
+                        &span,
+                        format!("a value was expected here, not {symbol}"),
+                    ));
                 }
             });
             if !self.eat_symbol(",") {
@@ -358,26 +416,37 @@ impl Parser {
         }
         let value_type = left.value_type().ok_or_else(|| self.not_a_field_error(left))?;
         if value_type.element_type().is_some() {
-            return Err(FilterError::new(&left.span, format!("this is {}", describe_type(value_type)))
-                .with_hint("`contains` searches a list; `=` compares two lists"));
+            return Err(FilterError::new(
+                &left.span,
+                format!("this is {}", describe_type(value_type)),
+            )
+            .with_hint("`contains` searches a list; `=` compares two lists"));
         }
         let (span, operand) = (self.peek().span.clone(), self.type_check_term(left, value_type)?);
-        let values = self.parse_values(value_type)?.into_iter().map(|value| operand.normalize_literal(value, &span));
+        let values = self
+            .parse_values(value_type)?
+            .into_iter()
+            .map(|value| operand.normalize_literal(value, &span));
         let values = values.collect::<Result<_>>()?;
         Ok(Predicate::OneOf(operand, values))
     }
 
     fn parse_contains(&mut self, left: &Term) -> Result<Predicate> {
         let field = self.expect_field(left)?;
-        let element = field.value_type.element_type().or(left.value_type().filter(|own| *own == FieldType::Text));
-        let element = element.ok_or_else(|| wrong_type_error(field, &left.span, ", neither list nor text"))?;
+        let element = field
+            .value_type
+            .element_type()
+            .or(left.value_type().filter(|own| *own == FieldType::Text));
+        let element = element
+            .ok_or_else(|| wrong_type_error(field, &left.span, ", neither list nor text"))?;
         let right = self.parse_right_term(Some(element))?;
         Ok(Predicate::Contains(field, self.type_check_term(&right, element)?))
     }
 
     fn parse_is_null(&mut self, left: &Term) -> Result<Predicate> {
         let field = self.expect_field(left)?;
-        let comparison = if self.eat_word("not") { Comparison::NotEqual } else { Comparison::Equal };
+        let comparison =
+            if self.eat_word("not") { Comparison::NotEqual } else { Comparison::Equal };
         if !["null", "none", "-"].iter().any(|null| self.eat_word(null)) {
             return Err(expected_here_error(&self.peek().span, "null")
                 .with_hint("`is null`, `is not null`; values are compared with ="));
@@ -387,19 +456,25 @@ impl Parser {
 }
 
 impl Operand {
-    /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, and the value of an enumeration gets
-    /// its usual case.
+    /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, and the value
+    /// of an enumeration gets its usual case.
     fn normalize_literal(&self, value: Value, span: &Range<usize>) -> Result<Value> {
         match (self, value) {
             (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" id") => Ok(Value::Null),
-            (Self::Field(field), Value::Text(text)) => canonical_enum_value(field, text, span).map(Value::Text),
+            (Self::Field(field), Value::Text(text)) => {
+                canonical_enum_value(field, text, span).map(Value::Text)
+            }
             (_, value) => Ok(value),
         }
     }
 
     /// This operand, normalized for comparison with `other`.
     fn normalized_for(self, other: &Self, span: &Range<usize>) -> Result<Self> {
-        if let Self::Literal(value) = self { other.normalize_literal(value, span).map(Self::Literal) } else { Ok(self) }
+        if let Self::Literal(value) = self {
+            other.normalize_literal(value, span).map(Self::Literal)
+        } else {
+            Ok(self)
+        }
     }
 }
 
@@ -421,5 +496,8 @@ fn expected_here_error(span: &Range<usize>, what: &str) -> FilterError {
 
 /// `leader is a number`, followed by `complaint`.
 fn wrong_type_error(field: &Field, span: &Range<usize>, complaint: &str) -> FilterError {
-    FilterError::new(span, format!("{} is {}{complaint}", field.name, describe_type(field.value_type)))
+    FilterError::new(
+        span,
+        format!("{} is {}{complaint}", field.name, describe_type(field.value_type)),
+    )
 }

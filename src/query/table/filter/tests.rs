@@ -18,8 +18,11 @@ fn sample(name: &str) -> State {
 fn selected(state: &State, kind: Kind, field: &str, filter: &str) -> Vec<String> {
     let table = Table::new(state, kind, false);
     let field = kind.field(field).unwrap();
-    let rows = select(&table, table.rows(), &[Filter::parse(filter, kind).unwrap()], &|_| true).unwrap();
-    rows.iter().map(|row| table.comparable_value(field, table.cursor().seek(*row).unwrap()).to_line()).collect()
+    let rows =
+        select(&table, table.rows(), &[Filter::parse(filter, kind).unwrap()], &|_| true).unwrap();
+    rows.iter()
+        .map(|row| table.comparable_value(field, table.cursor().seek(*row).unwrap()).to_line())
+        .collect()
 }
 
 #[test]
@@ -174,7 +177,10 @@ fn errors_have_message_and_span() {
 #[test]
 fn unknown_enum_value_is_rejected() {
     for filter in ["status = down", "status != down", "status in (fenced, down)", "status ~ down"] {
-        assert!(Filter::parse(filter, Kind::Broker).unwrap_err().hint.unwrap().contains("fenced"), "{filter}");
+        assert!(
+            Filter::parse(filter, Kind::Broker).unwrap_err().hint.unwrap().contains("fenced"),
+            "{filter}"
+        );
     }
     for filter in ["status = FENCED", "status ~ 'in *'", "status is null", "rack = down"] {
         assert!(Filter::parse(filter, Kind::Broker).is_ok(), "{filter}");
@@ -192,9 +198,10 @@ fn carets_align_by_display_width() {
 
 #[test]
 fn nesting_is_bounded() {
-    for (deep, message) in
-        [("not ".repeat(100_000), "nested more than 100 deep"), ("(".repeat(100_000), "nested more than 100 deep")]
-    {
+    for (deep, message) in [
+        ("not ".repeat(100_000), "nested more than 100 deep"),
+        ("(".repeat(100_000), "nested more than 100 deep"),
+    ] {
         let error = Filter::parse(&format!("{deep}offline"), Kind::Partition).unwrap_err();
         assert_eq!(error.message, message);
     }

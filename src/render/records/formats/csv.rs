@@ -21,7 +21,11 @@ impl RecordFormatter for CsvFormatter {
         let cells = [
             context.origin_offset().to_string(),
             context.batch.header.epoch.to_string(),
-            if context.origin_time().0 < 0 { String::new() } else { Rfc3339(context.origin_time()).to_string() },
+            if context.origin_time().0 < 0 {
+                String::new()
+            } else {
+                Rfc3339(context.origin_time()).to_string()
+            },
             context.batch.may_be_applied().to_string(),
             record_type_label(context),
             escape(&context.subject().selector_text()).into_owned(),

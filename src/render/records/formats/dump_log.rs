@@ -1,12 +1,16 @@
-//! `--format dump-log`: the output of kafka-dump-log 4.4.0 with `--cluster-metadata-decoder`, byte for byte.
+//! `--format dump-log`: the output of kafka-dump-log 4.4.0 with `--cluster-metadata-decoder`, byte
+//! for byte.
 //!
-//! Where that tool crashes, this one continues and prints a line starting with [`NOTE_PREFIX`], a prefix Kafka never uses.
+//! Where that tool crashes, this one continues and prints a line starting with [`NOTE_PREFIX`], a
+//! prefix Kafka never uses.
 // Kafka: DumpLogSegments.
 
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
 use crate::base::text::{Append as _, escape};
-use crate::log::{Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, file_name};
+use crate::log::{
+    Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, file_name,
+};
 use crate::record::json::{JsonWriter, write_record_prefix};
 use crate::record::schema::Schemas;
 use crate::record::{ControlRecord, ControlRecordError, Frame, JsonTemplate, Text, dynamic};
@@ -31,10 +35,14 @@ impl DumpLogFormatter {
         Self { reveal, is_terminal, has_noted_dump_log_crash: AtomicBool::new(false) }
     }
 
-    /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends there.
+    /// Reports an error that is fatal to kafka-dump-log. The first one notes that the tool ends
+    /// there.
     fn note_dump_log_crash(&self, message: impl fmt::Display, out: &mut String) {
-        let end =
-            if self.has_noted_dump_log_crash.swap(true, Ordering::Relaxed) { "" } else { "; kafka-dump-log ends here" };
+        let end = if self.has_noted_dump_log_crash.swap(true, Ordering::Relaxed) {
+            ""
+        } else {
+            "; kafka-dump-log ends here"
+        };
         out.push_str(&format!("{NOTE_PREFIX}{message}{end}\n"));
     }
 
@@ -53,7 +61,13 @@ impl DumpLogFormatter {
         }
     }
 
-    fn write_payload(&self, batch: &Batch<'_>, offset: Offset, value: Option<&[u8]>, out: &mut String) {
+    fn write_payload(
+        &self,
+        batch: &Batch<'_>,
+        offset: Offset,
+        value: Option<&[u8]>,
+        out: &mut String,
+    ) {
         let value = value.unwrap_or_default();
         out.push_str(" payload: ");
         if let Ok(frame) = Frame::parse(value)
@@ -69,10 +83,15 @@ impl DumpLogFormatter {
         match crate::record::decode_as_kafka(Schemas::builtin(), value) {
             Ok(record) => {
                 let key = record.frame.api_key;
-                if !self.reveal && redaction::redacts_entire_value(batch.has_valid_crc(), Some(key), value) {
+                if !self.reveal
+                    && redaction::redacts_entire_value(batch.has_valid_crc(), Some(key), value)
+                {
                     out.push_str(redaction::REDACTED);
                 } else {
-                    let json = JsonWriter { is_lossless: false, redact: redaction::redactor(self.reveal, key) };
+                    let json = JsonWriter {
+                        is_lossless: false,
+                        redact: redaction::redactor(self.reveal, key),
+                    };
                     self.write_json(out, |out| json.write_record(&record, out));
                 }
             }
@@ -87,10 +106,14 @@ impl DumpLogFormatter {
         let name = match read.map(|parsed| (parsed.type_id, parsed.record)) {
             Err(fault) => return self.report_bad_control_record(&fault, out),
             Ok((_, ControlRecord::Abort { coordinator_epoch })) => {
-                return out.push_str(&format!(" endTxnMarker: ABORT coordinatorEpoch: {coordinator_epoch}\n"));
+                return out.push_str(&format!(
+                    " endTxnMarker: ABORT coordinatorEpoch: {coordinator_epoch}\n"
+                ));
             }
             Ok((_, ControlRecord::Commit { coordinator_epoch })) => {
-                return out.push_str(&format!(" endTxnMarker: COMMIT coordinatorEpoch: {coordinator_epoch}\n"));
+                return out.push_str(&format!(
+                    " endTxnMarker: COMMIT coordinatorEpoch: {coordinator_epoch}\n"
+                ));
             }
             Ok((type_id, ControlRecord::Unknown { .. })) => {
                 return out.push_str(&format!(" controlType: UNKNOWN({type_id})\n"));
@@ -146,10 +169,13 @@ impl RecordFormatter for DumpLogFormatter {
         if name == "bootstrap.checkpoint" {
             return out.push_str("KRaft bootstrap snapshot\n");
         }
-        let named_offset = name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
+        let named_offset =
+            name.strip_suffix(".log").and_then(|stem| stem.split('.').next()?.parse::<i64>().ok());
         match (named_offset, file.kind) {
             (Some(base), _) => out.push_str(&format!("Log starting offset: {base}\n")),
-            (None, FileKind::Segment { base_offset: base }) => out.push_str(&format!("Log starting offset: {base}\n")),
+            (None, FileKind::Segment { base_offset: base }) => {
+                out.push_str(&format!("Log starting offset: {base}\n"))
+            }
             (None, FileKind::Snapshot { snapshot_end, epoch }) => {
                 out.push_str(&format!("Snapshot end offset: {snapshot_end}, epoch: {epoch}\n"));
             }
@@ -197,17 +223,26 @@ impl RecordFormatter for DumpLogFormatter {
             batch.has_valid_crc(),
         ));
         if matches!(header.codec(), Codec::Unknown(_)) {
-            self.note_dump_log_crash(format_args!("codec {} of the line above", header.codec()), out);
+            self.note_dump_log_crash(
+                format_args!("codec {} of the line above", header.codec()),
+                out,
+            );
         }
         if header.magic < 2 {
-            out.push_str(&format!("{NOTE_PREFIX}records of magic {} are not read here\n", header.magic));
+            out.push_str(&format!(
+                "{NOTE_PREFIX}records of magic {} are not read here\n",
+                header.magic
+            ));
         }
     }
 
     fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let (batch, record) = (context.batch, context.record);
         out.add("| offset: ").add_number(record.offset.0).add(" ").add(timestamp_type_name(batch));
-        out.add(": ").add_number(record.timestamp.0).add(" keySize: ").add_number(length_or_minus_one(record.key));
+        out.add(": ")
+            .add_number(record.timestamp.0)
+            .add(" keySize: ")
+            .add_number(length_or_minus_one(record.key));
         out.add(" valueSize: ").add_number(length_or_minus_one(record.value)).add(" sequence: ");
         out.add_number(batch.header.sequence(record.offset_delta)).add(" headerKeys: [");
         let hidden = !self.reveal && !batch.has_valid_crc();
@@ -239,14 +274,20 @@ impl RecordFormatter for DumpLogFormatter {
         if tail.is_empty() {
             return;
         }
-        // Kafka: FileLogInputStream stops silently if the tail is too short for a magic or the batch is truncated.
+        // Kafka: FileLogInputStream stops silently if the tail is too short for a magic or the
+        // batch is truncated.
         let size = tail.get(8..12).and_then(|b| Some(i32::from_be_bytes(*b.first_chunk()?)));
         let quiet = match size {
-            Some(size) if tail.len() >= 18 => size >= 14 && (size as u64).saturating_add(12) > tail.len() as u64,
+            Some(size) if tail.len() >= 18 => {
+                size >= 14 && (size as u64).saturating_add(12) > tail.len() as u64
+            }
             _ => true,
         };
         if !quiet {
-            self.note_dump_log_crash(format_args!("no batch at position {}", file.last_batch_end), out);
+            self.note_dump_log_crash(
+                format_args!("no batch at position {}", file.last_batch_end),
+                out,
+            );
         }
         let name = self.escape_if_terminal(&file_name(&file.path)).into_owned();
         out.push_str(&format!("Found {} invalid bytes at the end of {name}\n", tail.len()));

@@ -19,19 +19,24 @@ pub(crate) struct RecordFilter {
 impl RecordFilter {
     /// Whether every record is selected.
     pub(crate) fn matches_everything(&self) -> bool {
-        self.types.is_empty() && self.object.is_none() && self.bounds.from.is_none() && self.bounds.to.is_none()
+        self.types.is_empty()
+            && self.object.is_none()
+            && self.bounds.from.is_none()
+            && self.bounds.to.is_none()
     }
 
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
         self.bounds.contains(context.origin_offset(), Some(context.origin_time()))
-            && (self.types.is_empty() || self.types.contains(&RecordType::from_record(context.batch, context.record)))
+            && (self.types.is_empty()
+                || self.types.contains(&RecordType::from_record(context.batch, context.record)))
             && self.object.as_ref().is_none_or(|query| context.matches(query))
     }
 }
 
 /// Normalizes a type name so that `TOPIC_RECORD`, `TopicRecord` and `topic` are equal.
 fn normalize_type_name(name: &str) -> String {
-    let mut name: String = name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
+    let mut name: String =
+        name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect();
     for end in ["record", "message"] {
         if let Some(short) = name.strip_suffix(end).filter(|short| !short.is_empty()) {
             name.truncate(short.len());
@@ -44,7 +49,9 @@ fn known_types(schemas: &Schemas) -> impl Iterator<Item = (&str, RecordType)> {
     let metadata = schemas.supplied().iter().chain(schemas.all_builtin_metadata());
     let control = schemas.all_control().iter().map(|r| (r.upper_snake_name(), r.type_id));
     metadata.map(|r| (r.upper_snake_name(), RecordType::Metadata(r.type_id))).chain(
-        control.chain(CONTROL_TYPE_NAMES.into_iter().zip(0..)).map(|(name, kind)| (name, RecordType::Control(kind))),
+        control
+            .chain(CONTROL_TYPE_NAMES.into_iter().zip(0..))
+            .map(|(name, kind)| (name, RecordType::Control(kind))),
     )
 }
 
@@ -58,15 +65,20 @@ pub(crate) fn parse_type(text: &str, schemas: &Schemas) -> Result<RecordType, St
         return Ok(RecordType::Control(kind));
     }
     let wanted = normalize_type_name(text);
-    if let Some((_, record_type)) = known_types(schemas).find(|(name, _)| normalize_type_name(name) == wanted) {
+    if let Some((_, record_type)) =
+        known_types(schemas).find(|(name, _)| normalize_type_name(name) == wanted)
+    {
         return Ok(record_type);
     }
     let nearest = known_types(schemas)
-        .filter_map(|(name, _)| Some((distance_if_similar(&normalize_type_name(name), &wanted)?, name)))
+        .filter_map(|(name, _)| {
+            Some((distance_if_similar(&normalize_type_name(name), &wanted)?, name))
+        })
         .min();
     Err(match nearest {
         Some((_, name)) => format!("unknown record type; did you mean {name}?"),
-        None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE".to_owned(),
+        None => "unknown record type; write it as TOPIC_RECORD, TopicRecord, 2 or LEADER_CHANGE"
+            .to_owned(),
     })
 }
 

@@ -6,8 +6,15 @@ use crate::log::{Batch, Divergence, LogFile, RecordError};
 use crate::render::records::RecordContext;
 
 /// Kafka's `ControlRecordType`, by id.
-pub(super) const CONTROL_TYPE_NAMES: [&str; 7] =
-    ["ABORT", "COMMIT", "LEADER_CHANGE", "SNAPSHOT_HEADER", "SNAPSHOT_FOOTER", "KRAFT_VERSION", "KRAFT_VOTERS"];
+pub(super) const CONTROL_TYPE_NAMES: [&str; 7] = [
+    "ABORT",
+    "COMMIT",
+    "LEADER_CHANGE",
+    "SNAPSHOT_HEADER",
+    "SNAPSHOT_FOOTER",
+    "KRAFT_VERSION",
+    "KRAFT_VOTERS",
+];
 
 /// An output format, with a callback for each item of the walk.
 pub(crate) trait RecordFormatter: Sync {
@@ -18,7 +25,12 @@ pub(crate) trait RecordFormatter: Sync {
     /// Called at the start of a batch that is shown.
     fn begin_batch(&mut self, _: &Batch<'_>, _: &mut String) {}
     /// Formats a record. Called from many threads, so it must not depend on the previous record.
-    fn write_record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String);
+    fn write_record(
+        &self,
+        context: &RecordContext<'_, '_>,
+        cache: &mut LineCache,
+        out: &mut String,
+    );
     /// Whether a record is folded into a count instead of getting its own line.
     fn is_folded(&self, _: &RecordContext<'_, '_>) -> bool {
         false
@@ -33,7 +45,8 @@ pub(crate) trait RecordFormatter: Sync {
     fn write_defect(&mut self, _: &Defect, _: &mut String) {}
     /// Called at the end of a file, with the bytes after its last batch.
     fn end_file(&mut self, _: &LogFile, _tail: &[u8], _: &mut String) {}
-    /// Called when the followed log is truncated or replaced, which invalidates the output from that offset on.
+    /// Called when the followed log is truncated or replaced, which invalidates the output from
+    /// that offset on.
     fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String);
     /// Called after the last item.
     fn finish(&mut self, _: &mut String) {}
@@ -69,10 +82,12 @@ impl<K: PartialEq> CachedText<K> {
 pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
     let offset = divergence.diverges_at;
     match divergence.start_after_gap {
-        None => format!("the node truncated its log at offset {offset}: ignore the records shown from there on"),
+        None => format!(
+            "the node truncated its log at offset {offset}: ignore the records shown from there on"
+        ),
         Some(start_after_gap) => format!(
-            "the node replaced its log, probably after fetching a snapshot: offsets {offset} to {} are only in the \
-             snapshot",
+            "the node replaced its log, probably after fetching a snapshot: offsets {offset} to \
+             {} are only in the snapshot",
             start_after_gap.plus(-1)
         ),
     }

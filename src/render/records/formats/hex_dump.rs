@@ -15,7 +15,12 @@ pub(super) fn write_batch_header(batch: &Batch<'_>, paint: Colorizer, out: &mut 
     header_fields(batch).iter().for_each(|field| write_line(field, paint, out));
 }
 
-pub(super) fn write_record(context: &RecordContext<'_, '_>, reveal: bool, paint: Colorizer, out: &mut String) {
+pub(super) fn write_record(
+    context: &RecordContext<'_, '_>,
+    reveal: bool,
+    paint: Colorizer,
+    out: &mut String,
+) {
     if context.batch.is_decompressed() {
         let text = "    positions are relative to the decompressed batch";
         out.add(&paint.colorize(Tone::Dim, text)).add("\n");
@@ -34,7 +39,12 @@ fn write_line(field: &ByteField<'_>, paint: Colorizer, out: &mut String) {
     let mut chunks = chunks.into_iter();
     let width = 2 * BYTES_PER_LINE;
     // Writing into a String cannot fail.
-    let _ = write!(text, "{:<width$}  {}", chunks.next().unwrap_or_default(), Escaped(&field.field_path));
+    let _ = write!(
+        text,
+        "{:<width$}  {}",
+        chunks.next().unwrap_or_default(),
+        Escaped(&field.field_path)
+    );
     if !field.value_text.is_empty() {
         text.add(" = ").add(&field.value_text);
     }

@@ -11,7 +11,8 @@ use crate::record::dynamic::{self, Struct, Value, unknown_tags};
 use crate::record::json::{JsonWriter, add_string};
 use crate::record::schema::{self, Schemas};
 use crate::record::{
-    ControlRecord, Frame, JsonTemplate, MetadataRecord, ParseError, ParsedControlRecord, ParsedRecord, Text,
+    ControlRecord, Frame, JsonTemplate, MetadataRecord, ParseError, ParsedControlRecord,
+    ParsedRecord, Text,
 };
 use crate::render::records::redaction::{self, REDACTED, should_redact_field};
 use crate::render::records::{RecordContent, RecordContext};
@@ -81,7 +82,12 @@ impl RecordFormatter for JsonlFormatter {
         out.push_str("}\n");
     }
 
-    fn write_record(&self, context: &RecordContext<'_, '_>, cache: &mut LineCache, out: &mut String) {
+    fn write_record(
+        &self,
+        context: &RecordContext<'_, '_>,
+        cache: &mut LineCache,
+        out: &mut String,
+    ) {
         RecordJson { context, reveal: self.reveal }.write(&self.file_path_json, cache, out);
         out.push_str("}\n");
     }
@@ -89,8 +95,7 @@ impl RecordFormatter for JsonlFormatter {
     fn write_record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         let position = if batch.is_decompressed() { batch.position() } else { fault.position };
         out.push_str(&format!(
-            "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\
-             \"length\":{},\"fault\":",
+            "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\"length\":{},\"fault\":",
             self.file_path_json,
             batch.position(),
             fault.index,
@@ -141,7 +146,8 @@ fn control_name(parsed: &ParsedControlRecord<'_>) -> Option<&'static str> {
 impl RecordJson<'_, '_, '_> {
     fn write(&self, file: &str, cache: &mut LineCache, out: &mut String) {
         let RecordContext { batch, record, content, transaction, .. } = self.context;
-        let position = if batch.is_decompressed() { batch.position() } else { record.reference.position() };
+        let position =
+            if batch.is_decompressed() { batch.position() } else { record.reference.position() };
         let value = record.value.unwrap_or_default();
         let frame = Frame::parse(value).ok();
         let key = frame.map(|frame| frame.api_key);
@@ -155,21 +161,34 @@ impl RecordJson<'_, '_, '_> {
                 },
                 RecordContent::Control(_) => false,
             };
-        out.add("{\"kind\":\"record\",\"file\":").add(file).add(",\"position\":").add_number(position.0);
+        out.add("{\"kind\":\"record\",\"file\":")
+            .add(file)
+            .add(",\"position\":")
+            .add_number(position.0);
         out.add(",\"offset\":")
             .add_number(batch.origin_offset(record).0)
             .add(",\"offsetInFile\":")
             .add_number(record.offset.0);
-        let cache_key = frame.filter(|_| !is_control).map(|frame| (record.timestamp, frame.api_key, frame.version));
-        out.push_str(cache.common_keys_json.get_or_write(cache_key, |out| self.write_common_keys(frame, out)));
+        let cache_key = frame
+            .filter(|_| !is_control)
+            .map(|frame| (record.timestamp, frame.api_key, frame.version));
+        out.push_str(
+            cache
+                .common_keys_json
+                .get_or_write(cache_key, |out| self.write_common_keys(frame, out)),
+        );
         match content.metadata_record() {
             _ if hidden => {}
-            // A snapshot has the partitions of a topic in a row, and their names differ only in the last digits.
+            // A snapshot has the partitions of a topic in a row, and their names differ only in the
+            // last digits.
             Some(MetadataRecord::Partition(partition)) if partition.partition_id >= 0 => {
-                let topic = cache.partition_object_prefix_json.get_or_write(Some(partition.topic_id), |out| {
-                    self.write_object_selector(out);
-                    out.truncate(out.rfind('-').unwrap_or_default());
-                });
+                let topic = cache.partition_object_prefix_json.get_or_write(
+                    Some(partition.topic_id),
+                    |out| {
+                        self.write_object_selector(out);
+                        out.truncate(out.rfind('-').unwrap_or_default());
+                    },
+                );
                 out.add(topic).add("-").add_number(partition.partition_id).push('"');
             }
             _ => self.write_object_selector(out),
@@ -187,11 +206,15 @@ impl RecordJson<'_, '_, '_> {
             && let Some(template) = JsonTemplate::for_frame(frame)
         {
             let before = out.len();
-            if let Some(tags) = template.try_write_returning_tags(frame.body, out.add(",\"data\":")) {
-                let write =
-                    |out: &mut String| write_absent_fields(&template.schema.layout, template.version, tags, out);
+            if let Some(tags) = template.try_write_returning_tags(frame.body, out.add(",\"data\":"))
+            {
+                let write = |out: &mut String| {
+                    write_absent_fields(&template.schema.layout, template.version, tags, out)
+                };
                 return out.push_str(
-                    cache.absent_fields_json.get_or_write(Some((frame.api_key, frame.version, tags)), write),
+                    cache
+                        .absent_fields_json
+                        .get_or_write(Some((frame.api_key, frame.version, tags)), write),
                 );
             }
             out.truncate(before);
@@ -229,9 +252,11 @@ impl RecordJson<'_, '_, '_> {
                 let schema = key.and_then(|key| batch.log.schemas().metadata(key));
                 (schema.map(|schema| schema.upper_snake_name()), ",\"apiKey\":", key)
             }
-            RecordContent::Control(read) => {
-                (read.as_ref().ok().and_then(control_name), ",\"controlType\":", record.control_type())
-            }
+            RecordContent::Control(read) => (
+                read.as_ref().ok().and_then(control_name),
+                ",\"controlType\":",
+                record.control_type(),
+            ),
         };
         match name {
             Some(name) => out.add(",\"type\":\"").add(name).add("\""),
@@ -248,7 +273,8 @@ impl RecordJson<'_, '_, '_> {
         !self.reveal && redaction::redacts_unparsed_bytes(self.context.batch, self.context.record)
     }
 
-    /// Writes the key, attributes, timestamp delta and headers if present. Metadata records normally have none.
+    /// Writes the key, attributes, timestamp delta and headers if present. Metadata records
+    /// normally have none.
     fn write_key_and_headers(&self, out: &mut String, is_control: bool) {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
@@ -288,9 +314,10 @@ impl RecordJson<'_, '_, '_> {
         };
         let fault = match content {
             D::Builtin(_) | D::CustomSchema(..) | D::CustomSchemaNewType(_) => None,
-            D::AssumedCompatible(_, decoded, _) => {
-                Some(format!("unknown version, read with the layout of version {}", decoded.frame.version))
-            }
+            D::AssumedCompatible(_, decoded, _) => Some(format!(
+                "unknown version, read with the layout of version {}",
+                decoded.frame.version
+            )),
             D::CustomSchemaIncompatible(_, fault) => Some(format!("not applied: {fault}")),
             D::CustomSchemaTrailingBytes(decoded) => Some(write_leftover(decoded.leftover)),
             D::Undecodable(error) => Some(match error {
@@ -298,13 +325,16 @@ impl RecordJson<'_, '_, '_> {
                 ParseError::Frame(fault) => fault.to_string(),
                 ParseError::UnknownType(_) => "unknown type".to_owned(),
                 ParseError::UnknownVersion(_) => "unknown version".to_owned(),
-                ParseError::MalformedBody(_, fault) => format!("{fault}, at byte {} of the value", fault.position),
+                ParseError::MalformedBody(_, fault) => {
+                    format!("{fault}, at byte {} of the value", fault.position)
+                }
             }),
         };
         if let Some(fault) = &fault {
             add_string(out.add(",\"fault\":"), fault);
         }
-        let has_fields = content.dynamic().is_some() || content.record_ignoring_trailing_bytes().is_some();
+        let has_fields =
+            content.dynamic().is_some() || content.record_ignoring_trailing_bytes().is_some();
         if hidden && has_fields {
             return add_redacted(out.add(",\"data\":"));
         }
@@ -314,8 +344,14 @@ impl RecordJson<'_, '_, '_> {
         match dynamic::decode(Schemas::builtin(), self.context.record.value.unwrap_or_default()) {
             Ok(record) => {
                 let redact = redaction::redactor(self.reveal, record.frame.api_key);
-                JsonWriter { is_lossless: true, redact }.write_fields(&record.data, out.add(",\"data\":"));
-                write_absent_fields(record.data.layout(), record.data.version(), record.data.known_tag_mask(), out);
+                JsonWriter { is_lossless: true, redact }
+                    .write_fields(&record.data, out.add(",\"data\":"));
+                write_absent_fields(
+                    record.data.layout(),
+                    record.data.version(),
+                    record.data.known_tag_mask(),
+                    out,
+                );
                 if !matches!(content, D::Builtin(parsed) if parsed.unknown_tag_count == 0) {
                     write_unknown_tags(&record.data, self.redacts_unparsed_bytes(), out);
                 }
@@ -329,10 +365,13 @@ impl RecordJson<'_, '_, '_> {
             add_bytes(out.add(",\"leftover\":"), parsed.leftover, self.redacts_unparsed_bytes());
         }
         match parsed.record {
-            ControlRecord::Abort { coordinator_epoch } | ControlRecord::Commit { coordinator_epoch } => {
+            ControlRecord::Abort { coordinator_epoch }
+            | ControlRecord::Commit { coordinator_epoch } => {
                 out.add(",\"data\":{\"coordinatorEpoch\":").add_number(coordinator_epoch).add("}");
             }
-            ControlRecord::Unknown { .. } => self.write_raw_value(out.add(",\"fault\":\"unknown type\"")),
+            ControlRecord::Unknown { .. } => {
+                self.write_raw_value(out.add(",\"fault\":\"unknown type\""))
+            }
             _ => {
                 let key = self.context.record.key.unwrap_or_default();
                 match dynamic::decode_control(Schemas::builtin(), key, value) {
@@ -344,7 +383,8 @@ impl RecordJson<'_, '_, '_> {
     }
 
     fn write_fields(&self, out: &mut String, data: &Struct<'_>) {
-        let writer = JsonWriter { is_lossless: true, redact: (!self.reveal).then_some(should_redact_field) };
+        let writer =
+            JsonWriter { is_lossless: true, redact: (!self.reveal).then_some(should_redact_field) };
         writer.write_fields(data, out.add(",\"data\":"));
         write_absent_fields(data.layout(), data.version(), data.known_tag_mask(), out);
         write_unknown_tags(data, self.redacts_unparsed_bytes(), out);
@@ -363,11 +403,21 @@ impl RecordJson<'_, '_, '_> {
 /// Exact JSON without redaction.
 const UNREDACTED_WRITER: JsonWriter = JsonWriter { is_lossless: true, redact: None };
 
-/// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this version.
-fn write_absent_fields(layout: &schema::Struct, version: i16, present_tag_mask: u32, out: &mut String) {
+/// Writes the absent fields: omitted tagged fields with their defaults, and fields not in this
+/// version.
+fn write_absent_fields(
+    layout: &schema::Struct,
+    version: i16,
+    present_tag_mask: u32,
+    out: &mut String,
+) {
     let mut separator = ",\"defaults\":{\"";
     let is_left_out = |tag| present_tag_mask.checked_shr(tag).unwrap_or(0) & 1 == 0;
-    for field in layout.fields.iter().filter(|field| field.is_tagged(version) && field.tag.is_none_or(is_left_out)) {
+    for field in layout
+        .fields
+        .iter()
+        .filter(|field| field.is_tagged(version) && field.tag.is_none_or(is_left_out))
+    {
         out.add(separator).add(&field.json_name).add("\":");
         separator = ",\"";
         // Schema defaults are not secret.
@@ -385,7 +435,11 @@ fn write_absent_fields(layout: &schema::Struct, version: i16, present_tag_mask: 
 fn write_unknown_tags(data: &Struct<'_>, redacts_unparsed_bytes: bool, out: &mut String) {
     let mut separator = ",\"unknownTags\":[";
     unknown_tags::for_each_unknown_tag(data, &mut |path, tag, bytes| {
-        out.add(separator).add("{\"in\":\"").add(&path.to_string()).add("\",\"tag\":").add_number(tag);
+        out.add(separator)
+            .add("{\"in\":\"")
+            .add(&path.to_string())
+            .add("\",\"tag\":")
+            .add_number(tag);
         add_bytes(out.add(",\"bytes\":"), bytes, redacts_unparsed_bytes);
         out.push('}');
         separator = ",";

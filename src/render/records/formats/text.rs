@@ -20,7 +20,8 @@ pub(crate) struct TextFormatter {
     shows_each_noop: bool,
     /// Whether bytes are shown as well.
     shows_raw_bytes: bool,
-    /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were folded.
+    /// The line of a NoOp batch, deferred until one of its records is shown, and whether any were
+    /// folded.
     deferred_batch_line: Option<(String, bool)>,
     noop_run: Option<NoOpRun>,
 }
@@ -33,8 +34,20 @@ struct NoOpRun {
 }
 
 impl TextFormatter {
-    pub(crate) fn new(paint: Colorizer, reveal: bool, shows_each_noop: bool, shows_raw_bytes: bool) -> Self {
-        Self { paint, reveal, shows_each_noop, shows_raw_bytes, deferred_batch_line: None, noop_run: None }
+    pub(crate) fn new(
+        paint: Colorizer,
+        reveal: bool,
+        shows_each_noop: bool,
+        shows_raw_bytes: bool,
+    ) -> Self {
+        Self {
+            paint,
+            reveal,
+            shows_each_noop,
+            shows_raw_bytes,
+            deferred_batch_line: None,
+            noop_run: None,
+        }
     }
 
     /// Writes the line of folded records, if there is one.
@@ -43,9 +56,16 @@ impl TextFormatter {
             return;
         };
         let ((first, begin), (last, end)) = (run.first, run.last);
-        let offsets = if first == last { format!("offset {first}") } else { format!("offsets {first}..{last}") };
-        let times =
-            if begin == end { Rfc3339(begin).to_string() } else { format!("{} to {}", Rfc3339(begin), Rfc3339(end)) };
+        let offsets = if first == last {
+            format!("offset {first}")
+        } else {
+            format!("offsets {first}..{last}")
+        };
+        let times = if begin == end {
+            Rfc3339(begin).to_string()
+        } else {
+            format!("{} to {}", Rfc3339(begin), Rfc3339(end))
+        };
         let line = format!("NoOp x {}, {offsets}, {times}", Thousands(run.count));
         out.add(&self.paint.colorize(Tone::Dim, line)).add("\n");
     }
@@ -61,7 +81,9 @@ impl TextFormatter {
     fn batch_line(&self, batch: &Batch<'_>) -> String {
         let header = &batch.header;
         let name = file_name(&batch.file.path);
-        let mut line = self.paint.colorize(Tone::Heading, format_args!("{}@{}", Escaped(&name), batch.position()));
+        let mut line = self
+            .paint
+            .colorize(Tone::Heading, format_args!("{}@{}", Escaped(&name), batch.position()));
         // Writing into a String cannot fail.
         let mut add = |part: fmt::Arguments<'_>| _ = write!(line, "  {part}");
         let inside = if batch.in_snapshot() { "in file " } else { "" };
@@ -102,7 +124,8 @@ impl TextFormatter {
             add(format_args!("{}", self.paint.colorize(Tone::Error, text)));
         }
         if !batch.has_valid_crc() {
-            let text = format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
+            let text =
+                format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
             add(format_args!("{}", self.paint.colorize(Tone::Error, text)));
         }
         if batch.is_truncated() {
@@ -145,7 +168,12 @@ impl RecordFormatter for TextFormatter {
             (true, false) => "-",
         };
         let offset = context.record.offset;
-        let line = RecordLine { context, reveal: self.reveal, paint: self.paint, omits_type_and_subject: false };
+        let line = RecordLine {
+            context,
+            reveal: self.reveal,
+            paint: self.paint,
+            omits_type_and_subject: false,
+        };
         out.push_str(&format!("{mark} {offset:>width$}  {line}\n", width = last.len()));
         if self.shows_raw_bytes {
             hex_dump::write_record(context, self.reveal, self.paint, out);
@@ -153,9 +181,17 @@ impl RecordFormatter for TextFormatter {
     }
 
     fn is_folded(&self, context: &RecordContext<'_, '_>) -> bool {
-        let RecordContent::Metadata(DecodedRecord::Builtin(parsed)) = context.content else { return false };
-        let is_noop = matches!(parsed, ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. });
-        is_noop && !self.shows_each_noop && is_applied_and_trusted(context.batch) && has_only_value(context)
+        let RecordContent::Metadata(DecodedRecord::Builtin(parsed)) = context.content else {
+            return false;
+        };
+        let is_noop = matches!(
+            parsed,
+            ParsedRecord { record: MetadataRecord::NoOp(_), unknown_tag_count: 0, .. }
+        );
+        is_noop
+            && !self.shows_each_noop
+            && is_applied_and_trusted(context.batch)
+            && has_only_value(context)
     }
 
     fn add_folded_record(&mut self, offset: Offset, time: Timestamp) {
@@ -197,7 +233,10 @@ impl RecordFormatter for TextFormatter {
 
     fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String) {
         self.finish(out);
-        out.add(&self.paint.colorize(Tone::Warning, format!("! {}", describe_divergence(divergence)))).add("\n");
+        out.add(
+            &self.paint.colorize(Tone::Warning, format!("! {}", describe_divergence(divergence))),
+        )
+        .add("\n");
     }
 
     fn finish(&mut self, out: &mut String) {

@@ -1,5 +1,5 @@
-//! The walk over batches and records that all output formats share. It decodes and filters records and collects
-//! defects.
+//! The walk over batches and records that all output formats share. It decodes and filters records
+//! and collects defects.
 
 use super::filter::RecordFilter;
 use super::formatter::{LineCache, RecordFormatter};
@@ -31,7 +31,10 @@ pub(crate) struct Printer<'o> {
 }
 
 impl Printer<'_> {
-    pub(crate) fn emit(&mut self, write: impl FnOnce(&mut dyn RecordFormatter, &mut String)) -> io::Result<()> {
+    pub(crate) fn emit(
+        &mut self,
+        write: impl FnOnce(&mut dyn RecordFormatter, &mut String),
+    ) -> io::Result<()> {
         let mut text = String::new();
         write(&mut *self.formatter, &mut text);
         self.out.write_all(text.as_bytes())
@@ -83,7 +86,11 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     }
 
     /// Prints whole files.
-    pub(crate) fn print_files(mut self, log: &'l Log, files: &'l [LogFile]) -> io::Result<WalkSummary> {
+    pub(crate) fn print_files(
+        mut self,
+        log: &'l Log,
+        files: &'l [LogFile],
+    ) -> io::Result<WalkSummary> {
         let mut by_file = log.defects().by_file();
         for file in files {
             self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
@@ -91,12 +98,15 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             sort_by_key(&mut defects, |defect| defect.location.position);
             let mut defects = defects.into_iter().peekable();
             for batch in log.file_batches(file) {
-                let is_before_batch = |defect: &&Defect| defect.location.position <= Some(batch.position());
+                let is_before_batch =
+                    |defect: &&Defect| defect.location.position <= Some(batch.position());
                 self.print_defects_if_unfiltered(defects.peeking_take_while(is_before_batch))?;
                 self.walk_batch(&batch)?;
             }
             self.print_defects_if_unfiltered(defects)?;
-            self.printer.emit(|formatter, out| formatter.end_file(file, bytes_after_last_batch(log, file), out))?;
+            self.printer.emit(|formatter, out| {
+                formatter.end_file(file, bytes_after_last_batch(log, file), out)
+            })?;
         }
         Ok(self.summary)
     }
@@ -115,14 +125,16 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             let file = batch.file;
             if last_shown_file.as_ref() != Some(&file.path) {
                 if let Some(before) = last_shown_file.as_deref().and_then(file_of) {
-                    self.printer
-                        .emit(|formatter, out| formatter.end_file(before, bytes_after_last_batch(log, before), out))?;
+                    self.printer.emit(|formatter, out| {
+                        formatter.end_file(before, bytes_after_last_batch(log, before), out)
+                    })?;
                 }
                 self.printer.emit(|formatter, out| formatter.begin_file(file, out))?;
                 last_shown_file = Some(Arc::clone(&file.path));
             }
             let is_before_batch = |defect: &&Defect| {
-                defect.location.file.as_ref() == Some(&file.path) && defect.location.position <= Some(batch.position())
+                defect.location.file.as_ref() == Some(&file.path)
+                    && defect.location.position <= Some(batch.position())
             };
             self.print_defects_if_unfiltered(defects.peeking_take_while(is_before_batch))?;
             self.walk_batch(&batch)?;
@@ -131,7 +143,10 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         Ok(self.summary)
     }
 
-    fn print_defects_if_unfiltered<'d>(&mut self, defects: impl Iterator<Item = &'d Defect>) -> io::Result<()> {
+    fn print_defects_if_unfiltered<'d>(
+        &mut self,
+        defects: impl Iterator<Item = &'d Defect>,
+    ) -> io::Result<()> {
         if self.context.filter.matches_everything() {
             for defect in defects {
                 self.printer.emit(|formatter, out| formatter.write_defect(defect, out))?;
@@ -167,7 +182,9 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
                         self.summary.defects.push(batch.record_error_defect(fault));
                     }
                     if is_batch_printed {
-                        self.printer.emit(|formatter, out| formatter.write_record_error(batch, fault, out))?;
+                        self.printer.emit(|formatter, out| {
+                            formatter.write_record_error(batch, fault, out)
+                        })?;
                     }
                 }
             }
@@ -195,7 +212,9 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
                         printer.emit(|formatter, out| formatter.flush_folded(out))?;
                         printer.out.write_all(lines.as_bytes())?;
                     }
-                    ChunkPart::Folded(offset, time) => printer.formatter.add_folded_record(offset, time),
+                    ChunkPart::Folded(offset, time) => {
+                        printer.formatter.add_folded_record(offset, time)
+                    }
                 }
             }
             Ok(())
@@ -203,11 +222,14 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         if pending.len() > MAX_SINGLE_THREAD_RECORDS && !batch.header.is_control() {
             let formatter = self.printer.formatter.clone_for_thread();
             let make = |rows| context.format_chunk(&*formatter, batch, pending, rows);
-            return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| print(self.printer, chunk));
+            return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| {
+                print(self.printer, chunk)
+            });
         }
         let mut next = 0;
         while next < pending.len() {
-            let (chunk, end) = context.format_chunk(&*self.printer.formatter, batch, pending, next..pending.len());
+            let (chunk, end) =
+                context.format_chunk(&*self.printer.formatter, batch, pending, next..pending.len());
             print(self.printer, chunk)?;
             next = end;
         }
@@ -232,7 +254,10 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             self.next_transaction += 1;
         }
         let transaction = self.current_transaction;
-        if transaction.and_then(|n| transactions.get(n)).is_some_and(|t| t.end.record() == Some(record.reference)) {
+        if transaction
+            .and_then(|n| transactions.get(n))
+            .is_some_and(|t| t.end.record() == Some(record.reference))
+        {
             self.current_transaction = None;
         }
         transaction
@@ -277,20 +302,27 @@ impl<'l> FormatContext<'_, 'l> {
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
         for (row, (_, transaction)) in rows.clone().zip(pending) {
-            if matches!(chunk.parts.last(), Some(ChunkPart::Lines(lines)) if lines.len() >= CHUNK_BYTES) {
+            if matches!(chunk.parts.last(), Some(ChunkPart::Lines(lines)) if lines.len() >= CHUNK_BYTES)
+            {
                 return (chunk, row);
             }
             let Some(Ok(record)) = &records.next() else { break };
             let content = RecordContent::decode(batch, record);
             if batch.is_trusted() || batch.may_be_applied() {
-                let location = || Location::new(&batch.file.path, record.reference.position(), record.offset);
+                let location =
+                    || Location::new(&batch.file.path, record.reference.position(), record.offset);
                 if let Some(defect) = content.defect(location) {
                     chunk.defects.push(defect);
                 }
             }
             let transaction = transaction.and_then(|n| self.transactions.get(n));
-            let context =
-                RecordContext { batch, record, content: &content, topic_names: &self.topic_names, transaction };
+            let context = RecordContext {
+                batch,
+                record,
+                content: &content,
+                topic_names: &self.topic_names,
+                transaction,
+            };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);
             }

@@ -1,4 +1,5 @@
-//! The log, record by record. Only the rows around the screen are in memory, so a log of any size opens at once.
+//! The log, record by record. Only the rows around the screen are in memory, so a log of any size
+//! opens at once.
 
 mod reader;
 
@@ -17,7 +18,9 @@ use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Span;
-use reader::{AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk, status_and_cells};
+use reader::{
+    AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk, status_and_cells,
+};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
@@ -89,8 +92,9 @@ impl RecordsView {
             _ => return false,
         };
         let (filter, names) = (self.filter.clone(), self.topic_names.clone());
-        self.task = ctx
-            .spawn(move |ctx, progress| read_chunk(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress));
+        self.task = ctx.spawn(move |ctx, progress| {
+            read_chunk(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress)
+        });
         true
     }
 
@@ -149,7 +153,9 @@ impl RecordsView {
                 _ => theme::TEXT,
             };
             let dimmed = [true, true, false, false, false, true];
-            let cell = |(text, is_dim)| Span::styled(text, if is_dim { theme::DIM } else { theme::TEXT }).into();
+            let cell = |(text, is_dim)| {
+                Span::styled(text, if is_dim { theme::DIM } else { theme::TEXT }).into()
+            };
             GridRow { status, style, cells: texts.into_iter().zip(dimmed).map(cell).collect() }
         });
         self.visible_rows = lines.collect();
@@ -218,7 +224,9 @@ impl View for RecordsView {
                     self.go_to(position);
                 }
             }
-            Command::First if self.resume_above.is_some() => self.go_to(RecordPosition::batch_start(0)),
+            Command::First if self.resume_above.is_some() => {
+                self.go_to(RecordPosition::batch_start(0))
+            }
             Command::Last if self.resume_below.is_some() => {
                 self.go_to(RecordPosition::batch_start(log(ctx).batch_count()));
             }
@@ -295,7 +303,8 @@ impl View for RecordsView {
 
     fn begin_filter(&mut self) {
         let selected = self.selected_row().map(|row| row.position);
-        self.pre_filter_position = selected.or(self.pre_filter_position).or_else(|| self.selected_position());
+        self.pre_filter_position =
+            selected.or(self.pre_filter_position).or_else(|| self.selected_position());
     }
 
     fn set_filter(&mut self, text: &str) {
@@ -312,7 +321,8 @@ impl View for RecordsView {
         if !keep {
             self.set_filter("");
         }
-        self.pre_filter_position = self.pre_filter_position.filter(|_| !self.filter.matcher.is_empty());
+        self.pre_filter_position =
+            self.pre_filter_position.filter(|_| !self.filter.matcher.is_empty());
         Response::Handled
     }
 
@@ -327,7 +337,8 @@ impl View for RecordsView {
         let Target::Record(record_ref) = *target else { return };
         let log = log(ctx);
         let noop = log.batch_of_record(record_ref).zip(log.record(record_ref));
-        self.filter.shows_noops |= noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
+        self.filter.shows_noops |=
+            noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
         (self.filter.matcher, self.pre_filter_position) = (Matcher::default(), None);
         if let Some(position) = RecordPosition::find(log, record_ref) {
             self.go_to(position);
@@ -340,7 +351,11 @@ impl View for RecordsView {
         (self.filter.secrets, self.last_seen_batch_count) = (ctx.secrets, log.batch_count());
         let here = Some(ctx.log_position.offset);
         let has_moved = std::mem::replace(&mut self.last_state_offset, here) != here;
-        let wanted = if has_moved { here.filter(|_| !ctx.log_position.is_end) } else { self.selected_offset };
+        let wanted = if has_moved {
+            here.filter(|_| !ctx.log_position.is_end)
+        } else {
+            self.selected_offset
+        };
         let record_ref = wanted.and_then(|offset| record_at_or_after(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.
@@ -351,7 +366,8 @@ impl View for RecordsView {
     fn command_line(&self, ctx: &Context) -> Vec<String> {
         let mut args = vec!["records".to_owned()];
         let shown = self.rows.iter().skip(self.list.top()).take(self.visible_rows.len());
-        let offsets = shown.filter_map(|row| Some(log(ctx).origin(row.record_ref?)?.offset.to_string()));
+        let offsets =
+            shown.filter_map(|row| Some(log(ctx).origin(row.record_ref?)?.offset.to_string()));
         let offsets: Vec<String> = offsets.collect();
         if let (Some(first), Some(last)) = (offsets.first(), offsets.last()) {
             args.extend(["--from", first, "--to", last].map(str::to_owned));

@@ -6,7 +6,9 @@ use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
 use crate::record::{MetadataRecord, TopicRecord};
-use crate::render::records::{RecordContent, RecordContext, describe_value, record_type_label, with_record};
+use crate::render::records::{
+    RecordContent, RecordContext, describe_value, record_type_label, with_record,
+};
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -36,7 +38,9 @@ impl AllTopicNames {
                 progress.continue_unless_canceled().ok_or(())?;
                 let is_topic = |record: &Record<'_>| record.api_key() == Some(TopicRecord::API_KEY);
                 for record in batch.records().flatten().filter(is_topic) {
-                    if let Some(topic @ MetadataRecord::Topic(_)) = image.records().read(record.reference) {
+                    if let Some(topic @ MetadataRecord::Topic(_)) =
+                        image.records().read(record.reference)
+                    {
                         names.insert_if_absent(&topic);
                     }
                 }
@@ -69,7 +73,8 @@ impl RecordPosition {
     pub(super) fn find(log: &Log, record_ref: RecordRef) -> Option<Self> {
         let batch = log.batch_of_record(record_ref)?;
         let mut records = batch.records();
-        let record_index = records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
+        let record_index =
+            records.position(|r| r.is_ok_and(|record| record.reference == record_ref))?;
         Some(Self { batch_index: batch.index, record_index })
     }
 }
@@ -119,7 +124,11 @@ pub(super) fn read_chunk(
     let names = names.get().map_or(&current, AllTopicNames::borrow_dependent);
     let began = Instant::now();
     progress.set_total(log.batch_count());
-    progress.advance(if forward { from.batch_index } else { log.batch_count().saturating_sub(from.batch_index) });
+    progress.advance(if forward {
+        from.batch_index
+    } else {
+        log.batch_count().saturating_sub(from.batch_index)
+    });
     let mut rows: Vec<RecordRow> = Vec::new();
     let mut resume_at = Some(from);
     while let Some(position) = resume_at {
@@ -132,7 +141,9 @@ pub(super) fn read_chunk(
         } else {
             position.batch_index.checked_sub(1)
         };
-        let Some((batch_index, batch)) = batch_index.and_then(|index| Some((index, log.batch(index)?))) else {
+        let Some((batch_index, batch)) =
+            batch_index.and_then(|index| Some((index, log.batch(index)?)))
+        else {
             resume_at = None;
             break;
         };
@@ -151,7 +162,9 @@ pub(super) fn read_chunk(
                     .accepts(log, names, &batch, &record)
                     .then_some(RecordRow { position, record_ref: Some(record.reference) }),
                 // It has no text that could match.
-                Err(_) => filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None }),
+                Err(_) => {
+                    filter.matcher.is_empty().then_some(RecordRow { position, record_ref: None })
+                }
             }
         });
         resume_at = if forward {
@@ -177,7 +190,13 @@ pub(super) fn read_chunk(
 }
 
 impl RecordFilter {
-    fn accepts<'l>(&self, log: &'l Log, names: &TopicNames<'l>, batch: &Batch<'_>, record: &Record<'_>) -> bool {
+    fn accepts<'l>(
+        &self,
+        log: &'l Log,
+        names: &TopicNames<'l>,
+        batch: &Batch<'_>,
+        record: &Record<'_>,
+    ) -> bool {
         // Always show unusual records.
         if !self.shows_noops && batch.is_trusted() && is_noop(batch, record) {
             return false;
@@ -185,7 +204,8 @@ impl RecordFilter {
         if self.matcher.is_empty() {
             return true;
         }
-        let cells = with_record(log, record.reference, names, |record| format_cells(record, self.secrets));
+        let cells =
+            with_record(log, record.reference, names, |record| format_cells(record, self.secrets));
         cells.is_some_and(|cells| self.matcher.accepts_row(cells))
     }
 }
@@ -220,31 +240,47 @@ pub(super) fn format_cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> 
     let value = describe_value(record, secrets == Secrets::Revealed);
     match subject.acl_pattern {
         // The id of an ACL says nothing, but a filter needs it to find the removal.
-        Some(pattern) => {
-            [offset, time, type_name, escape(&pattern.to_string()).into_owned(), format!("{value}  {about}"), epoch]
-        }
+        Some(pattern) => [
+            offset,
+            time,
+            type_name,
+            escape(&pattern.to_string()).into_owned(),
+            format!("{value}  {about}"),
+            epoch,
+        ],
         None => [offset, time, type_name, about, value, epoch],
     }
 }
 
 /// The status and texts of a row.
-pub(super) fn status_and_cells(ctx: &Context, names: Option<&AllTopicNames>, row: RecordRow) -> (Status, [String; 6]) {
+pub(super) fn status_and_cells(
+    ctx: &Context,
+    names: Option<&AllTopicNames>,
+    row: RecordRow,
+) -> (Status, [String; 6]) {
     let log = ctx.state.image().log();
     let current = TopicNames::from_image(ctx.state.image());
     let listed = row.record_ref.and_then(|record_ref| {
-        with_record(log, record_ref, names.map_or(&current, AllTopicNames::borrow_dependent), |record| {
-            let is_read = !matches!(
-                record.content,
-                RecordContent::Metadata(DecodedRecord::Undecodable(_)) | RecordContent::Control(Err(_))
-            );
-            let status = match (record.batch.is_trusted() && is_read, record.batch.may_be_applied()) {
-                (false, _) => Status::Error,
-                // Kafka would truncate it.
-                (true, false) => Status::Warning,
-                (true, true) => Status::Plain,
-            };
-            (status, format_cells(record, ctx.secrets))
-        })
+        with_record(
+            log,
+            record_ref,
+            names.map_or(&current, AllTopicNames::borrow_dependent),
+            |record| {
+                let is_read = !matches!(
+                    record.content,
+                    RecordContent::Metadata(DecodedRecord::Undecodable(_))
+                        | RecordContent::Control(Err(_))
+                );
+                let status =
+                    match (record.batch.is_trusted() && is_read, record.batch.may_be_applied()) {
+                        (false, _) => Status::Error,
+                        // Kafka would truncate it.
+                        (true, false) => Status::Warning,
+                        (true, true) => Status::Plain,
+                    };
+                (status, format_cells(record, ctx.secrets))
+            },
+        )
     });
     listed.unwrap_or_else(|| {
         let batch = log.batch(row.position.batch_index);
@@ -252,6 +288,9 @@ pub(super) fn status_and_cells(ctx: &Context, names: Option<&AllTopicNames>, row
         let reason = fault.map_or_else(String::new, |fault| fault.to_string());
         let offset = batch.map_or_else(String::new, |b| b.header.base_offset.to_string());
         let epoch = batch.map_or_else(String::new, |b| b.header.epoch.to_string());
-        (Status::Error, [&offset, "-", "unreadable", "-", &escape(&reason), &epoch].map(str::to_owned))
+        (
+            Status::Error,
+            [&offset, "-", "unreadable", "-", &escape(&reason), &epoch].map(str::to_owned),
+        )
     })
 }

@@ -73,7 +73,9 @@ impl FilterInput {
                         return Filter::parse(&self.as_condition(kind)?, kind).ok();
                     }
                     Syntax::Regex(regex) => Filter::from_regex(regex, kind),
-                    Syntax::Literal(_) | Syntax::Glob(_) => Filter::from_search(matcher.pattern(), kind),
+                    Syntax::Literal(_) | Syntax::Glob(_) => {
+                        Filter::from_search(matcher.pattern(), kind)
+                    }
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }
@@ -139,7 +141,11 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     let rest = text.get(first.len()..).unwrap_or_default();
     let column = kind.field(first).is_ok();
     let keyword = ["not", "len"].contains(&first) && !rest.is_empty();
-    if column || keyword || starts_with_comparison(rest) || text.starts_with('(') && text.contains(' ') {
+    if column
+        || keyword
+        || starts_with_comparison(rest)
+        || text.starts_with('(') && text.contains(' ')
+    {
         let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
         let message = format!("{}{hint}", error.message);
         return ParsedFilter::Invalid(escape(&message).into_owned());
@@ -154,7 +160,8 @@ fn starts_with_comparison(text: &str) -> bool {
 /// Turns `RF = 1`, as the table's heading suggests it, into `replicationFactor = 1`.
 fn replace_column_title(text: &str, kind: Kind) -> String {
     let with_name = |field: &Field| {
-        let rest = text.strip_prefix(&column_title(field)).filter(|rest| starts_with_comparison(rest))?;
+        let rest =
+            text.strip_prefix(&column_title(field)).filter(|rest| starts_with_comparison(rest))?;
         Some(format!("{}{rest}", field.name))
     };
     let is_valid = Filter::parse(text, kind).is_ok();
@@ -185,7 +192,8 @@ mod tests {
             assert_eq!(classify(typed, Kind::Partition), parsed, "{typed}");
         }
         assert_eq!(classify("RF = 1", Kind::Topic), Condition("replicationFactor = 1".to_owned()));
-        for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"] {
+        for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"]
+        {
             let classify = classify(typed, Kind::Partition);
             assert!(matches!(classify, ParsedFilter::Invalid(_)), "{typed}: {classify:?}");
         }

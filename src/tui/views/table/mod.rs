@@ -1,5 +1,5 @@
-//! One view for all kinds of rows: the columns of `kraftlens list`, filtered while one types, sorted by any
-//! column. Rows are handles; only those on the screen have texts.
+//! One view for all kinds of rows: the columns of `kraftlens list`, filtered while one types,
+//! sorted by any column. Rows are handles; only those on the screen have texts.
 
 mod filter;
 mod rows;
@@ -35,7 +35,8 @@ pub(crate) struct DrillDownScope {
     topic: Option<Uuid>,
 }
 
-/// The selection to restore in another state. It is kept by path, which survives recreating a topic.
+/// The selection to restore in another state. It is kept by path, which survives recreating a
+/// topic.
 #[derive(Clone, Debug)]
 struct SavedSelection {
     path: String,
@@ -76,14 +77,20 @@ impl TableView {
 
     /// The rows that meet a condition, under a title of their own.
     pub(crate) fn open_where(kind: Kind, title: &str, condition: String) -> Box<dyn View> {
-        Self::open_scope(kind, Some(DrillDownScope { title: escape(title).into_owned(), condition, topic: None }))
+        Self::open_scope(
+            kind,
+            Some(DrillDownScope { title: escape(title).into_owned(), condition, topic: None }),
+        )
     }
 
     /// The partitions of a topic.
     pub(crate) fn open_topic(id: Uuid, ctx: &Context) -> Box<dyn View> {
         let name = ctx.state.image().topics().by_id(id).map_or("", |topic| topic.name());
         let (title, condition) = (escape(&quote(name)).into_owned(), format!("topicId = {id}"));
-        Self::open_scope(Kind::Partition, Some(DrillDownScope { title, condition, topic: Some(id) }))
+        Self::open_scope(
+            Kind::Partition,
+            Some(DrillDownScope { title, condition, topic: Some(id) }),
+        )
     }
 
     fn open_scope(kind: Kind, scope: Option<DrillDownScope>) -> Box<dyn View> {
@@ -116,9 +123,13 @@ impl TableView {
         // Ids of 16 bytes and epochs take much room and say little: the details have them.
         let is_usual = |field: &Field| {
             let is_redundant = is_one_topic && field.name == "topic";
-            field.is_default_column && field.value_type != FieldType::Uuid && !field.is_volatile && !is_redundant
+            field.is_default_column
+                && field.value_type != FieldType::Uuid
+                && !field.is_volatile
+                && !is_redundant
         };
-        self.column_fields = self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
+        self.column_fields =
+            self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
             _ if field.value_type.is_numeric() => Column::number(&column_title(field)),
             name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
@@ -162,26 +173,42 @@ impl TableView {
                         return styled_broker_ids(&ids, image);
                     }
                     let mut text = String::new();
-                    let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveal_secrets);
+                    let mut writer =
+                        ValueWriter::new(&mut text, ValueFormat::Cell, table.reveal_secrets);
                     field.write(object, Some(table.derived()), &mut writer);
-                    // The directory is the same for most files, and the name is what tells them apart.
+                    // The directory is the same for most files, and the name is what tells them
+                    // apart.
                     if field.name == "path"
                         && let Some((_, name)) = text.rsplit_once('/')
                     {
                         text = name.to_owned();
                     }
-                    Line::from(if text == "-" { Span::styled(text, theme::DIM) } else { Span::raw(text) })
+                    Line::from(if text == "-" {
+                        Span::styled(text, theme::DIM)
+                    } else {
+                        Span::raw(text)
+                    })
                 };
                 let status = match &node {
-                    Node::Object(Id::Broker(id)) => {
-                        brokers.get(id).map_or(Status::Plain, |broker| describe_broker_state(broker, ctx).0)
-                    }
+                    Node::Object(Id::Broker(id)) => brokers
+                        .get(id)
+                        .map_or(Status::Plain, |broker| describe_broker_state(broker, ctx).0),
                     _ => ctx.annotation_status(&tree.annotation(&node)),
                 };
-                let style = if ctx.step_changes.contains(&node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
-                Some(GridRow { status, style, cells: self.column_fields.iter().map(cell).collect() })
+                let style = if ctx.step_changes.contains(&node) {
+                    theme::CHANGED_BY_STEP
+                } else {
+                    theme::TEXT
+                };
+                Some(GridRow {
+                    status,
+                    style,
+                    cells: self.column_fields.iter().map(cell).collect(),
+                })
             };
-            let rows = (self.list.top()..self.len()).take(height).filter_map(|index| self.row_at_line(index));
+            let rows = (self.list.top()..self.len())
+                .take(height)
+                .filter_map(|index| self.row_at_line(index));
             rows.filter_map(line).collect()
         });
         self.grid.widen_to_fit(&self.visible_rows);
@@ -195,12 +222,16 @@ fn styled_broker_ids(ids: &[Value], image: &Image) -> Line<'static> {
         broker.is_some_and(|broker| !broker.fenced)
     };
     let spans = ids.iter().flat_map(|id| {
-        [Span::raw(","), Span::styled(id.to_line(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN })]
+        [
+            Span::raw(","),
+            Span::styled(id.to_line(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN }),
+        ]
     });
     spans.skip(1).collect()
 }
 
-/// The name of a field as people write it: `replicationFactor` is `RF`, `underMinIsr` is `under min ISR`.
+/// The name of a field as people write it: `replicationFactor` is `RF`, `underMinIsr` is
+/// `under min ISR`.
 fn column_title(field: &Field) -> String {
     let title = match field.name {
         "replicationFactor" => return "RF".to_owned(),
@@ -212,7 +243,9 @@ fn column_title(field: &Field) -> String {
         "replicaCount" => "replicas",
         name => name,
     };
-    let spaced = title.chars().flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain(c.to_lowercase()));
+    let spaced = title
+        .chars()
+        .flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain(c.to_lowercase()));
     spaced.collect::<String>().replace("isr", "ISR").replace("elr", "ELR")
 }
 
@@ -238,9 +271,14 @@ impl View for TableView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let (shown, all) = (Thousands(self.len() as u64), Thousands(self.result.as_ref()?.unfiltered_count as u64));
+        let (shown, all) = (
+            Thousands(self.len() as u64),
+            Thousands(self.result.as_ref()?.unfiltered_count as u64),
+        );
         Some(match &self.scope {
-            _ if self.filter_input.is_active() => format!("{shown} of {all} {}", self.filter_input.describe()),
+            _ if self.filter_input.is_active() => {
+                format!("{shown} of {all} {}", self.filter_input.describe())
+            }
             Some(_) => counted(shown, self.kind.name(), self.kind.plural()),
             None => shown.to_string(),
         })
@@ -275,10 +313,12 @@ impl View for TableView {
         if let Some(result) = take_if_finished(&mut self.task) {
             self.set_result(result, ctx);
         }
-        self.pre_filter_row = self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
-        self.grid.sort_column_and_descending = self
-            .sort_field_and_descending
-            .and_then(|(by, descending)| Some((self.column_fields.iter().position(|field| *field == by)?, descending)));
+        self.pre_filter_row =
+            self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
+        self.grid.sort_column_and_descending =
+            self.sort_field_and_descending.and_then(|(by, descending)| {
+                Some((self.column_fields.iter().position(|field| *field == by)?, descending))
+            });
         self.list.resize(self.len(), height);
         self.build_visible_rows(ctx, self.list.page_height(height));
     }
@@ -310,7 +350,8 @@ impl View for TableView {
         // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
         let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
         let current = self.sort_field_and_descending.filter(|(by, _)| *by == field);
-        self.sort_field_and_descending = Some((field, current.map_or(is_count, |(_, descending)| !descending)));
+        self.sort_field_and_descending =
+            Some((field, current.map_or(is_count, |(_, descending)| !descending)));
         self.should_select_first_row = self.list.cursor() == 0;
         self.needs_query = true;
     }
@@ -326,7 +367,11 @@ impl View for TableView {
             }
             return Response::Handled;
         }
-        if self.list.try_select_screen_line(line) && double { self.open_selected(ctx) } else { Response::Handled }
+        if self.list.try_select_screen_line(line) && double {
+            self.open_selected(ctx)
+        } else {
+            Response::Handled
+        }
     }
 
     fn progress_percent(&self) -> Option<usize> {
@@ -362,8 +407,14 @@ impl View for TableView {
         match (&self.task, self.filter_input.is_active()) {
             (Some(task), _) => format!("{}%", task.percent()),
             (None, false) => filter::hint(self.kind).to_owned(),
-            (None, true) if self.len() == 0 && self.kind == Kind::Partition && self.filter_input.is_text() => {
-                "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr".to_owned()
+            (None, true)
+                if self.len() == 0
+                    && self.kind == Kind::Partition
+                    && self.filter_input.is_text() =>
+            {
+                "no topic or broker matches; for other columns use a condition: leader = 3, 2 in \
+                 isr"
+                .to_owned()
             }
             (None, true) => format!("{} found", Thousands(self.len() as u64)),
         }
@@ -371,7 +422,8 @@ impl View for TableView {
 
     fn select_target(&mut self, target: &Target, ctx: &Context) {
         if let Target::Node(node) = target {
-            self.saved_selection = Some(SavedSelection { path: ctx.tree().path(node), fallback_line: 0 });
+            self.saved_selection =
+                Some(SavedSelection { path: ctx.tree().path(node), fallback_line: 0 });
         }
     }
 
@@ -390,7 +442,10 @@ impl View for TableView {
             args.extend(["--where".to_owned(), condition]);
         }
         if let Some((column, descending)) = self.sort_field_and_descending {
-            args.extend(["--sort".to_owned(), format!("{}{}", if descending { "-" } else { "" }, column.name)]);
+            args.extend([
+                "--sort".to_owned(),
+                format!("{}{}", if descending { "-" } else { "" }, column.name),
+            ]);
         }
         args
     }

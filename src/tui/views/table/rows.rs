@@ -23,22 +23,28 @@ impl QueryResult {
     fn line_of_row(&self, row: RowIndex) -> Option<usize> {
         match &self.matching_rows {
             Some(rows) => rows.iter().position(|other| *other == row),
-            None => self.searched_range.contains(&row).then(|| (row - self.searched_range.start) as usize),
+            None => self
+                .searched_range
+                .contains(&row)
+                .then(|| (row - self.searched_range.start) as usize),
         }
     }
 }
 
 impl TableView {
     pub(super) fn len(&self) -> usize {
-        self.result
-            .as_ref()
-            .map_or(0, |result| result.matching_rows.as_ref().map_or(result.searched_range.len(), Vec::len))
+        self.result.as_ref().map_or(0, |result| {
+            result.matching_rows.as_ref().map_or(result.searched_range.len(), Vec::len)
+        })
     }
 
     /// The row on a line of the list.
     pub(super) fn row_at_line(&self, index: usize) -> Option<RowIndex> {
         let result = self.result.as_ref()?;
-        result.matching_rows.as_ref().map_or(result.searched_range.clone().nth(index), |rows| rows.get(index).copied())
+        result
+            .matching_rows
+            .as_ref()
+            .map_or(result.searched_range.clone().nth(index), |rows| rows.get(index).copied())
     }
 
     fn object_id_at_line(&self, index: usize) -> Option<Id> {
@@ -52,10 +58,12 @@ impl TableView {
 
     /// Recomputes the rows in the background, and cancels earlier work.
     pub(super) fn start_query(&mut self, ctx: &Context) {
-        let (kind, sorted, typed) = (self.kind, self.sort_field_and_descending, self.filter_input.to_filter(self.kind));
+        let (kind, sorted, typed) =
+            (self.kind, self.sort_field_and_descending, self.filter_input.to_filter(self.kind));
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let scope = self.scope.iter().filter(|_| topic.is_none());
-        let mut filters: Vec<Filter> = scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();
+        let mut filters: Vec<Filter> =
+            scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();
         self.task = ctx.spawn(move |ctx, progress| {
             let owned_table = ctx.table(kind);
             let advance = |done| progress.advance(done);
@@ -65,7 +73,8 @@ impl TableView {
                     progress.set_total(range.len());
                     select(table, range.clone(), filters, &advance)
                 };
-                let mut matching_rows = if filters.is_empty() { None } else { Some(run(&filters)?) };
+                let mut matching_rows =
+                    if filters.is_empty() { None } else { Some(run(&filters)?) };
                 let unfiltered_count = matching_rows.as_ref().map_or(range.len(), Vec::len);
                 if let Some(typed) = typed {
                     filters.push(typed);
@@ -77,7 +86,12 @@ impl TableView {
                     matching_rows = Some(sort(table, rows, &[sorted], &advance)?);
                 }
                 let owned_table = owned_table.clone();
-                Some(QueryResult { owned_table, searched_range: range, matching_rows, unfiltered_count })
+                Some(QueryResult {
+                    owned_table,
+                    searched_range: range,
+                    matching_rows,
+                    unfiltered_count,
+                })
             })
         });
     }
@@ -85,7 +99,10 @@ impl TableView {
     /// Shows a result, and stays at the selected row if that is still there.
     pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
         let selects_first = std::mem::take(&mut self.should_select_first_row);
-        let before = self.pre_filter_row.or_else(|| self.row_at_line(self.list.cursor())).filter(|_| !selects_first);
+        let before = self
+            .pre_filter_row
+            .or_else(|| self.row_at_line(self.list.cursor()))
+            .filter(|_| !selects_first);
         let row = self.saved_selection.as_ref().map_or(before, |saved| {
             let id = ctx.tree().find(&saved.path).first()?.object_id()?;
             result.owned_table.with_dependent(|_, table| table.find_row(&id))
@@ -94,16 +111,20 @@ impl TableView {
         self.last_unfiltered_count = result.unfiltered_count;
         self.result = Some(result);
         self.list.resize(self.len(), 0);
-        self.list.select(found.or(self.saved_selection.as_ref().map(|saved| saved.fallback_line)).unwrap_or(0));
+        self.list.select(
+            found.or(self.saved_selection.as_ref().map(|saved| saved.fallback_line)).unwrap_or(0),
+        );
         // An object that does not exist in this state is looked for again in the next one.
         let missing = self.saved_selection.take().filter(|_| found.is_none());
-        self.saved_selection = missing.map(|saved| SavedSelection { fallback_line: self.list.cursor(), ..saved });
+        self.saved_selection =
+            missing.map(|saved| SavedSelection { fallback_line: self.list.cursor(), ..saved });
     }
 
     /// The selection to restore in another state.
     pub(super) fn selection_to_restore(&self, ctx: &Context) -> Option<SavedSelection> {
         let fallback_line = self.list.cursor();
-        let pending = self.saved_selection.as_ref().filter(|saved| saved.fallback_line == fallback_line);
+        let pending =
+            self.saved_selection.as_ref().filter(|saved| saved.fallback_line == fallback_line);
         if pending.is_some() || self.result.is_none() {
             return self.saved_selection.clone();
         }

@@ -1,4 +1,5 @@
-//! Time as a picture: a lane for the quorum's leader, for each broker, and for partitions in trouble.
+//! Time as a picture: a lane for the quorum's leader, for each broker, and for partitions in
+//! trouble.
 //!
 //! ```text
 //!              ╷09:00    ╷10:00    ╷11:00    ╷12:00
@@ -28,7 +29,8 @@ pub(super) const LABEL_WIDTH: usize = 15;
 /// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
 pub(super) const NON_BROKER_LINES: usize = 6;
 
-/// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be anything.
+/// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be
+/// anything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TimeWindow {
     start_ms: i64,
@@ -59,21 +61,23 @@ impl TimeWindow {
 
     pub(super) fn column_at(self, time: i64) -> usize {
         let passed = i128::from(time.saturating_sub(self.start_ms).max(0));
-        (passed * self.column_count as i128 / i128::from(self.length_ms)).min(self.column_count as i128 - 1) as usize
+        (passed * self.column_count as i128 / i128::from(self.length_ms))
+            .min(self.column_count as i128 - 1) as usize
     }
 
     /// The last millisecond of a column, which may be outside the window.
     pub(super) fn column_end_time(self, column: isize) -> i64 {
         let (next, columns) = (column as i128 + 1, self.column_count as i128);
-        let passed =
-            (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns) - i128::from(next != columns);
+        let passed = (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns)
+            - i128::from(next != columns);
         self.start_ms.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
     /// The columns that a stretch of time touches, so that even the shortest outage gets one.
     fn column_range(self, start: PointInTime, end: PointInTime) -> Option<RangeInclusive<usize>> {
         let (start, end) = (start.time.0, end.time.0.max(start.time.0));
-        let is_visible = end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
+        let is_visible =
+            end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
         is_visible.then(|| self.column_at(start)..=self.column_at(end))
     }
 }
@@ -113,14 +117,21 @@ enum Lane {
 }
 
 /// Draws as many lanes as fit, dropping the least important. `cursor_ms` is a time.
-pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor_ms: Option<i64>, canvas: &mut Canvas<'_>) {
+pub(super) fn draw(
+    events: &EventHistory,
+    window: TimeWindow,
+    cursor_ms: Option<i64>,
+    canvas: &mut Canvas<'_>,
+) {
     let visible: Vec<(&Interval, RangeInclusive<usize>)> = events
         .intervals
         .iter()
         .filter_map(|interval| Some((interval, window.column_range(interval.start, interval.end)?)))
         .collect();
     let mut unknown = vec![LaneCell::Absent; window.column_count];
-    for (_, columns) in visible.iter().filter(|(interval, _)| interval.kind == IntervalKind::ClusterStateUnknown) {
+    for (_, columns) in
+        visible.iter().filter(|(interval, _)| interval.kind == IntervalKind::ClusterStateUnknown)
+    {
         raise_cells_to_at_least(&mut unknown, columns, LaneCell::Unknown);
     }
     // Each with the height from which it is shown.
@@ -137,7 +148,8 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor_ms: Option<
         lanes.iter().filter(|(_, from)| *from <= height).map(|(lane, _)| *lane).collect::<Vec<_>>()
     };
     let (upper, lower) = (shown(&upper), shown(&lower));
-    let brokers = broker_lanes(events, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
+    let brokers =
+        broker_lanes(events, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
     let lanes = upper.into_iter().chain((0..brokers.len()).map(Lane::Brokers)).chain(lower);
     for (line, lane) in lanes.enumerate() {
         match lane {
@@ -166,7 +178,9 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor_ms: Option<
             }
             Lane::Changes => {
                 let until = |column: isize| {
-                    events.event_times_ms.partition_point(|time| *time <= window.column_end_time(column))
+                    events
+                        .event_times_ms
+                        .partition_point(|time| *time <= window.column_end_time(column))
                 };
                 let counts: Vec<u64> = (0..window.column_count as isize)
                     .map(|column| (until(column) - until(column - 1)) as u64)
@@ -175,22 +189,35 @@ pub(super) fn draw(events: &EventHistory, window: TimeWindow, cursor_ms: Option<
             }
             Lane::Cursor => {
                 let time = cursor_ms.unwrap_or_default();
-                let (column, clock) = (window.column_at(time), format!("{:#}", UtcNoSuffix(Timestamp(time))));
+                let (column, clock) =
+                    (window.column_at(time), format!("{:#}", UtcNoSuffix(Timestamp(time))));
                 let mut writer = canvas.line_writer(line);
                 let fits_right = column + clock.len() + 2 <= window.column_count;
-                writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right { 0 } else { clock.len() + 1 }));
-                writer.write(&if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") }, theme::ACCENT);
+                writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right {
+                    0
+                } else {
+                    clock.len() + 1
+                }));
+                writer.write(
+                    &if fits_right { format!("▲ {clock}") } else { format!("{clock} ▲") },
+                    theme::ACCENT,
+                );
             }
         }
     }
 }
 
 /// Raises some columns to at least `value`.
-fn raise_cells_to_at_least<T: Copy + Ord>(cells: &mut [T], columns: &RangeInclusive<usize>, value: T) {
+fn raise_cells_to_at_least<T: Copy + Ord>(
+    cells: &mut [T],
+    columns: &RangeInclusive<usize>,
+    value: T,
+) {
     cells.get_mut(columns.clone()).into_iter().flatten().for_each(|cell| *cell = value.max(*cell));
 }
 
-/// At most `max_lanes` named lanes. If brokers must share, those that failed come first and alone, as far as possible.
+/// At most `max_lanes` named lanes. If brokers must share, those that failed come first and alone,
+/// as far as possible.
 fn broker_lanes(
     events: &EventHistory,
     visible: &[(&Interval, RangeInclusive<usize>)],
@@ -198,18 +225,28 @@ fn broker_lanes(
     unknown: &[LaneCell],
 ) -> Vec<(String, Vec<LaneCell>)> {
     let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
-        IntervalKind::Broker { id, state: BrokerPhase::Down } if events.lane_broker_ids.len() > max_lanes => Some(id),
+        IntervalKind::Broker { id, state: BrokerPhase::Down }
+            if events.lane_broker_ids.len() > max_lanes =>
+        {
+            Some(id)
+        }
         _ => None,
     });
     let failed: BTreeSet<i32> = failed.collect();
     let alone = if failed.len() < max_lanes { failed.len() } else { max_lanes / 2 };
     let failed: Vec<i32> = failed.into_iter().take(alone).collect();
-    let others: Vec<i32> = events.lane_broker_ids.iter().copied().filter(|id| !failed.contains(id)).collect();
+    let others: Vec<i32> =
+        events.lane_broker_ids.iter().copied().filter(|id| !failed.contains(id)).collect();
     let shared_lanes = others.len().min(max_lanes - failed.len());
-    let share = |lane: usize| &others[others.len() * lane / shared_lanes..others.len() * (lane + 1) / shared_lanes];
+    let share = |lane: usize| {
+        &others[others.len() * lane / shared_lanes..others.len() * (lane + 1) / shared_lanes]
+    };
     let groups: Vec<&[i32]> = failed.chunks(1).chain((0..shared_lanes).map(share)).collect();
-    let lane_of: HashMap<i32, usize> =
-        groups.iter().enumerate().flat_map(|(lane, ids)| ids.iter().map(move |id| (*id, lane))).collect();
+    let lane_of: HashMap<i32, usize> = groups
+        .iter()
+        .enumerate()
+        .flat_map(|(lane, ids)| ids.iter().map(move |id| (*id, lane)))
+        .collect();
     let name = |ids: &[i32]| match ids {
         [id] => format!("broker {id}"),
         _ if groups.len() == 1 => "brokers".to_owned(),
@@ -254,9 +291,13 @@ fn draw_leaders(
     let mut cells = unknown.to_vec();
     for (interval, columns) in visible {
         match interval.kind {
-            IntervalKind::QuorumLeader { .. } => raise_cells_to_at_least(&mut cells, columns, LaneCell::Up),
+            IntervalKind::QuorumLeader { .. } => {
+                raise_cells_to_at_least(&mut cells, columns, LaneCell::Up)
+            }
             IntervalKind::NoQuorumLeader
-                if !unknown.get(columns.clone()).is_some_and(|cells| cells.contains(&LaneCell::Unknown)) =>
+                if !unknown
+                    .get(columns.clone())
+                    .is_some_and(|cells| cells.contains(&LaneCell::Unknown)) =>
             {
                 raise_cells_to_at_least(&mut cells, columns, LaneCell::Down);
             }
@@ -267,7 +308,10 @@ fn draw_leaders(
     for (interval, columns) in visible {
         let IntervalKind::QuorumLeader { id: Some(id), .. } = interval.kind else { continue };
         // The id is drawn on the line, and hides neither a gap nor the next leader.
-        let (id, first) = (id.to_string(), columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up)));
+        let (id, first) = (
+            id.to_string(),
+            columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up)),
+        );
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
             let mut writer = canvas.line_writer(line);
             writer.skip(LABEL_WIDTH + first);
@@ -276,10 +320,19 @@ fn draw_leaders(
     }
 }
 
-/// A lane of bars. The scale is the square root, and any count gets a bar, so that one of thousands still shows.
-fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], line: usize, canvas: &mut Canvas<'_>) {
+/// A lane of bars. The scale is the square root, and any count gets a bar, so that one of thousands
+/// still shows.
+fn draw_counts(
+    name: &str,
+    counts: &[u64],
+    style: Style,
+    unknown: &[LaneCell],
+    line: usize,
+    canvas: &mut Canvas<'_>,
+) {
     let max_count = counts.iter().copied().max().unwrap_or(0).max(4);
-    let levels = counts.iter().map(|count| ((*count as f64 / max_count as f64).sqrt() * 8.0).ceil() as u64);
+    let levels =
+        counts.iter().map(|count| ((*count as f64 / max_count as f64).sqrt() * 8.0).ceil() as u64);
     let area = Rect {
         x: canvas.area.x + LABEL_WIDTH as u16,
         y: canvas.area.y + line as u16,
@@ -287,9 +340,16 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], l
         height: 1,
     };
     canvas.line_writer(line).write(&format!(" {name}"), theme::TEXT);
-    Sparkline::default().data(levels).max(8).style(style).render(area.intersection(canvas.area), canvas.buffer);
-    for (column, _) in
-        unknown.iter().zip(counts).enumerate().filter(|(_, (cell, count))| **cell == LaneCell::Unknown && **count == 0)
+    Sparkline::default()
+        .data(levels)
+        .max(8)
+        .style(style)
+        .render(area.intersection(canvas.area), canvas.buffer);
+    for (column, _) in unknown
+        .iter()
+        .zip(counts)
+        .enumerate()
+        .filter(|(_, (cell, count))| **cell == LaneCell::Unknown && **count == 0)
     {
         let mut writer = canvas.line_writer(line);
         writer.skip(LABEL_WIDTH + column);
@@ -299,13 +359,18 @@ fn draw_counts(name: &str, counts: &[u64], style: Style, unknown: &[LaneCell], l
 
 /// Labels at round times, as many as fit.
 fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
-    const TICK_STEPS_SECONDS: [i64; 18] =
-        [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
+    const TICK_STEPS_SECONDS: [i64; 18] = [
+        1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200,
+        86_400,
+    ];
     let min_step = (window.length_ms / window.column_count as i64).saturating_mul(10);
-    let step = TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
+    let step =
+        TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
     let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
     let start = UtcNoSuffix(Timestamp(window.start_ms)).to_string();
-    canvas.line_writer(line).write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
+    canvas
+        .line_writer(line)
+        .write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
     let first = window.start_ms.saturating_add((step - window.start_ms.rem_euclid(step)) % step);
     let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
     for time in ticks.take_while(|time| window.contains(*time)) {
@@ -317,7 +382,8 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
         } else {
             11..19
         };
-        let label = format!("╷{}", UtcNoSuffix(Timestamp(time)).to_string().get(part).unwrap_or_default());
+        let label =
+            format!("╷{}", UtcNoSuffix(Timestamp(time)).to_string().get(part).unwrap_or_default());
         let mut writer = canvas.line_writer(line);
         writer.skip(LABEL_WIDTH + window.column_at(time));
         if label.chars().count() <= writer.remaining_width() {
@@ -338,7 +404,8 @@ mod tests {
             for zoom in [0, 3] {
                 let window = TimeWindow::new((point(first), point(last)), zoom, 500, 100);
                 assert!(
-                    (0..84).all(|column| window.column_at(window.column_end_time(column)) == column as usize),
+                    (0..84).all(|column| window.column_at(window.column_end_time(column))
+                        == column as usize),
                     "{window:?}"
                 );
             }

@@ -1,4 +1,5 @@
-//! The timeline: lanes above, and below them the events, which unfold. One cursor moves through both.
+//! The timeline: lanes above, and below them the events, which unfold. One cursor moves through
+//! both.
 
 mod lanes;
 mod panels;
@@ -34,8 +35,8 @@ const MAX_DETAIL_ROWS: usize = 200;
 #[derive(Debug, Default)]
 struct TimelineView {
     history: Option<Arc<EventHistory>>,
-    /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a filter matches
-    /// something inside.
+    /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a
+    /// filter matches something inside.
     fold_toggled_rows: HashSet<usize>,
     matcher: Matcher,
     /// The visible rows by index, each with whether it is unfolded.
@@ -45,8 +46,8 @@ struct TimelineView {
     list: ListCursor,
     grid: Grid,
     visible_rows: Vec<GridRow>,
-    /// The cursor's time while it is moved along the lanes, and the line that this selected. Otherwise the cursor is
-    /// at the selected event.
+    /// The cursor's time while it is moved along the lanes, and the line that this selected.
+    /// Otherwise the cursor is at the selected event.
     cursor_ms_and_line: Option<(i64, usize)>,
     zoom_level: u32,
     center_ms: i64,
@@ -76,8 +77,10 @@ fn empty_message(ctx: &Context) -> &'static str {
 
 /// The time of day, with as much of the date as differs from `reference_time`.
 pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
-    let (text, today) =
-        (UtcNoSuffix(time).to_string(), reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default());
+    let (text, today) = (
+        UtcNoSuffix(time).to_string(),
+        reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default(),
+    );
     let shared = ["2026-03-02 ".len(), "2026-".len()]
         .into_iter()
         .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
@@ -90,44 +93,66 @@ impl TimelineView {
     }
 
     fn cursor_time(&self) -> Option<i64> {
-        let moved = self.cursor_ms_and_line.filter(|(_, line)| *line == self.list.cursor()).map(|(time, _)| time);
+        let moved = self
+            .cursor_ms_and_line
+            .filter(|(_, line)| *line == self.list.cursor())
+            .map(|(time, _)| time);
         moved.or_else(|| Some(self.row_at_line(self.list.cursor())?.start.time.0))
     }
 
     fn window(&self) -> Option<TimeWindow> {
-        Some(TimeWindow::new(self.history.as_ref()?.log_range?, self.zoom_level, self.center_ms, self.width))
+        Some(TimeWindow::new(
+            self.history.as_ref()?.log_range?,
+            self.zoom_level,
+            self.center_ms,
+            self.width,
+        ))
     }
 
-    /// Lists the rows that folding and the filter leave, and stays at the selected one or the last before it.
+    /// Lists the rows that folding and the filter leave, and stays at the selected one or the last
+    /// before it.
     fn rebuild_listed_rows(&mut self) {
         let Some(history) = &self.history else { return };
-        let selected = self.listed_and_unfolded.get(self.list.cursor()).map_or(usize::MAX, |(index, _)| *index);
+        let selected = self
+            .listed_and_unfolded
+            .get(self.list.cursor())
+            .map_or(usize::MAX, |(index, _)| *index);
         // How many rows before each index match, to tell at once whether a descendant does.
         let mut hits = vec![0];
         for row in history.rows.iter().filter(|_| !self.matcher.is_empty()) {
-            hits.push(hits.last().unwrap_or(&0) + usize::from(self.matcher.accepts_row([&row.folded_text])));
+            hits.push(
+                hits.last().unwrap_or(&0)
+                    + usize::from(self.matcher.accepts_row([&row.folded_text])),
+            );
         }
-        let has_hit = |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
+        let has_hit =
+            |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
         self.listed_and_unfolded.clear();
         // Everything inside a matching event is shown when that is unfolded.
         let (mut index, mut inside_match) = (0, 0);
         while let Some(row) = history.rows.get(index) {
             let matches = index < inside_match || has_hit(index, index + 1);
             let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
-            let is_unfolded =
-                is_shown && row.subtree_end > index + 1 && matches == self.fold_toggled_rows.contains(&index);
+            let is_unfolded = is_shown
+                && row.subtree_end > index + 1
+                && matches == self.fold_toggled_rows.contains(&index);
             self.listed_and_unfolded.extend(is_shown.then_some((index, is_unfolded)));
             inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
             index = if is_unfolded { index + 1 } else { row.subtree_end };
         }
         self.list.resize(self.listed_and_unfolded.len(), 0);
-        self.list.select(self.listed_and_unfolded.partition_point(|(index, _)| *index <= selected).saturating_sub(1));
+        self.list.select(
+            self.listed_and_unfolded
+                .partition_point(|(index, _)| *index <= selected)
+                .saturating_sub(1),
+        );
     }
 
     /// Selects the last visible event that passes a test, or else the first.
     fn select_last_event_where(&mut self, predicate: impl Fn(&EventRow) -> bool) {
-        let is_match =
-            |line: &usize| self.row_at_line(*line).is_some_and(|row| row.event_title.is_some() && predicate(row));
+        let is_match = |line: &usize| {
+            self.row_at_line(*line).is_some_and(|row| row.event_title.is_some() && predicate(row))
+        };
         self.list.select((0..self.listed_and_unfolded.len()).rfind(is_match).unwrap_or(0));
     }
 
@@ -144,9 +169,11 @@ impl TimelineView {
         let (history, cursor) = (self.history.as_ref()?, self.list.cursor());
         // On a row that has nothing inside, fold the event that it belongs to.
         let index = self.listed_and_unfolded.get(cursor)?.0;
-        let mut above = self.listed_and_unfolded.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
-        let index =
-            above.find(|above| history.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1)))?;
+        let mut above =
+            self.listed_and_unfolded.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
+        let index = above.find(|above| {
+            history.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1))
+        })?;
         if !self.fold_toggled_rows.remove(&index) {
             self.fold_toggled_rows.insert(index);
         }
@@ -159,16 +186,20 @@ impl TimelineView {
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
         let (history, (index, is_unfolded), row) =
             (self.history.as_ref()?, *self.listed_and_unfolded.get(line)?, self.row_at_line(line)?);
-        let time =
-            row.event_title.as_ref().map(|_| short_time(row.start.time, history.log_range.map(|(_, last)| last.time)));
+        let time = row
+            .event_title
+            .as_ref()
+            .map(|_| short_time(row.start.time, history.log_range.map(|(_, last)| last.time)));
         let (arrow, text) = match (&row.event_title, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
             _ => ("  ", &row.folded_text),
         };
-        let text = Span::styled("  ".repeat(row.depth) + arrow, theme::DIM) + Span::raw(escape(text).into_owned());
+        let text = Span::styled("  ".repeat(row.depth) + arrow, theme::DIM)
+            + Span::raw(escape(text).into_owned());
         // At the moment being shown it has not happened yet.
-        let style = if row.start.offset > ctx.log_position.offset { theme::DIM } else { theme::TEXT };
+        let style =
+            if row.start.offset > ctx.log_position.offset { theme::DIM } else { theme::TEXT };
         Some(GridRow {
             status: row.status,
             style,
@@ -179,7 +210,8 @@ impl TimelineView {
     fn event_details(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
         let history = self.history.as_ref()?;
         // An effect is described by its event.
-        let index = history.rows.get(..=index)?.iter().rposition(|row| row.event_title.is_some())?;
+        let index =
+            history.rows.get(..=index)?.iter().rposition(|row| row.event_title.is_some())?;
         let event = history.rows.get(index)?;
         let (start, end) = (event.start, event.end);
         let tone = match event.status {
@@ -189,11 +221,18 @@ impl TimelineView {
         };
         let mut page = Page::default();
         page.line(event.event_title.as_ref()?, tone);
-        let inside = history.rows.get(index + 1..event.subtree_end)?.iter().filter(|row| row.depth == event.depth + 1);
-        let (timed, effects): (Vec<_>, Vec<_>) =
-            inside.take(MAX_DETAIL_ROWS).partition(|row| row.event_title.is_some() && end.millis_since(start) >= 1000);
+        let inside = history
+            .rows
+            .get(index + 1..event.subtree_end)?
+            .iter()
+            .filter(|row| row.depth == event.depth + 1);
+        let (timed, effects): (Vec<_>, Vec<_>) = inside
+            .take(MAX_DETAIL_ROWS)
+            .partition(|row| row.event_title.is_some() && end.millis_since(start) >= 1000);
         effects.iter().for_each(|row| page.line(format!("• {}", row.folded_text), None));
-        let steps = timed.iter().map(|row| Row::new(short_time(row.start.time, Some(start.time)), &row.folded_text));
+        let steps = timed
+            .iter()
+            .map(|row| Row::new(short_time(row.start.time, Some(start.time)), &row.folded_text));
         let until = if end.millis_since(start) < 1000 {
             String::new()
         } else {
@@ -207,7 +246,12 @@ impl TimelineView {
         let mut rows: Vec<Row> = steps.collect();
         rows.push(Row::new("when", format!("{}{until} UTC", UtcNoSuffix(start.time))));
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
-        rows.extend(event.object_selector.as_ref().map(|object| Row::new("object", object).with_link(object)));
+        rows.extend(
+            event
+                .object_selector
+                .as_ref()
+                .map(|object| Row::new("object", object).with_link(object)),
+        );
         page.rows(rows);
         Some(CustomDetails {
             title: "Event".to_owned(),
@@ -232,8 +276,11 @@ impl View for TimelineView {
         } else {
             String::new()
         };
-        let filter =
-            if self.matcher.is_empty() { String::new() } else { format!(", with {}", escape(self.matcher.text())) };
+        let filter = if self.matcher.is_empty() {
+            String::new()
+        } else {
+            format!(", with {}", escape(self.matcher.text()))
+        };
         Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
     }
 
@@ -247,7 +294,11 @@ impl View for TimelineView {
 
     fn own_commands(&self) -> &'static [Command] {
         let commands = &[Command::ToggleFold, Command::Diff, Command::ZoomIn, Command::ZoomOut];
-        if self.history.as_ref().is_some_and(|history| history.log_range.is_none()) { &[] } else { commands }
+        if self.history.as_ref().is_some_and(|history| history.log_range.is_none()) {
+            &[]
+        } else {
+            commands
+        }
     }
 
     fn enter_key_label(&self) -> &'static str {
@@ -259,17 +310,30 @@ impl View for TimelineView {
     }
 
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
-        let event = self.row_at_line(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
+        let event =
+            self.row_at_line(self.list.cursor()).map(|row| (row.start.offset, row.end.offset));
         match (command, self.window().zip(self.cursor_time()), event) {
             (Command::Open, Some((_, time)), _) if self.cursor_ms_and_line.is_some() => {
-                return Response::Go(Target::OverviewAt(Destination::MomentText(Rfc3339(Timestamp(time)).to_string())));
+                return Response::Go(Target::OverviewAt(Destination::MomentText(
+                    Rfc3339(Timestamp(time)).to_string(),
+                )));
             }
-            (Command::Open, _, Some((_, last))) => return Response::Go(Target::OverviewAt(Destination::Offset(last))),
-            (Command::Diff, ..) if ctx.mark.is_some() => return Response::Go(Target::Screen(super::ScreenId::Changes)),
-            (Command::Diff, _, Some((first, last))) => return Response::Go(Target::DiffBetween(first.plus(-1), last)),
+            (Command::Open, _, Some((_, last))) => {
+                return Response::Go(Target::OverviewAt(Destination::Offset(last)));
+            }
+            (Command::Diff, ..) if ctx.mark.is_some() => {
+                return Response::Go(Target::Screen(super::ScreenId::Changes));
+            }
+            (Command::Diff, _, Some((first, last))) => {
+                return Response::Go(Target::DiffBetween(first.plus(-1), last));
+            }
             (Command::ToggleFold, ..) => drop(self.toggle_fold(height)),
-            (Command::Left, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize - 1)),
-            (Command::Right, Some((window, time)), _) => drop(self.move_to_column(window.column_at(time) as isize + 1)),
+            (Command::Left, Some((window, time)), _) => {
+                drop(self.move_to_column(window.column_at(time) as isize - 1))
+            }
+            (Command::Right, Some((window, time)), _) => {
+                drop(self.move_to_column(window.column_at(time) as isize + 1))
+            }
             (Command::ZoomIn, Some((window, time)), _) => {
                 (self.zoom_level, self.center_ms) =
                     (self.zoom_level + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
@@ -294,15 +358,19 @@ impl View for TimelineView {
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         if self.history.as_ref().map(Arc::as_ptr) != ctx.event_history.as_ref().map(Arc::as_ptr) {
-            // Indexes mean nothing in another history. The last event stays the last while the log is followed.
+            // Indexes mean nothing in another history. The last event stays the last while the log
+            // is followed.
             let selected = self
                 .row_at_line(self.list.cursor())
                 .filter(|_| self.list.cursor() + 1 < self.listed_and_unfolded.len());
-            self.offset_to_select =
-                self.offset_to_select.or(selected.map(|row| row.start.offset)).or(Some(ctx.log_position.offset));
+            self.offset_to_select = self
+                .offset_to_select
+                .or(selected.map(|row| row.start.offset))
+                .or(Some(ctx.log_position.offset));
             (self.history, self.fold_toggled_rows, self.details, self.listed_and_unfolded) =
                 (ctx.event_history.clone(), HashSet::new(), None, Vec::new());
-            self.top_level_count = self.history.as_ref().map_or(0, |history| history.top_level_events().count());
+            self.top_level_count =
+                self.history.as_ref().map_or(0, |history| history.top_level_events().count());
             self.rebuild_listed_rows();
         }
         if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
@@ -310,16 +378,21 @@ impl View for TimelineView {
             self.cursor_ms_and_line = None;
         }
         self.width = width;
-        self.cursor_ms_and_line = self.cursor_ms_and_line.filter(|(_, line)| *line == self.list.cursor());
-        if let Some((_, time)) = self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
+        self.cursor_ms_and_line =
+            self.cursor_ms_and_line.filter(|(_, line)| *line == self.list.cursor());
+        if let Some((_, time)) =
+            self.window().zip(self.cursor_time()).filter(|(window, time)| !window.contains(*time))
         {
             self.center_ms = time;
         }
-        let history = self.history.as_ref().filter(|history| history.log_range.is_some() && height >= 8);
+        let history =
+            self.history.as_ref().filter(|history| history.log_range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
-        let room =
-            (height * 11 / 20).max(height.saturating_sub(self.listed_and_unfolded.len().max(self.top_level_count) + 1));
-        self.lanes_height = history.map_or(0, |history| room.min(NON_BROKER_LINES + history.lane_broker_ids.len() + 1));
+        let room = (height * 11 / 20).max(
+            height.saturating_sub(self.listed_and_unfolded.len().max(self.top_level_count) + 1),
+        );
+        self.lanes_height = history
+            .map_or(0, |history| room.min(NON_BROKER_LINES + history.lane_broker_ids.len() + 1));
         self.list.header_lines = self.lanes_height;
         self.list.resize(self.listed_and_unfolded.len(), height);
         let lines = (self.list.top()..).take(self.list.page_height(height));
@@ -327,7 +400,8 @@ impl View for TimelineView {
         self.grid.widen_to_fit(&self.visible_rows);
         let index = self.listed_and_unfolded.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
-            self.details = index.and_then(|index| Some((index, Arc::new(self.event_details(index, ctx)?))));
+            self.details =
+                index.and_then(|index| Some((index, Arc::new(self.event_details(index, ctx)?))));
         }
     }
 
@@ -336,7 +410,12 @@ impl View for TimelineView {
         let upper = (self.lanes_height as u16).min(area.height);
         if let (Some(history), Some(window), 1..) = (&self.history, self.window(), upper) {
             let lanes = Rect { height: upper - 1, ..area };
-            lanes::draw(history, window, self.cursor_time(), &mut Canvas { buffer: canvas.buffer, area: lanes, focus });
+            lanes::draw(
+                history,
+                window,
+                self.cursor_time(),
+                &mut Canvas { buffer: canvas.buffer, area: lanes, focus },
+            );
             let mut writer = canvas.line_writer(usize::from(upper - 1));
             let legend = " ━ up  · stopped  × down  ? unknown ─";
             writer.write_right(if writer.remaining_width() > 60 { legend } else { "" }, theme::DIM);

@@ -1,4 +1,5 @@
-//! The latest events and the lanes as small panels, for the overview and for spare room. Both lead to the timeline.
+//! The latest events and the lanes as small panels, for the overview and for spare room. Both lead
+//! to the timeline.
 
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use super::{empty_message, short_time};
@@ -14,19 +15,27 @@ use crate::tui::widgets::grid::{Column, Grid};
 
 const MAX_EVENTS: usize = 100;
 
-/// The events up to the moment being shown, newest first: those about some kinds of object, or all if none is named.
+/// The events up to the moment being shown, newest first: those about some kinds of object, or all
+/// if none is named.
 pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
     let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
     ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
         let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
         let events = events.filter(|event| {
-            kinds.is_empty() || event.object_kind.is_some_and(|object_kind| kinds.contains(&object_kind))
+            kinds.is_empty()
+                || event.object_kind.is_some_and(|object_kind| kinds.contains(&object_kind))
         });
-        let rows = events.filter(|event| event.start.offset <= ctx.log_position.offset).take(MAX_EVENTS).map(|event| {
-            let row =
-                ListRow::new(event.status, [&short_time(event.start.time, ctx.log_position.time), &event.folded_text]);
-            row.with_cell_style(0, theme::DIM).with_target(Target::TimelineEvent(event.start.offset))
-        });
+        let rows = events
+            .filter(|event| event.start.offset <= ctx.log_position.offset)
+            .take(MAX_EVENTS)
+            .map(|event| {
+                let row = ListRow::new(
+                    event.status,
+                    [&short_time(event.start.time, ctx.log_position.time), &event.folded_text],
+                );
+                row.with_cell_style(0, theme::DIM)
+                    .with_target(Target::TimelineEvent(event.start.offset))
+            });
         // Without rows or a message the panel is hidden.
         let empty = if kinds.is_empty() && ctx.has_log_history() { empty_message(ctx) } else { "" };
         Some(Listing::new(rows.collect(), empty).with_summary(""))
@@ -77,7 +86,9 @@ impl View for TimelineStrip {
                 .column_end_time(column.checked_sub(LABEL_WIDTH)? as isize);
             log.top_level_events().rfind(|event| event.start.time.0 <= time)
         });
-        event.map_or(Response::Handled, |event| Response::Go(Target::TimelineEvent(event.start.offset)))
+        event.map_or(Response::Handled, |event| {
+            Response::Go(Target::TimelineEvent(event.start.offset))
+        })
     }
 
     fn update(&mut self, ctx: &Context, (width, _): (usize, usize)) {
@@ -88,14 +99,16 @@ impl View for TimelineStrip {
             None => ctx.has_log_history().then(|| ctx.state.image().cluster().brokers().len()),
         };
         self.height = brokers.map_or(0, |brokers| {
-            NON_BROKER_LINES - usize::from(ctx.log_position.is_end) + brokers.clamp(1, self.max_broker_lanes)
+            NON_BROKER_LINES - usize::from(ctx.log_position.is_end)
+                + brokers.clamp(1, self.max_broker_lanes)
         });
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         match ctx.event_history.as_ref().and_then(|log| Some((log, log.log_range?))) {
             Some((log, range)) => {
-                let cursor = ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
+                let cursor =
+                    ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
                 lanes::draw(log, TimeWindow::new(range, 0, 0, self.width), cursor, canvas);
             }
             None => Grid::draw_empty(empty_message(ctx), canvas),

@@ -54,14 +54,16 @@ impl TreeView {
 
     /// Has the rows listed again, and a node selected.
     fn relist_and_select(&mut self, node: Node) {
-        (self.pending_selection, self.task, self.should_select_next_match) = (Some(node), None, false);
+        (self.pending_selection, self.task, self.should_select_next_match) =
+            (Some(node), None, false);
     }
 
     /// Opens the selected directory. Returns whether that shows more.
     fn try_expand(&mut self) -> bool {
         let (node, query) = (self.selected_node(), &mut self.query);
         let was_filtered = !query.filter.is_empty() && query.unfiltered_dirs.insert(node.clone());
-        let shows_more = node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
+        let shows_more =
+            node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
         if shows_more {
             self.relist_and_select(node);
         }
@@ -79,7 +81,8 @@ impl TreeView {
     }
 
     fn draw_row(&self, row: &TreeRow, ctx: &Context, mut writer: LineWriter<'_>) {
-        let style = if ctx.step_changes.contains(&row.node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
+        let style =
+            if ctx.step_changes.contains(&row.node) { theme::CHANGED_BY_STEP } else { theme::TEXT };
         writer.skip(arrow_column(row));
         let arrow = match row.depth {
             0 => "",
@@ -104,7 +107,10 @@ impl TreeView {
         }
         // A config value can have megabytes.
         let text = truncate_end(&annotation.text, 1000);
-        writer.write(&escape(&text), if status == Status::Plain { theme::DIM } else { status.row_style() });
+        writer.write(
+            &escape(&text),
+            if status == Status::Plain { theme::DIM } else { status.row_style() },
+        );
     }
 }
 
@@ -150,7 +156,12 @@ impl View for TreeView {
             },
             Command::Left | Command::ToggleFold if self.try_collapse() => {}
             Command::Left => {
-                self.list.select(self.listed.rows[..cursor].iter().rposition(|row| row.depth < depth).unwrap_or(0));
+                self.list.select(
+                    self.listed.rows[..cursor]
+                        .iter()
+                        .rposition(|row| row.depth < depth)
+                        .unwrap_or(0),
+                );
             }
             Command::ToggleFold => drop(self.try_expand()),
             Command::ExpandDirectory => {
@@ -161,8 +172,14 @@ impl View for TreeView {
                 return Response::Message("no filter: / sets one".to_owned());
             }
             Command::NextMatch | Command::PreviousMatch => {
-                let mut matches = (cursor + 1..len).chain(0..cursor).filter(|line| self.listed.rows[*line].is_match);
-                let next = if command == Command::NextMatch { matches.next() } else { matches.next_back() };
+                let mut matches = (cursor + 1..len)
+                    .chain(0..cursor)
+                    .filter(|line| self.listed.rows[*line].is_match);
+                let next = if command == Command::NextMatch {
+                    matches.next()
+                } else {
+                    matches.next_back()
+                };
                 self.list.select(next.unwrap_or(cursor));
             }
             _ => drop(self.list.try_handle_movement(command, height)),
@@ -182,7 +199,8 @@ impl View for TreeView {
     fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
         if let (Some(node), None) = (self.pending_selection.clone(), &self.task) {
             let (query, seeks_match) = (self.query.clone(), self.should_select_next_match);
-            self.task = ctx.spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
+            self.task = ctx
+                .spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
         }
         if let Some(listed) = take_if_finished(&mut self.task) {
             self.list.resize(listed.rows.len(), 0);
@@ -196,7 +214,9 @@ impl View for TreeView {
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
-        for (line, row) in self.listed.rows[self.list.top()..].iter().take(canvas.height()).enumerate() {
+        for (line, row) in
+            self.listed.rows[self.list.top()..].iter().take(canvas.height()).enumerate()
+        {
             self.draw_row(row, ctx, canvas.line_writer(line));
         }
         canvas.highlight_line(self.list.cursor().saturating_sub(self.list.top()));
@@ -237,8 +257,10 @@ impl View for TreeView {
     }
 
     fn end_filter(&mut self, keep: bool) -> Response {
-        let message =
-            format!("no expanded entry matches {}; press : to search everywhere", escape(self.query.filter.text()));
+        let message = format!(
+            "no expanded entry matches {}; press : to search everywhere",
+            escape(self.query.filter.text())
+        );
         let finds_nothing = keep && !self.query.filter.is_empty() && self.listed.match_count == 0;
         if !keep || finds_nothing {
             self.set_filter("");

@@ -1,4 +1,5 @@
-//! Lists the rows of the tree. A directory can have 100,000 entries, so this runs in the background.
+//! Lists the rows of the tree. A directory can have 100,000 entries, so this runs in the
+//! background.
 
 use crate::query::tree::{Node, Tree};
 use crate::tui::task::TaskProgress;
@@ -36,7 +37,8 @@ pub(super) struct TreeQuery {
 }
 
 impl TreeQuery {
-    /// Selects `node` or its nearest ancestor, or with `seek_match` the first match from there on. None if canceled.
+    /// Selects `node` or its nearest ancestor, or with `seek_match` the first match from there on.
+    /// None if canceled.
     pub(super) fn run(
         &self,
         tree: &Tree<'_>,
@@ -48,9 +50,14 @@ impl TreeQuery {
         self.add_subtree(tree, ("/".to_owned(), Node::Root), 0, self.filter.is_empty(), &mut rows);
         progress.continue_unless_canceled()?;
         let total = rows.len();
-        let index =
-            tree.self_and_ancestors(node).find_map(|node| rows.iter().position(|row| row.node == node)).unwrap_or(0);
-        let index = (index..total).chain(0..index).find(|index| seek_match && rows[*index].is_match).unwrap_or(index);
+        let index = tree
+            .self_and_ancestors(node)
+            .find_map(|node| rows.iter().position(|row| row.node == node))
+            .unwrap_or(0);
+        let index = (index..total)
+            .chain(0..index)
+            .find(|index| seek_match && rows[*index].is_match)
+            .unwrap_or(index);
         let row_to_select = rows[..index].iter().filter(|row| row.is_shown).count();
         rows.retain(|row| row.is_shown);
         let match_count = rows.iter().filter(|row| row.is_match).count();
@@ -70,9 +77,22 @@ impl TreeQuery {
         let is_match = !self.filter.is_empty() && self.filter.accepts_row([&name]);
         let children = if is_open { tree.children(&node) } else { Vec::new() };
         let show_children = show_all || self.unfiltered_dirs.contains(&node);
-        rows.push(TreeRow { depth, name, node, is_open, is_match, is_shown: show_all || is_match || depth == 0 });
+        rows.push(TreeRow {
+            depth,
+            name,
+            node,
+            is_open,
+            is_match,
+            is_shown: show_all || is_match || depth == 0,
+        });
         for child in children {
-            let is_shown = self.add_subtree(tree, (child.name.into(), child.node), depth + 1, show_children, rows);
+            let is_shown = self.add_subtree(
+                tree,
+                (child.name.into(), child.node),
+                depth + 1,
+                show_children,
+                rows,
+            );
             rows[index].is_shown |= is_shown;
         }
         rows[index].is_shown

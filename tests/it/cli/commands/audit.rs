@@ -30,7 +30,10 @@ fn fail_on_sets_severity_threshold() {
     }
     let tokens = project().join("tests/cases/security/tokens-and-secrets");
     let info = ["audit", arg(&tokens), "--rule", "dropped-config"];
-    assert_eq!((kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status), (0, 1));
+    assert_eq!(
+        (kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status),
+        (0, 1)
+    );
 }
 
 #[test]
@@ -73,7 +76,10 @@ fn baseline_suppresses_accepted_problems() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
     let (file, case) = (arg(&file), case());
-    assert_eq!(audit(&["--write-baseline", file, "--ignore", "broker-down,recovering-partition"]).status, 1);
+    assert_eq!(
+        audit(&["--write-baseline", file, "--ignore", "broker-down,recovering-partition"]).status,
+        1
+    );
     let accepting = || only_cluster(&["audit", arg(&case), "--baseline", file]);
     let (before, after) = (only_cluster(&["audit", arg(&case)]), accepting());
     assert_eq!(after["accepted"], 2);
@@ -85,7 +91,10 @@ fn baseline_suppresses_accepted_problems() {
     let text = std::fs::read_to_string(file).unwrap();
     std::fs::write(file, text.replace("orders/1", "orders/7")).unwrap();
     let after = accepting();
-    let offline = problems(&after).into_iter().find(|problem| problem["code"] == "offline-partition").unwrap();
+    let offline = problems(&after)
+        .into_iter()
+        .find(|problem| problem["code"] == "offline-partition")
+        .unwrap();
     assert_eq!(offline["evidence"]["objects"][0]["object"], "orders-1");
 
     std::fs::write(file, "{}").unwrap();
@@ -117,14 +126,16 @@ fn junit_has_a_case_for_each_rule() {
     assert_eq!(ran.out.matches("<failure ").count(), 2, "{}", ran.out);
 }
 
-/// An existing file is read first, to check that it is a baseline. Reading /dev/full would never end.
+/// An existing file is read first, to check that it is a baseline. Reading /dev/full would never
+/// end.
 #[test]
 fn baseline_is_written_only_to_regular_files() {
     let ran = audit(&["--write-baseline", "/dev/full"]);
     assert_eq!(ran.status, 2, "{}", ran.err);
 }
 
-/// The directory name goes into an XML attribute, and XML does not allow terminal control characters.
+/// The directory name goes into an XML attribute, and XML does not allow terminal control
+/// characters.
 #[test]
 fn junit_escapes_input() {
     let case = project().join("tests/cases/partitions/offline");
@@ -146,12 +157,20 @@ fn every_problem_is_explained() {
     let rule = RULES[0];
     let output = kraftlens(["explain", rule.code.id, "--format", "json"]).out;
     let output: serde_json::Value = serde_json::from_str(&output).unwrap();
-    assert_eq!((&output["rules"][0]["meaning"], &output["reading"]), (&rule.meaning.into(), &serde_json::json!([])));
+    assert_eq!(
+        (&output["rules"][0]["meaning"], &output["reading"]),
+        (&rule.meaning.into(), &serde_json::json!([]))
+    );
     let misspelled = kraftlens(["explain", "ofline-partition"]);
-    assert!(misspelled.status == 2 && misspelled.err.contains("offline-partition"), "{}", misspelled.err);
+    assert!(
+        misspelled.status == 2 && misspelled.err.contains("offline-partition"),
+        "{}",
+        misspelled.err
+    );
 }
 
-/// Other commands start from the newest snapshot, so `audit` must check it even if the log alone gives the state.
+/// Other commands start from the newest snapshot, so `audit` must check it even if the log alone
+/// gives the state.
 #[test]
 fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     let dir = tempfile::tempdir().unwrap();
@@ -180,7 +199,8 @@ fn problem_that_may_predate_log_is_info() {
     let cluster = only_cluster(&["audit", arg(&starts_above_zero)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
     let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
-    let symptoms: Vec<_> = symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
+    let symptoms: Vec<_> =
+        symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
     assert_eq!(symptoms, [r#""unknown-topic" "warning""#, r#""unregistered-broker" "info""#]);
     assert!(!cluster.to_string().contains("reassign"), "{cluster}");
 }
@@ -195,19 +215,28 @@ fn empty_log_is_info_without_time() {
         assert!(ran.out.contains("empty-log"), "{}", ran.out);
         assert!(!ran.out.contains("1969"), "{}", ran.out);
     }
-    assert_eq!(only_cluster(&["audit", arg(dir.path())])["nodes"][0].get("time"), Some(&Value::Null));
+    assert_eq!(
+        only_cluster(&["audit", arg(dir.path())])["nodes"][0].get("time"),
+        Some(&Value::Null)
+    );
 }
 
 #[test]
 fn list_problems_matches_audit() {
-    for name in ["partitions/offline", "segments/crc-mismatch", "quorum/empty-disk-beside-a-lagging-one"] {
+    for name in
+        ["partitions/offline", "segments/crc-mismatch", "quorum/empty-disk-beside-a-lagging-one"]
+    {
         let path = project().join("tests/cases").join(name);
         let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {
             let rows = kraftlens([args, &[arg(&path), "-o", "jsonl"]].concat()).out;
-            let code = |row| serde_json::from_str::<serde_json::Value>(row).unwrap()["code"].to_string();
+            let code =
+                |row| serde_json::from_str::<serde_json::Value>(row).unwrap()["code"].to_string();
             rows.lines().map(code).collect()
         };
         let audited = codes(&["audit"]);
-        assert!(!audited.is_empty() && codes(&["list", "problems"]).is_superset(&audited), "{name}");
+        assert!(
+            !audited.is_empty() && codes(&["list", "problems"]).is_superset(&audited),
+            "{name}"
+        );
     }
 }

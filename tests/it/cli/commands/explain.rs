@@ -15,7 +15,8 @@ fn is_generic(fault: &Value) -> bool {
         .any(|start| message.starts_with(start))
 }
 
-/// For every start that failed, Kafka's message leads to a problem that the audit of the same files reports.
+/// For every start that failed, Kafka's message leads to a problem that the audit of the same files
+/// reports.
 #[test]
 fn kafka_errors_map_to_audit_codes() {
     let (mut wrong, mut seen) = (Vec::new(), BTreeSet::new());
@@ -24,14 +25,20 @@ fn kafka_errors_map_to_audit_codes() {
         if fault.is_null() || start.name.starts_with("damaged") && is_generic(fault) {
             continue;
         }
-        let line = format!("{}: {}", fault["class"].as_str().unwrap(), fault["message"].as_str().unwrap());
+        let line =
+            format!("{}: {}", fault["class"].as_str().unwrap(), fault["message"].as_str().unwrap());
         if !seen.insert(line.clone()) {
             continue;
         }
-        let codes: Vec<_> =
-            find_server_log_matches(line.as_bytes()).unwrap().into_iter().flat_map(|message| message.codes).collect();
+        let codes: Vec<_> = find_server_log_matches(line.as_bytes())
+            .unwrap()
+            .into_iter()
+            .flat_map(|message| message.codes)
+            .collect();
         let audit = kraftlens(["audit", arg(&start.path), "-v"]);
-        if codes.is_empty() || audit.status != 2 && !codes.iter().any(|code| audit.out.contains(code.as_str())) {
+        if codes.is_empty()
+            || audit.status != 2 && !codes.iter().any(|code| audit.out.contains(code.as_str()))
+        {
             wrong.push(format!("{}: {line}: {codes:?}", start.name));
         }
     }
@@ -59,9 +66,19 @@ fn waiting_for_a_leader_counts_only_if_none_came() {
 fn pasted_text_may_be_folded_and_unknown_text_is_refused() {
     let ran = kraftlens([
         "explain",
-        "Tried to change broker 3, but the given epoch, 5, did not\n   match the current broker epoch, 4",
+        "Tried to change broker 3, but the given epoch, 5, did not\n   match the current broker \
+         epoch, 4",
     ]);
-    assert!(ran.status == 0 && ran.out.contains("--rule broker-epoch-mismatch"), "{}{}", ran.out, ran.err);
+    assert!(
+        ran.status == 0 && ran.out.contains("--rule broker-epoch-mismatch"),
+        "{}{}",
+        ran.out,
+        ran.err
+    );
     let unknown = kraftlens(["explain", "java.lang.OutOfMemoryError: Java heap space"]);
-    assert!(unknown.status == 2 && unknown.out.is_empty() && unknown.err.contains("not known"), "{}", unknown.err);
+    assert!(
+        unknown.status == 2 && unknown.out.is_empty() && unknown.err.contains("not known"),
+        "{}",
+        unknown.err
+    );
 }

@@ -25,15 +25,18 @@ fn healthy_cluster_fits_fifteen_lines() {
 #[test]
 fn every_case_and_sample_fits_fifteen_lines() {
     let cases = [all_cases(), subdirs(&samples())].concat();
-    let parts = cases.iter().flat_map(|case| subdirs(case)).filter(|path| !path.ends_with("__cluster_metadata-0"));
+    let parts = cases
+        .iter()
+        .flat_map(|case| subdirs(case))
+        .filter(|path| !path.ends_with("__cluster_metadata-0"));
     for path in parts.chain(cases.iter().cloned()) {
         let ran = kraftlens(["info", arg(&path)]);
         assert!(ran.out.lines().count() <= 15, "{}:\n{}", path.display(), ran.out);
     }
 }
 
-/// Copies are grouped by their records, not by cluster.id. The March copy continues the February one; the January copy
-/// is from before the node was reformatted.
+/// Copies are grouped by their records, not by cluster.id. The March copy continues the February
+/// one; the January copy is from before the node was reformatted.
 #[test]
 fn copies_are_grouped_by_their_records() {
     for (name, expected) in [
@@ -45,25 +48,34 @@ fn copies_are_grouped_by_their_records() {
         ("copies/old-cluster-beside-its-successor/one-left-behind", &[("n1", 3, false)]),
         ("copies/two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
     ] {
-        let (answer, text) = (run_json(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
+        let (answer, text) =
+            (run_json(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
         let mut found = Vec::new();
         for cluster in items(&answer["clusters"]) {
-            let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"].as_str().unwrap();
+            let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"]
+                .as_str()
+                .unwrap();
             let best = best.strip_prefix(arg(&case(name))).unwrap().split('/').nth(1).unwrap();
             let is_split = codes(cluster).contains(&"split-brain");
             found.push((best, items(&cluster["nodes"]).len(), is_split));
             assert!(shows(&text, &cluster["headline"]), "{text}");
-            assert!(!is_split || shows(text.lines().next().unwrap(), &cluster["headline"]), "{text}");
+            assert!(
+                !is_split || shows(text.lines().next().unwrap(), &cluster["headline"]),
+                "{text}"
+            );
         }
         found.sort_unstable();
         assert_eq!(found, expected, "{name}");
     }
     let text = kraftlens(["info", arg(&case("copies/node-reformatted"))]).out;
-    assert!(text.find("march").unwrap() < text.find("january").unwrap(), "the current node comes first: {text}");
+    assert!(
+        text.find("march").unwrap() < text.find("january").unwrap(),
+        "the current node comes first: {text}"
+    );
 }
 
-/// An empty disk beside a lagging one, in three variants: formatted by Kafka 4.x, formatted by Kafka 3.2, and belonging
-/// to a broker, which has no vote.
+/// An empty disk beside a lagging one, in three variants: formatted by Kafka 4.x, formatted by
+/// Kafka 3.2, and belonging to a broker, which has no vote.
 #[test]
 fn freshly_formatted_disk_has_vote() {
     let case = case("quorum/empty-disk-beside-a-lagging-one");
@@ -76,7 +88,11 @@ fn freshly_formatted_disk_has_vote() {
         let new = dir.path().join("new");
         std::fs::create_dir(&new).unwrap();
         let identity = std::fs::read_to_string(case.join("controller-3/meta.properties")).unwrap();
-        std::fs::write(new.join("meta.properties"), identity.replace("node.id=3", &format!("node.id={id}"))).unwrap();
+        std::fs::write(
+            new.join("meta.properties"),
+            identity.replace("node.id=3", &format!("node.id={id}")),
+        )
+        .unwrap();
         if has_bootstrap {
             let snapshot = case.join("controller-3/__cluster_metadata-0").join(bootstrap);
             std::fs::copy(snapshot, new.join("bootstrap.checkpoint")).unwrap();

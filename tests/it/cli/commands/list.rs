@@ -27,9 +27,13 @@ fn kafka_lines(golden: &Golden, wanted: impl Fn(&str) -> bool) -> BTreeSet<(Stri
         .collect()
 }
 
-/// For every sample, compares the lines that `line` builds from our rows with the lines of Kafka's tree that `wanted`
-/// selects. Returns the number of lines compared.
-fn compare(kind: &str, wanted: impl Fn(&str) -> bool, line: impl Fn(&Value) -> Vec<(String, String)>) -> usize {
+/// For every sample, compares the lines that `line` builds from our rows with the lines of Kafka's
+/// tree that `wanted` selects. Returns the number of lines compared.
+fn compare(
+    kind: &str,
+    wanted: impl Fn(&str) -> bool,
+    line: impl Fn(&Value) -> Vec<(String, String)>,
+) -> usize {
     let mut seen = 0;
     for golden in trees() {
         let rows = rows(&golden, kind);
@@ -67,10 +71,15 @@ fn pairs(row: &Value, columns: &[&str]) -> String {
 
 #[test]
 fn topics_match_kafka() {
-    let wanted = |path: &str| path.starts_with("/topics/byId/") && (path.ends_with("/name") || path.ends_with("/id"));
+    let wanted = |path: &str| {
+        path.starts_with("/topics/byId/") && (path.ends_with("/name") || path.ends_with("/id"))
+    };
     let seen = compare("topics", wanted, |row| {
         let (name, id) = (text(row, "name"), text(row, "id"));
-        vec![(format!("/topics/byId/{id}/name"), name.to_owned()), (format!("/topics/byId/{id}/id"), id.to_owned())]
+        vec![
+            (format!("/topics/byId/{id}/name"), name.to_owned()),
+            (format!("/topics/byId/{id}/id"), id.to_owned()),
+        ]
     });
     assert!(seen > 400, "{seen}");
     // Each topic row has the right counts of partitions and offline partitions.
@@ -127,16 +136,19 @@ fn features(row: &Value) -> String {
     if row["decommissioned"] == true {
         all.entry("__decommissioned_controller").or_insert(serde_json::json!({"min": 1, "max": 1}));
     }
-    let range = |range: &Value| match (range["min"].as_i64().unwrap(), range["max"].as_i64().unwrap()) {
-        (min, max) if min == max => min.to_string(),
-        (min, 32767) => format!("{min}+"),
-        (min, max) => format!("{min}-{max}"),
-    };
-    let each: Vec<String> = all.iter().map(|(name, levels)| format!("{name}: {}", range(levels))).collect();
+    let range =
+        |range: &Value| match (range["min"].as_i64().unwrap(), range["max"].as_i64().unwrap()) {
+            (min, max) if min == max => min.to_string(),
+            (min, 32767) => format!("{min}+"),
+            (min, max) => format!("{min}-{max}"),
+        };
+    let each: Vec<String> =
+        all.iter().map(|(name, levels)| format!("{name}: {}", range(levels))).collect();
     format!("{{{}}}", each.join(", "))
 }
 
-/// The listeners of a registration as Kafka prints them, but sorted by name and without the security protocol.
+/// The listeners of a registration as Kafka prints them, but sorted by name and without the
+/// security protocol.
 fn listeners(row: &Value) -> String {
     let each = row["endpoints"].as_object().unwrap().iter().map(|(name, endpoint)| {
         let (host, port) = (endpoint["host"].as_str().unwrap(), &endpoint["port"]);
@@ -148,9 +160,11 @@ fn listeners(row: &Value) -> String {
 fn with_sorted_listeners(text: &str) -> String {
     let (head, rest) = text.split_once("listeners=[").unwrap();
     let (listeners, tail) = rest.split_once("], supportedFeatures").unwrap();
-    let mut all: Vec<&str> = listeners.split(", Endpoint(").map(|one| one.trim_start_matches("Endpoint(")).collect();
+    let mut all: Vec<&str> =
+        listeners.split(", Endpoint(").map(|one| one.trim_start_matches("Endpoint(")).collect();
     all.sort_unstable();
-    let all: Vec<String> = all.iter().filter(|one| !one.is_empty()).map(|one| format!("Endpoint({one}")).collect();
+    let all: Vec<String> =
+        all.iter().filter(|one| !one.is_empty()).map(|one| format!("Endpoint({one}")).collect();
     format!("{head}listeners=[{}], supportedFeatures{tail}", all.join(", "))
 }
 
@@ -173,8 +187,12 @@ fn brokers_and_controllers_match_kafka() {
             .map(|row| {
                 let rack = row["rack"].as_str();
                 let rack = rack.map_or("Optional.empty".into(), |r| format!("Optional[{r}]"));
-                let mut dirs: Vec<&str> =
-                    row["logDirs"].as_array().unwrap().iter().map(|d| d.as_str().unwrap()).collect();
+                let mut dirs: Vec<&str> = row["logDirs"]
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .map(|d| d.as_str().unwrap())
+                    .collect();
                 dirs.sort_unstable();
                 let head = pairs(row, &["id", "epoch", "incarnationId"]);
                 let state = pairs(row, &["fenced", "inControlledShutdown", "isMigratingZkBroker"]);
@@ -266,7 +284,15 @@ fn access_rules_match_kafka() {
     let seen = compare("acls", has_prefix("/acls/byId/"), |row| {
         let facts = pairs(
             row,
-            &["resourceType", "resourceName", "patternType", "principal", "host", "operation", "permissionType"],
+            &[
+                "resourceType",
+                "resourceName",
+                "patternType",
+                "principal",
+                "host",
+                "operation",
+                "permissionType",
+            ],
         );
         let path = format!("/acls/byId/{}", text(row, "id"));
         vec![(path, format!("StandardAcl[{facts}]"))]
@@ -305,8 +331,8 @@ fn tokens_are_listed() {
     };
     assert_eq!(
         list_as("jsonl"),
-        "{\"tokenId\":\"token-1\",\"owner\":\"User:alice\",\"renewers\":[\"User:bob\",\"User:a,b\"],\
-         \"expires\":\"2023-11-15T22:13:20Z\"}\n"
+        "{\"tokenId\":\"token-1\",\"owner\":\"User:alice\",\"renewers\":[\"User:bob\",\"User:a,b\"],\"expires\":\"2023-11-15T22:13:20Z\"}\n\
+         "
     );
     assert_eq!(
         list_as("text"),
@@ -320,11 +346,22 @@ fn tokens_are_listed() {
     );
 }
 
-/// Names in the log can contain anything, but must not control a terminal or run as a spreadsheet formula.
+/// Names in the log can contain anything, but must not control a terminal or run as a spreadsheet
+/// formula.
 #[test]
 fn odd_names_are_harmless() {
     let temp = tempfile::tempdir().unwrap();
-    let names = ["=1+1", "@SUM(A1)", "-2", "+3", "'quoted", "a,\"b\"", "two\nlines\t\u{1b}[31m", "back\\slash", "日本"];
+    let names = [
+        "=1+1",
+        "@SUM(A1)",
+        "-2",
+        "+3",
+        "'quoted",
+        "a,\"b\"",
+        "two\nlines\t\u{1b}[31m",
+        "back\\slash",
+        "日本",
+    ];
     let topics: Vec<Vec<u8>> = (1u8..)
         .zip(names)
         .map(|(n, name)| {
@@ -364,7 +401,8 @@ fn odd_names_are_harmless() {
          back\\\\slash                    0\n\
          日本                           0\n"
     );
-    let exact: Vec<Value> = list("jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let exact: Vec<Value> =
+        list("jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let exact: Vec<&str> = exact.iter().map(|row| text(row, "name")).collect();
     assert_eq!(exact, names);
 }
@@ -385,8 +423,13 @@ fn invalid_queries_get_marked_errors() {
         ("--columns", "id,xyzzy", "xyzzy", "`kraftlens list brokers --help`"),
     ] {
         let error = list_error(&[option, value]);
-        let [first, pointer @ .., last] = &error.lines().collect::<Vec<_>>()[..] else { panic!("{error}") };
-        assert!(has_facts(first, &[option, "brokers", unknown]) && has_facts(last, &["hint:", hint]), "{error}");
+        let [first, pointer @ .., last] = &error.lines().collect::<Vec<_>>()[..] else {
+            panic!("{error}")
+        };
+        assert!(
+            has_facts(first, &[option, "brokers", unknown]) && has_facts(last, &["hint:", hint]),
+            "{error}"
+        );
         let expected = ["  fenced or rak = 'x'", "            ^^^"];
         assert_eq!(pointer, if option == "--where" { &expected[..] } else { &[] });
     }
@@ -411,11 +454,17 @@ fn rows_are_sorted_limited_and_counted() {
     };
     let ids = ["--columns", "id,rack"];
     let with = |more: &[&'static str]| list_csv(&[&ids[..], more].concat());
-    assert_eq!(with(&["--sort", "rack,-id"]), "id,rack 3,rack-0 4,rack-1 1,rack-1 5,rack-2 2,rack-2 ");
+    assert_eq!(
+        with(&["--sort", "rack,-id"]),
+        "id,rack 3,rack-0 4,rack-1 1,rack-1 5,rack-2 2,rack-2 "
+    );
     assert_eq!(with(&["--sort=-RACK", "--limit", "2"]), "id,rack 2,rack-2 5,rack-2 ");
     // Null is last in both orders: broker 5 reported no static configs.
     assert_eq!(with(&["--sort", "staticConfigs,id", "--limit", "1"]), "id,rack 1,rack-1 ");
-    assert_eq!(with(&["--sort=-static-configs", "--where", "id > 3"]), "id,rack 4,rack-1 5,rack-2 ");
+    assert_eq!(
+        with(&["--sort=-static-configs", "--where", "id > 3"]),
+        "id,rack 4,rack-1 5,rack-2 "
+    );
     assert_eq!(with(&["--limit", "0"]), "id,rack ");
     assert_eq!(list_csv(&["--count-by", "rack"]), "rack,count rack-1,2 rack-2,2 rack-0,1 ");
     assert_eq!(list_csv(&["--count-by", "rack", "--limit", "1"]), "rack,count rack-1,2 ");
@@ -425,7 +474,10 @@ fn rows_are_sorted_limited_and_counted() {
         let sample = samples().join("kafka-4.4.0-dynamic/controller-3001");
         kraftlens(["list", objects, arg(&sample), "--count-by", "name", "--format", "csv"]).out
     };
-    assert_eq!(named("config:topic:orders"), "name,count cleanup.policy,1 min.insync.replicas,1 ".replace(' ', "\n"));
+    assert_eq!(
+        named("config:topic:orders"),
+        "name,count cleanup.policy,1 min.insync.replicas,1 ".replace(' ', "\n")
+    );
     assert_eq!(named("topic:orders"), "name,count\norders,1\n");
     // A list counts once for each of its elements.
     assert_eq!(list_csv(&["--count-by", "cordonedLogDirs"]), "cordonedLogDirs,count ,5 ");
@@ -498,5 +550,8 @@ fn config_rows_include_definition() {
         "--format",
         "csv",
     ]);
-    assert_eq!(ran.out, "name,valueType,lastRelease\nmade.up,,\nmessage.format.version,STRING,3.9.2\n");
+    assert_eq!(
+        ran.out,
+        "name,valueType,lastRelease\nmade.up,,\nmessage.format.version,STRING,3.9.2\n"
+    );
 }

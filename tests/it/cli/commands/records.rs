@@ -79,7 +79,10 @@ fn dir_prints_segments_and_uncovered_snapshot() {
     // This log starts at 900, so the snapshot is printed too.
     let dir = samples().join("codecs/zstd");
     let (out, err, _) = records(&dir, &[".", "--format", "dump-log"]);
-    assert_eq!(files_of(&out), ["00000000000000000900-0000000002.checkpoint", "00000000000000000900.log"]);
+    assert_eq!(
+        files_of(&out),
+        ["00000000000000000900-0000000002.checkpoint", "00000000000000000900.log"]
+    );
     assert!(!err.contains("ignored"), "{err}");
 }
 
@@ -116,14 +119,20 @@ fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
         if name == "magic-0-and-1" {
             // The batch headers are shown, but not the records.
             let headers = kafka.lines().filter(|line| !line.starts_with("| "));
-            assert!(ours.lines().filter(|line| !line.starts_with("kraftlens: records of magic")).eq(headers), "{ours}");
+            assert!(
+                ours.lines()
+                    .filter(|line| !line.starts_with("kraftlens: records of magic"))
+                    .eq(headers),
+                "{ours}"
+            );
         } else if !FATAL_TO_KAFKA.contains(&name.as_str()) {
             assert_eq!(ours, kafka, "{name}");
             assert!(!ours.contains("kraftlens: "), "{name}");
         } else {
             let more = ours.strip_prefix(&kafka);
             let more = more.unwrap_or_else(|| panic!("{name}:\n{ours}\nkafka:\n{kafka}"));
-            // Of these logs, kraftlens can decode only leader-change-1. For the others it reports the error.
+            // Of these logs, kraftlens can decode only leader-change-1. For the others it reports
+            // the error.
             let count = more.matches("; kafka-dump-log ends here\n").count();
             match name.as_str() {
                 "leader-change-1" => assert!(more.starts_with(" LeaderChange: {\"version\":1,")),
@@ -193,7 +202,9 @@ fn text_shows_transactions_and_names_and_folds_noops() {
     let dir = samples().join("transactions");
     let (out, ..) = records(&dir, &["."]);
     let line = |offset: &str| {
-        out.lines().find(|line| line.trim_start().starts_with(offset)).unwrap_or_else(|| panic!("{offset}: {out}"))
+        out.lines()
+            .find(|line| line.trim_start().starts_with(offset))
+            .unwrap_or_else(|| panic!("{offset}: {out}"))
     };
     assert!(line("18  ").ends_with("(aborted transaction \"aborted\")"));
     assert!(line("19  ").contains("partition dropped-00.topic-000000-0  replicas=[0, 1]"));
@@ -228,7 +239,8 @@ fn text_marks_damage() {
         assert!(out.contains(part), "{part}\n{out}");
     }
     let (out, ..) = text("cut-batch");
-    // The truncated batch repeats an earlier offset instead of the expected one, so it is reported as not-a-batch.
+    // The truncated batch repeats an earlier offset instead of the expected one, so it is reported
+    // as not-a-batch.
     assert!(has_facts(&out, &["! error:", "40", "[not-a-batch]"]));
 }
 
@@ -264,7 +276,8 @@ fn secrets_are_shown_only_on_request() {
     }
 }
 
-/// RemoveTopicRecord has only the topic id. The name is in an older snapshot, but not in the newest.
+/// RemoveTopicRecord has only the topic id. The name is in an older snapshot, but not in the
+/// newest.
 #[test]
 fn deleted_topic_is_found_by_name() {
     let dir = tempfile::tempdir().unwrap();
@@ -280,7 +293,9 @@ fn deleted_topic_is_found_by_name() {
     }
     let removal = record("RemoveTopicRecord", 0).set("TopicId", id);
     let mut log = Vec::new();
-    BatchWriter::new(Offset(100), Epoch(1), time).record(None, Some(&removal.to_bytes().unwrap())).write(&mut log);
+    BatchWriter::new(Offset(100), Epoch(1), time)
+        .record(None, Some(&removal.to_bytes().unwrap()))
+        .write(&mut log);
     fs::write(dir.path().join(segment_name(Offset(100))), log).unwrap();
 
     let (out, err, status) = records(dir.path(), &[".", "--object", "topic:orders"]);
@@ -293,7 +308,10 @@ fn partitions_in_one_batch_are_named_after_their_own_topic() {
     use crate::support::builder::{T, U, partition, topic};
     let numbers = [(T, -1), (T, 10), (T, 2), (U, 3), (T, 4)];
     let mut batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(1));
-    for record in [topic("a-1", T), topic("\"b-", U)].into_iter().chain(numbers.map(|(id, n)| partition(id, n, &[1]))) {
+    for record in [topic("a-1", T), topic("\"b-", U)]
+        .into_iter()
+        .chain(numbers.map(|(id, n)| partition(id, n, &[1])))
+    {
         batch = batch.record(None, Some(&record.to_bytes().unwrap()));
     }
     let mut bytes = Vec::new();
@@ -302,6 +320,10 @@ fn partitions_in_one_batch_are_named_after_their_own_topic() {
     fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
     let (out, ..) = records(dir.path(), &[".", "-o", "jsonl"]);
     let lines = out.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
-    let named: Vec<_> = lines.filter(|line| line["apiKey"] == 3).map(|line| line["object"].clone()).collect();
-    assert_eq!(named, ["a-1--1", "a-1-10", "a-1-2", "\"b--3", "a-1-4"].map(|name| format!("partition:{name}")));
+    let named: Vec<_> =
+        lines.filter(|line| line["apiKey"] == 3).map(|line| line["object"].clone()).collect();
+    assert_eq!(
+        named,
+        ["a-1--1", "a-1-10", "a-1-2", "\"b--3", "a-1-4"].map(|name| format!("partition:{name}"))
+    );
 }

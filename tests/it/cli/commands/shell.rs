@@ -1,4 +1,5 @@
-//! The `shell` command: `--compat` compared with kafka-metadata-shell 4.3.1, and the interactive prompt.
+//! The `shell` command: `--compat` compared with kafka-metadata-shell 4.3.1, and the interactive
+//! prompt.
 
 use crate::support::{files, project, samples};
 use kraftlens::internal::image::State;
@@ -24,8 +25,8 @@ struct Recorded {
     exit: i32,
 }
 
-/// Kafka's shell exits with an exception and status 1 on a name that it lists but cannot look up. Ours continues, so in
-/// that case Kafka's output must be a prefix of ours.
+/// Kafka's shell exits with an exception and status 1 on a name that it lists but cannot look up.
+/// Ours continues, so in that case Kafka's output must be a prefix of ours.
 #[test]
 fn batch_commands_match_kafka() {
     let mut runs = 0;
@@ -85,9 +86,17 @@ fn compat_errors_match_kafka() {
         (&["ls", "", ""], "image\nlocal\n", 0),
         (&["ls", "-1"], "ls: -1: no such file or directory.\n", 2),
         (&["cat", "-"], "cat: -: No such file or directory.\n", 2),
-        (&["ls", "/image/cluster/brokers/1", "/image/cluster/brokers/+2", "/image/acls"], "1\n+2\n\nacls:\nbyId\n", 0),
+        (
+            &["ls", "/image/cluster/brokers/1", "/image/cluster/brokers/+2", "/image/acls"],
+            "1\n+2\n\nacls:\nbyId\n",
+            0,
+        ),
         (&["ls", "/nope", "/image/acls"], "ls: /nope: no such file or directory.\nbyId\n", 2),
-        (&["find", "./image/producerIds/"], "./image/producerIds/\n./image/producerIds//nextProducerId\n", 0),
+        (
+            &["find", "./image/producerIds/"],
+            "./image/producerIds/\n./image/producerIds//nextProducerId\n",
+            0,
+        ),
         (&["ls", "/..", "/./"], "/:\nimage\nlocal\n\n/:\nimage\nlocal\n", 0),
         (&["ls", "local"], "commitId\nversion\n", 0),
         (
@@ -97,10 +106,19 @@ fn compat_errors_match_kafka() {
         ),
         (&["ls", "/image/{acls,{a}}"], "ls: /image/{acls,{a}}: no such file or directory.\n", 2),
         (&["ls", "/image/\\prov*"], "provenance\n", 0),
-        (&["tree", "/image/clientQuotas"], ":\nuser(alice):\n  producer_byte_rate:\n    1048576.0\n", 0),
+        (
+            &["tree", "/image/clientQuotas"],
+            ":\nuser(alice):\n  producer_byte_rate:\n    1048576.0\n",
+            0,
+        ),
     ] {
-        let run =
-            kraftlens().args(["shell", "--compat", "--snapshot"]).arg(&file).arg("--").args(args).output().unwrap();
+        let run = kraftlens()
+            .args(["shell", "--compat", "--snapshot"])
+            .arg(&file)
+            .arg("--")
+            .args(args)
+            .output()
+            .unwrap();
         let (out, _, actual_status) = decode_output(run);
         assert_eq!((out.as_str(), actual_status), (stdout, status), "{args:?}");
     }
@@ -113,7 +131,8 @@ fn relative_at_counts_from_the_shells_own_log() {
     let (expected, ..) = run_shell(&["cat", path, "/image/provenance", "--at", "-5s"]);
     assert_ne!(expected, run_shell(&["cat", path, "/image/provenance"]).0);
     for input in [&[path][..], &["--snapshot", path]] {
-        let (out, err, status) = run_shell(&[&["shell", "--at", "-5s"], input, &["cat", "/image/provenance"]].concat());
+        let (out, err, status) =
+            run_shell(&[&["shell", "--at", "-5s"], input, &["cat", "/image/provenance"]].concat());
         assert_eq!((out.as_str(), status), (expected.as_str(), 0), "{err}");
     }
 }
@@ -139,13 +158,20 @@ fn path_is_accepted_in_three_positions() {
 #[test]
 fn piped_lines_go_on_after_invalid_utf8() {
     let mut shell = kraftlens();
-    let mut child = shell.arg("shell").arg(snapshot()).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut child = shell
+        .arg("shell")
+        .arg(snapshot())
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
     child.stdin.take().unwrap().write_all(b"cd \xff\ncd /image\r\npwd\n").unwrap();
     let output = child.wait_with_output().unwrap();
     assert_eq!((&output.stdout[..], output.status.success()), (&b"/image\n"[..], false));
 }
 
-/// The expected output is what Kafka's interactive shell printed for the same lines, without its prompts.
+/// The expected output is what Kafka's interactive shell printed for the same lines, without its
+/// prompts.
 #[test]
 fn piped_lines_match_kafka_prompt() {
     let mut child = kraftlens()
@@ -235,7 +261,8 @@ impl Terminal {
         while !done(self.text().trim_end()) {
             let left = end.saturating_duration_since(Instant::now());
             let bytes = self.output.recv_timeout(left);
-            let bytes = bytes.unwrap_or_else(|_| panic!("timed out waiting for {what}:\n{}", self.text()));
+            let bytes =
+                bytes.unwrap_or_else(|_| panic!("timed out waiting for {what}:\n{}", self.text()));
             self.screen.process(&bytes);
         }
     }
@@ -275,7 +302,8 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.wait_for_suffix(">>");
     assert!(!state.path().join("kraftlens").exists(), "nothing was typed yet");
 
-    // Tab completion: a command, directories with a trailing slash, and a leaf with a trailing space.
+    // Tab completion: a command, directories with a trailing slash, and a leaf with a trailing
+    // space.
     prompt.type_in("pw\t");
     prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
@@ -288,7 +316,8 @@ fn prompt_completes_edits_remembers_and_exits() {
     // With several matches, the first Tab completes the common prefix and the second lists them.
     prompt.clear();
     prompt.type_in("ls /image/topics/by\t\t");
-    prompt.wait_until("both completions", |text| text.contains("byId/") && text.contains("byName/"));
+    prompt
+        .wait_until("both completions", |text| text.contains("byId/") && text.contains("byName/"));
     // Ctrl-C drops the line.
     prompt.type_in("\x03");
     prompt.wait_for_suffix("\n>>");
@@ -323,7 +352,9 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.resize(30);
     prompt.clear();
     prompt.type_in("ls image\r");
-    prompt.wait_until("two columns", |text| text.contains("acls             features\n") && text.ends_with("\n>>"));
+    prompt.wait_until("two columns", |text| {
+        text.contains("acls             features\n") && text.ends_with("\n>>")
+    });
 
     prompt.type_in("\x04");
     assert_eq!(prompt.status(), 0);

@@ -42,8 +42,9 @@ fn cat_kafka_format_matches_every_leaf() {
     assert!(compared > 5000, "only {compared} leaves");
 }
 
-/// The output equals that of kafka-metadata-shell, except for intended differences: the root has more entries, missing
-/// nodes are reported on stderr, the provenance uses the log's offsets, and default quota entities have names.
+/// The output equals that of kafka-metadata-shell, except for intended differences: the root has
+/// more entries, missing nodes are reported on stderr, the provenance uses the log's offsets, and
+/// default quota entities have names.
 #[test]
 fn listings_match_metadata_shell() {
     const EXTENDED_PATHS: [&str; 5] = ["/", "/nope", "/image", "/image/*", "/image/provenance"];
@@ -51,7 +52,8 @@ fn listings_match_metadata_shell() {
     for golden in files("shell.jsonl") {
         for line in golden.text().lines() {
             let run: Value = serde_json::from_str(line).unwrap();
-            let tokens: Vec<&str> = run["args"].as_array().unwrap().iter().map(|w| w.as_str().unwrap()).collect();
+            let tokens: Vec<&str> =
+                run["args"].as_array().unwrap().iter().map(|w| w.as_str().unwrap()).collect();
             let (command, nodes) = (tokens[0], &tokens[1..]);
             let listed = ["ls", "cat", "find", "tree"].contains(&command);
             let printed = run["stdout"].as_str().unwrap();
@@ -62,7 +64,8 @@ fn listings_match_metadata_shell() {
             if command != "ls" && nodes.iter().any(|node| EXTENDED_PATHS.contains(node)) {
                 continue;
             }
-            if command == "ls" && nodes.iter().any(|node| ["/", "/nope", "/image/*"].contains(node)) {
+            if command == "ls" && nodes.iter().any(|node| ["/", "/nope", "/image/*"].contains(node))
+            {
                 continue;
             }
             let mut args = vec![command, arg(&golden.sample)];
@@ -71,7 +74,9 @@ fn listings_match_metadata_shell() {
             args.extend(["--format", if has_kafka_format { "kafka" } else { "text" }, "--reveal"]);
             let ran = kraftlens(args);
             // Two spaces separate a name from our note.
-            let without_notes = || ran.out.lines().flat_map(|line| [line.split("  ").next().unwrap(), "\n"]).collect();
+            let without_notes = || {
+                ran.out.lines().flat_map(|line| [line.split("  ").next().unwrap(), "\n"]).collect()
+            };
             let ours: String = if has_kafka_format { ran.out.clone() } else { without_notes() };
             // Kafka's find repeats a wildcard as it was typed; ours prints real paths.
             assert_eq!(
@@ -97,6 +102,15 @@ fn ls_and_find_print_csv() {
     // `ls` has the children without the directory itself.
     assert_eq!((ls[0], &ls[1..]), (find[0], &find[2..]));
     assert_eq!(ls.len(), 1 + kraftlens(["ls", path, dir]).out.lines().count());
-    assert!(ls[1].starts_with("/image/cluster/controllers/3000,controller,false,") && ls[1].contains("decommissioned"));
-    assert_eq!(kraftlens(["ls", path, &format!("{dir}/3000"), "-o", "csv"]).out.lines().collect::<Vec<_>>(), ls[..2]);
+    assert!(
+        ls[1].starts_with("/image/cluster/controllers/3000,controller,false,")
+            && ls[1].contains("decommissioned")
+    );
+    assert_eq!(
+        kraftlens(["ls", path, &format!("{dir}/3000"), "-o", "csv"])
+            .out
+            .lines()
+            .collect::<Vec<_>>(),
+        ls[..2]
+    );
 }

@@ -9,7 +9,13 @@ fn damage_is_reported_with_location_and_loss() {
     let path = case("segments/crc-mismatch");
     let ran = kraftlens(["verify", arg(&path), "-v"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
-    for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["6 batches"], &["offsets 6 to 12"]] {
+    for facts in [
+        &["crc-mismatch"][..],
+        &["1531973259"],
+        &["3200845775"],
+        &["6 batches"],
+        &["offsets 6 to 12"],
+    ] {
         assert!(has_facts(&ran.out, facts), "{facts:?}:\n{}", ran.out);
     }
     let cluster = only_cluster(&["verify", arg(&path)]);
@@ -22,7 +28,10 @@ fn damage_is_reported_with_location_and_loss() {
         assert_eq!(&problem[key], value, "{key}");
     }
     let node = &cluster["nodes"][0];
-    assert!(node["atStart"][0]["effect"] == "truncates" && node["offset"] == 12 && node["logEnd"] == 6, "{node}");
+    assert!(
+        node["atStart"][0]["effect"] == "truncates" && node["offset"] == 12 && node["logEnd"] == 6,
+        "{node}"
+    );
 }
 
 #[test]
@@ -30,12 +39,17 @@ fn intact_files_pass_together_and_alone() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let snapshot = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
     // One segment and three snapshots. The newest one has 5677 bytes.
-    for (path, checked) in [(node, &["checked", "4 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])] {
+    for (path, checked) in
+        [(node, &["checked", "4 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])]
+    {
         let ran = kraftlens(["verify", arg(&path)]);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);
         assert!(has_facts(&ran.out, checked), "{}", ran.out);
         let cluster = only_cluster(&["verify", arg(&path)]);
-        assert!(codes(&cluster).is_empty() && cluster["nodes"][0]["atStart"] == json!([]), "{cluster}");
+        assert!(
+            codes(&cluster).is_empty() && cluster["nodes"][0]["atStart"] == json!([]),
+            "{cluster}"
+        );
     }
 }
 
@@ -49,10 +63,17 @@ fn batch_after_unreadable_bytes_is_listed() {
 #[test]
 fn state_problem_is_mentioned_but_is_not_damage() {
     let path = case("partitions/offline");
-    let (audit, verify) = (only_cluster(&["audit", arg(&path)]), only_cluster(&["verify", arg(&path)]));
-    assert!(audit["severity"] == "error" && problems(&audit).iter().all(|problem| problem["damage"] == false));
+    let (audit, verify) =
+        (only_cluster(&["audit", arg(&path)]), only_cluster(&["verify", arg(&path)]));
+    assert!(
+        audit["severity"] == "error"
+            && problems(&audit).iter().all(|problem| problem["damage"] == false)
+    );
     assert_eq!(verify["hidden"], codes(&audit).len() - codes(&verify).len());
-    assert!(crate::cli::shows(&kraftlens(["verify", arg(&path)]).out, &problems(&audit)[0]["summary"]));
+    assert!(crate::cli::shows(
+        &kraftlens(["verify", arg(&path)]).out,
+        &problems(&audit)[0]["summary"]
+    ));
 }
 
 /// A segment without the snapshot before it: thousands of its records are about unknown objects.
@@ -67,12 +88,16 @@ fn thousands_of_one_kind_are_counted_on_one_screen() {
     assert!(ran.out.lines().count() < 50, "{}", ran.out);
 
     let cluster = only_cluster(&["verify", arg(dir.path())]);
-    let count =
-        |cause: &serde_json::Value| 1 + items(&cause["symptoms"]).len() as u64 + cause["omitted"].as_u64().unwrap();
+    let count = |cause: &serde_json::Value| {
+        1 + items(&cause["symptoms"]).len() as u64 + cause["omitted"].as_u64().unwrap()
+    };
     let reported: u64 = items(&cluster["problems"]).iter().map(count).sum();
     let log = kraftlens::internal::log::Log::open(dir.path(), &Default::default()).unwrap();
-    let found: u64 =
-        kraftlens::internal::image::State::read(log.into()).defects().counts().map(|(.., count)| count).sum();
+    let found: u64 = kraftlens::internal::image::State::read(log.into())
+        .defects()
+        .counts()
+        .map(|(.., count)| count)
+        .sum();
     assert!(found > 1000 && reported >= found, "{reported} of {found}");
 }
 

@@ -9,7 +9,8 @@ use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::log::{Log, LogOptions};
 use std::path::{Path, PathBuf};
 
-/// The directory and its archives have names of the same length, so that columns in the output line up.
+/// The directory and its archives have names of the same length, so that columns in the output line
+/// up.
 const DIR: &str = "copy.dir";
 const ARCHIVES: [&str; 5] = ["copy.tar", "copy.tgz", "copy.zst", "copy.zip", "kept.zip"];
 
@@ -20,8 +21,11 @@ pub(crate) fn write_tar(dir: &Path, out: impl std::io::Write) {
 }
 
 fn write_zip(dir: &Path, path: &Path, deflate: bool) {
-    let named = |file: &Path| (file.strip_prefix(dir).unwrap().display().to_string(), std::fs::read(file).unwrap());
-    std::fs::write(path, crate::zip::zip(walk(dir).iter().map(|file| named(file)), deflate)).unwrap();
+    let named = |file: &Path| {
+        (file.strip_prefix(dir).unwrap().display().to_string(), std::fs::read(file).unwrap())
+    };
+    std::fs::write(path, crate::zip::zip(walk(dir).iter().map(|file| named(file)), deflate))
+        .unwrap();
 }
 
 /// Copies a directory and makes an archive of it.
@@ -42,7 +46,8 @@ fn pack(sample: &Path, into: &Path, archive: &str) {
     }
 }
 
-/// Runs a command. Returns its status, stdout and stderr, with the archive's name replaced by the directory's.
+/// Runs a command. Returns its status, stdout and stderr, with the archive's name replaced by the
+/// directory's.
 fn run_normalized(args: &[&str], name: &str) -> (i32, String, String) {
     let output = kraftlens(args);
     let named = |text: String| text.replace(name, DIR);
@@ -81,7 +86,9 @@ fn archives_give_same_output_as_dirs() {
         &["records", "--format", "dump-log"],
     ];
     // Each sample is tested with one archive format, round robin.
-    for (sample, archive) in state_dirs().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle()) {
+    for (sample, archive) in
+        state_dirs().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle())
+    {
         let temp = tempfile::tempdir().unwrap();
         pack(&sample, temp.path(), archive);
         let path = |name: &str| temp.path().join(name);
@@ -114,7 +121,11 @@ fn truncated_tar_is_not_reported_as_missing_log() {
     for end in (512..6000).step_by(300) {
         std::fs::write(&path, &complete[..end]).unwrap();
         let output = kraftlens(["info", arg(&path), "-o", "json"]);
-        assert!(output.status == 2 || output.out.contains("\"bad-archive\""), "{end}: {}", output.out);
+        assert!(
+            output.status == 2 || output.out.contains("\"bad-archive\""),
+            "{end}: {}",
+            output.out
+        );
     }
 }
 
@@ -151,17 +162,23 @@ fn batches_in(name: &str, bytes: &[u8]) -> usize {
 
 #[test]
 fn truncated_gzip_yields_earlier_batches() {
-    let segment = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log";
+    let segment =
+        "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log";
     let complete = gzip(&std::fs::read(samples().join(segment)).unwrap());
     let name = "00000000000000000000.log.gz";
-    assert!((1..batches_in(name, &complete)).contains(&batches_in(name, &complete[..complete.len() / 2])));
+    assert!(
+        (1..batches_in(name, &complete))
+            .contains(&batches_in(name, &complete[..complete.len() / 2]))
+    );
 }
 
 #[test]
 fn discarded_topic_data_leaves_room_for_the_metadata() {
     let mut data = Vec::new();
     for offset in 0..64 {
-        BatchWriter::new(Offset(offset), Epoch(0), Timestamp(0)).record(None, Some(&[b'x'; 954])).write(&mut data);
+        BatchWriter::new(Offset(offset), Epoch(0), Timestamp(0))
+            .record(None, Some(&[b'x'; 954]))
+            .write(&mut data);
     }
     data.resize(64 << 10, 0);
     // Gzip members may follow each other, so the data is compressed only once.

@@ -1,6 +1,9 @@
-//! Several copies of the log under one path: which one is read, how they compare, and the resulting plan.
+//! Several copies of the log under one path: which one is read, how they compare, and the resulting
+//! plan.
 
-use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
+use crate::cli::{
+    arg, codes, items, kraftlens, only_cluster, problems, run_json, start_order, steps,
+};
 use crate::support::{case, copy_dir, samples};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -8,7 +11,9 @@ use std::path::Path;
 /// Creates a log directory with a copy of the metadata log in `from` and its own meta.properties.
 fn node(from: &Path, to: &Path, node: i32, directory: &str) {
     copy_dir(&from.join("__cluster_metadata-0"), &to.join("__cluster_metadata-0"));
-    let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\ndirectory.id={directory}\n");
+    let text = format!(
+        "version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\ndirectory.id={directory}\n"
+    );
     std::fs::write(to.join("meta.properties"), text).unwrap();
 }
 
@@ -42,9 +47,13 @@ fn single_state_commands_read_newest_copy() {
             from_all.err
         );
     }
-    for args in
-        [&["whatif"][..], &["preflight", "4.4"], &["growth"], &["info", "--at", "100"], &["diff", "--from", "100"]]
-    {
+    for args in [
+        &["whatif"][..],
+        &["preflight", "4.4"],
+        &["growth"],
+        &["info", "--at", "100"],
+        &["diff", "--from", "100"],
+    ] {
         let ran = kraftlens([args[0], arg(&all)].into_iter().chain(args[1..].iter().copied()));
         assert!(ran.status < 2 && ran.err.contains("node 3001"), "{args:?}: {}", ran.err);
     }
@@ -58,9 +67,10 @@ fn diverged_copies_are_listed_as_choices() {
         copy_dir(&case("copies/two-histories").join(name), &split.path().join(name));
     }
     let clusters = case("quorum/static-voters-dropped-from-config");
-    for (path, choices) in
-        [(split.path(), ["controller-1", "controller-2"]), (clusters.as_path(), ["controller-0", "dynamic-0"])]
-    {
+    for (path, choices) in [
+        (split.path(), ["controller-1", "controller-2"]),
+        (clusters.as_path(), ["controller-0", "dynamic-0"]),
+    ] {
         for command in ["ls", "history", "whatif"] {
             let ran = kraftlens([command, arg(path)]);
             assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{command}: {}", ran.err);
@@ -78,7 +88,11 @@ fn diagnosis_uses_all_copies() {
     for command in ["info", "audit", "verify", "compare"] {
         let cluster = only_cluster(&[command, arg(&path)]);
         let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
-        assert!(problem["code"] == "records-at-risk" && problem["lostFrom"] == 640 && problem["lostTo"] == 899);
+        assert!(
+            problem["code"] == "records-at-risk"
+                && problem["lostFrom"] == 640
+                && problem["lostTo"] == 899
+        );
         assert_eq!(start_order(&cluster), [vec![1, 2], vec![3]], "{command}");
         let failed = kraftlens([command, arg(&path), "--fail-on", "error"]);
         assert_eq!(failed.status, 1, "{command}: {}", failed.out);
@@ -105,7 +119,13 @@ fn last_of_many_copies_is_checked() {
     let first = ran.out.lines().next().unwrap();
     assert!(first.contains("2 clusters") && first.contains("c30"), "{first}");
     let answer = run_json(&["info", arg(dir.path())]);
-    assert_eq!(items(&answer["clusters"]).iter().map(|cluster| items(&cluster["nodes"]).len()).sum::<usize>(), 21);
+    assert_eq!(
+        items(&answer["clusters"])
+            .iter()
+            .map(|cluster| items(&cluster["nodes"]).len())
+            .sum::<usize>(),
+        21
+    );
 }
 
 #[test]
@@ -145,9 +165,11 @@ fn path_order_does_not_change_answer() {
 }
 
 /// The directory ids of the dynamic quorum's voters.
-const DISKS: [&str; 3] = ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
+const DISKS: [&str; 3] =
+    ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
 
-/// Only brokers are left. The plan replaces two voters with new disks that reuse their node ids and directory ids.
+/// Only brokers are left. The plan replaces two voters with new disks that reuse their node ids and
+/// directory ids.
 #[test]
 fn lost_voters_are_restored_from_surviving_copy() {
     let from = case("quorum/static-or-dynamic/dynamic/data");
@@ -163,7 +185,8 @@ fn lost_voters_are_restored_from_surviving_copy() {
     }
 }
 
-/// The third disk was reformatted, so it has no vote until it is added as a voter again. The command needs a leader.
+/// The third disk was reformatted, so it has no vote until it is added as a voter again. The
+/// command needs a leader.
 #[test]
 fn voter_on_new_disk_is_removed_and_added() {
     let from = case("quorum/static-or-dynamic/dynamic/data");
@@ -174,8 +197,10 @@ fn voter_on_new_disk_is_removed_and_added() {
     let cluster = only_cluster(&["compare", arg(dir.path())]);
     assert_eq!(codes(&cluster), ["replaced-voter-directory"]);
     let command = |step: &Value| step["action"]["fix"]["command"].to_string();
-    let position = |word| steps(&cluster, "fix").into_iter().position(|step| command(step).contains(word));
-    let (remove, add) = position("remove-controller").zip(position("add-controller")).expect("both commands");
+    let position =
+        |word| steps(&cluster, "fix").into_iter().position(|step| command(step).contains(word));
+    let (remove, add) =
+        position("remove-controller").zip(position("add-controller")).expect("both commands");
     let fix = &steps(&cluster, "fix")[remove]["action"]["fix"];
     let arguments = json!(["--controller-id", "3", "--controller-directory-id", DISKS[2]]);
     assert!(remove < add && items(&fix["command"]["argv"]).ends_with(items(&arguments)), "{fix}");
@@ -195,7 +220,12 @@ fn relative_times_use_chosen_copy() {
     let path = "sample-snapshots/kafka-4.4.0-dynamic";
     for (from, deletions) in [("yesterday", 1), ("-20s", 1), ("-15s", 0)] {
         let ran = kraftlens(["history", path, "--from", from, "-o", "jsonl"]);
-        assert_eq!((ran.status, ran.out.matches("topic-deleted").count()), (0, deletions), "{from}: {}", ran.err);
+        assert_eq!(
+            (ran.status, ran.out.matches("topic-deleted").count()),
+            (0, deletions),
+            "{from}: {}",
+            ran.err
+        );
     }
 }
 
@@ -205,9 +235,13 @@ fn older_metadata_dir_is_moved_away() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("with space");
     copy_dir(&case("disks/two-metadata-dirs"), &path);
-    let (cluster, text) = (only_cluster(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
+    let (cluster, text) =
+        (only_cluster(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
     let older = path.join("node-1/disk-a/__cluster_metadata-0");
-    assert_eq!(steps(&cluster, "edit")[0]["action"]["edit"], json!({"kind": "move-away", "paths": [older]}));
+    assert_eq!(
+        steps(&cluster, "edit")[0]["action"]["edit"],
+        json!({"kind": "move-away", "paths": [older]})
+    );
     assert!(text.contains(&format!(" '{}' ", older.display())), "{text}");
     assert!(text.contains(&format!(" {}/node-1/disk-b\n", path.display())), "{text}");
 }
@@ -220,8 +254,8 @@ fn overwrite(file: &Path, position: usize, with: &[u8]) {
     std::fs::write(file, bytes).unwrap();
 }
 
-/// No CRC covers a batch's offset and epoch. The last batch of node 3002 begins at byte 17691, the one before at 17578,
-/// an earlier one at 15871. Node 3001 has them all.
+/// No CRC covers a batch's offset and epoch. The last batch of node 3002 begins at byte 17691, the
+/// one before at 17578, an earlier one at 15871. Node 3001 has them all.
 #[test]
 fn damaged_offset_or_epoch_does_not_make_log_newer() {
     let dir = tempfile::tempdir().unwrap();
@@ -243,7 +277,8 @@ fn damaged_offset_or_epoch_does_not_make_log_newer() {
             assert_eq!(edit["to"], arg(file.parent().unwrap()));
         }
     }
-    // These are not damaged-header: a batch that is really missing, and a batch whose records are damaged too.
+    // These are not damaged-header: a batch that is really missing, and a batch whose records are
+    // damaged too.
     std::fs::write(&file, [&intact[..17578], &intact[17691..]].concat()).unwrap();
     assert!(!codes(&compare()).contains(&"damaged-header"));
     std::fs::write(&file, &intact).unwrap();
@@ -269,12 +304,17 @@ fn backup_without_log_is_not_good() {
 fn baseline_accepts_damage_per_node() {
     let dir = tempfile::tempdir().unwrap();
     copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
-    let [one, other, baseline] = ["controller-3001", "controller-3002", "baseline"].map(|name| dir.path().join(name));
+    let [one, other, baseline] =
+        ["controller-3001", "controller-3002", "baseline"].map(|name| dir.path().join(name));
     for node in [&one, &other] {
         overwrite(&node.join(SEGMENT), 16000, b"XXXX");
     }
     kraftlens(["audit", arg(&one), "--write-baseline", arg(&baseline)]);
-    assert_eq!([one, other].map(|node| kraftlens(["audit", arg(&node), "--baseline", arg(&baseline)]).status), [0, 1]);
+    assert_eq!(
+        [one, other]
+            .map(|node| kraftlens(["audit", arg(&node), "--baseline", arg(&baseline)]).status),
+        [0, 1]
+    );
 }
 
 #[test]
@@ -283,7 +323,12 @@ fn disk_in_wrong_machine_is_not_absent() {
     copy_dir(&case("disks/in-the-wrong-machines"), dir.path());
     let [wiped, five, six] = [4, 5, 6].map(|id| dir.path().join(format!("controller-{id}")));
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
-    let absent = |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();
+    let absent =
+        |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();
     assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
-    assert_eq!(absent(&[arg(&wiped), arg(&five)]), json!([6]), "the machine that was not given as input");
+    assert_eq!(
+        absent(&[arg(&wiped), arg(&five)]),
+        json!([6]),
+        "the machine that was not given as input"
+    );
 }

@@ -1,5 +1,6 @@
-//! Files that the user may not read. File modes do not apply to root, so if the tests run as root, the program runs as
-//! another user. Otherwise it runs as the current user, who cannot read a file with mode 0 either.
+//! Files that the user may not read. File modes do not apply to root, so if the tests run as root,
+//! the program runs as another user. Otherwise it runs as the current user, who cannot read a file
+//! with mode 0 either.
 
 use crate::cli::{RunOutput, arg};
 use crate::support::{copy_dir, samples};
@@ -10,7 +11,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// A temporary directory that other users can read. Dropping it restores the denied paths, so that it can be removed.
+/// A temporary directory that other users can read. Dropping it restores the denied paths, so that
+/// it can be removed.
 struct PublicDir {
     temp: tempfile::TempDir,
     denied: Vec<PathBuf>,
@@ -102,7 +104,11 @@ fn unreadable_required_file_fails() {
         ] {
             let ran = run_unprivileged(args);
             assert_eq!((ran.status, &*ran.out), (2, ""), "{args:?} {}", ran.err);
-            assert!(ran.err.contains(if file.is_empty() { METADATA } else { file }), "{args:?} {}", ran.err);
+            assert!(
+                ran.err.contains(if file.is_empty() { METADATA } else { file }),
+                "{args:?} {}",
+                ran.err
+            );
             assert!(ran.err.contains("permission denied"), "{args:?} {}", ran.err);
             assert!(ran.err.contains("mode 0000"), "{args:?} {}", ran.err);
             assert!(ran.err.contains("hint: run kraftlens as"), "{}", ran.err);
@@ -163,7 +169,8 @@ fn denied_nodes_are_named_and_no_best_copy_is_chosen() {
     assert!(!text.contains("copies agree") && !text.contains("start all"), "{text}");
     let info = unwrap_lines(&run_unprivileged(&["info", arg(&path)]).out);
     assert!(info.contains("node-3: permission denied"), "{info}");
-    // If only one node is readable, it is not treated as the only node: the denied ones are still reported.
+    // If only one node is readable, it is not treated as the only node: the denied ones are still
+    // reported.
     shared.deny(path.join("node-2"));
     let listed = run_unprivileged(&["list", "topics", arg(&path)]);
     assert!(listed.err.contains("node-3"), "{}", listed.err);

@@ -42,7 +42,8 @@ fn tar_on_stdin_gives_same_output_as_dir() {
     gzip.write_all(&tar).unwrap();
     let gzip = gzip.finish().unwrap();
     // Two frames, as parallel compressors write them.
-    let zstd: Vec<u8> = tar.chunks(tar.len() / 2 + 1).flat_map(|half| zstd::encode_all(half, 1).unwrap()).collect();
+    let zstd: Vec<u8> =
+        tar.chunks(tar.len() / 2 + 1).flat_map(|half| zstd::encode_all(half, 1).unwrap()).collect();
     for (name, rest) in [("tree", &["/image"][..]), ("verify", &[]), ("diff", &["--from", "1"])] {
         let dir = kraftlens([&[name, arg(&node)], rest].concat());
         let args = [&[name, "-"], rest].concat();
@@ -66,8 +67,14 @@ fn single_file_is_read_from_stdin() {
     };
     for file in files.filter(is_state) {
         let expected = kraftlens(["tree", arg(&file), "/image/topics"]);
-        let stream = run_with_stdin(&["tree", "-", "/image/topics"], std::fs::File::open(&file).unwrap());
-        assert_eq!((stream.status, stream.out), (expected.status, expected.out), "{}", file.display());
+        let stream =
+            run_with_stdin(&["tree", "-", "/image/topics"], std::fs::File::open(&file).unwrap());
+        assert_eq!(
+            (stream.status, stream.out),
+            (expected.status, expected.out),
+            "{}",
+            file.display()
+        );
     }
 }
 
@@ -88,11 +95,16 @@ fn topic_data_is_skipped() {
     tar.append_dir_all(".", &node).unwrap();
     let tar = tar.into_inner().unwrap();
     let dir = kraftlens(["list", "brokers", arg(&node), "--columns", "id,rack,epoch"]);
-    let stream = run_with_stdin(&["list", "brokers", "-", "--columns", "id,rack,epoch"], tar.as_slice());
+    let stream =
+        run_with_stdin(&["list", "brokers", "-", "--columns", "id,rack,epoch"], tar.as_slice());
     assert_eq!((stream.status, stream.out), (0, dir.out), "{}", stream.err);
     // The segment was skipped. Had it been kept, it would be read and identified by its content.
     let skipped = run_with_stdin(&["records", "--", &format!("-/{segment}")], tar.as_slice());
-    assert!(skipped.status == 2 && skipped.err.contains("it holds a topic's data"), "{}", skipped.err);
+    assert!(
+        skipped.status == 2 && skipped.err.contains("it holds a topic's data"),
+        "{}",
+        skipped.err
+    );
 }
 
 #[test]
@@ -113,7 +125,12 @@ fn non_metadata_input_is_refused() {
     let with_endless_tail = run_with_stdin(&["info", "-"], tar.chain(std::io::repeat(b'y')));
     assert_eq!(with_endless_tail.status, 0, "{}", with_endless_tail.err);
     let truncated = run_with_stdin(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
-    assert!(truncated.status == 1 && truncated.out.contains("bad-archive"), "{}{}", truncated.out, truncated.err);
+    assert!(
+        truncated.status == 1 && truncated.out.contains("bad-archive"),
+        "{}{}",
+        truncated.out,
+        truncated.err
+    );
     // `info` reports the truncated archive first, even though the node's own files may be intact.
     let truncated = run_with_stdin(&["info", "-", "-o", "json"], tar.get(..tar.len() / 2).unwrap());
     let truncated: serde_json::Value = serde_json::from_str(&truncated.out).unwrap();

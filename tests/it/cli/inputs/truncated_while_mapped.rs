@@ -7,18 +7,25 @@ use std::io::Read as _;
 use std::path::Path;
 use std::process::{Child, Stdio};
 
-/// Writes so many topics that the segment is large enough to be mapped and the output exceeds the pipe buffer.
+/// Writes so many topics that the segment is large enough to be mapped and the output exceeds the
+/// pipe buffer.
 pub(crate) fn write_large_log(dir: &Path) {
-    let topic = record("TopicRecord", 0).set("Name", "x".repeat(204)).set("TopicId", Uuid([1; 16])).to_bytes().unwrap();
+    let topic = record("TopicRecord", 0)
+        .set("Name", "x".repeat(204))
+        .set("TopicId", Uuid([1; 16]))
+        .to_bytes()
+        .unwrap();
     // The number goes at the start of the name and the end of the id.
-    let numbered =
-        |n: u32| [&topic[..5], format!("{n:04}").as_bytes(), &topic[9..221], &n.to_be_bytes(), &topic[225..]].concat();
+    let numbered = |n: u32| {
+        [&topic[..5], format!("{n:04}").as_bytes(), &topic[9..221], &n.to_be_bytes(), &topic[225..]]
+            .concat()
+    };
     let values: Vec<Vec<u8>> = (0..6000).map(numbered).collect();
     write_raw_segment(dir, &values);
 }
 
-/// Starts a command that reads the mapped file while it prints, and truncates the file after the first output arrives.
-/// The rest of the output is blocked by the full pipe until then.
+/// Starts a command that reads the mapped file while it prints, and truncates the file after the
+/// first output arrives. The rest of the output is blocked by the full pipe until then.
 fn start_and_truncate(dir: &Path, more: &[&str]) -> (Child, Vec<u8>) {
     let mut child = crate::cli::command()
         .args(["tree", arg(dir), "/image/topics", "--format", "jsonl"])
@@ -49,7 +56,10 @@ fn truncation_is_reported() {
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(2), "{:?}", output.status);
     let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(stderr.lines().count() == 2 && EXPECTED_TERMS.iter().all(|word| stderr.contains(word)), "{stderr}");
+    assert!(
+        stderr.lines().count() == 2 && EXPECTED_TERMS.iter().all(|word| stderr.contains(word)),
+        "{stderr}"
+    );
 }
 
 #[test]
@@ -65,7 +75,8 @@ fn no_mmap_survives_truncation() {
     assert_eq!(std::str::from_utf8(&all).unwrap().lines().count(), 2 * 3 * 6000 + 3);
 }
 
-/// `records` reads while it prints, so it reaches the truncated part in the middle of an output line.
+/// `records` reads while it prints, so it reaches the truncated part in the middle of an output
+/// line.
 #[test]
 fn records_reports_truncation() {
     let temp = tempfile::tempdir().unwrap();

@@ -1,5 +1,6 @@
-//! Directories with which a node fails to start, or starts with only part of its state. Kafka's behavior on each was
-//! observed with the classes of 4.4.0: `KafkaRaftLog.createLog`, `RecordsSnapshotReader`, `FileQuorumStateStore`.
+//! Directories with which a node fails to start, or starts with only part of its state. Kafka's
+//! behavior on each was observed with the classes of 4.4.0: `KafkaRaftLog.createLog`,
+//! `RecordsSnapshotReader`, `FileQuorumStateStore`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, shows, steps};
 use crate::support::{case, has_facts, project};
@@ -16,43 +17,81 @@ fn startup_blocker_comes_first_with_repair() {
     for (name, code, file, effect, moved) in [
         // NoSuchElementException: there is no lastContainedLogTimestamp.
         ("checkpoint-empty", "no-footer", SNAPSHOT, "fails-loading", Some(SNAPSHOT)),
-        // Kafka opens it: log start 20, log end 40, latest snapshot 20-1, and 5 records read from the snapshot.
+        // Kafka opens it: log start 20, log end 40, latest snapshot 20-1, and 5 records read from
+        // the snapshot.
         ("checkpoint-without-footer", "no-footer", SNAPSHOT, "loads-partial-snapshot", Some(LOG)),
         // The same, but only 3 of the 5 records are read.
         ("checkpoint-cut", "no-footer", SNAPSHOT, "loads-partial-snapshot", Some(LOG)),
         // IllegalArgumentException: Split operation is only permitted for segments with overflow.
-        ("segment-named-too-high", "name-mismatch", "10.log", "refuses", Some("00000000000000000008.log")),
+        (
+            "segment-named-too-high",
+            "name-mismatch",
+            "10.log",
+            "refuses",
+            Some("00000000000000000008.log"),
+        ),
         ("checkpoint-of-later-epoch", "snapshot-ahead", later, "drops-log", None),
         ("quorum-state-empty", "bad-side-file", "quorum-state", "refuses", Some("quorum-state")),
-        ("epochs-short", "bad-side-file", "leader-epoch-checkpoint", "refuses", Some("leader-epoch-checkpoint")),
-        ("topic-id-empty", "bad-side-file", "partition.metadata", "refuses", Some("partition.metadata")),
+        (
+            "epochs-short",
+            "bad-side-file",
+            "leader-epoch-checkpoint",
+            "refuses",
+            Some("leader-epoch-checkpoint"),
+        ),
+        (
+            "topic-id-empty",
+            "bad-side-file",
+            "partition.metadata",
+            "refuses",
+            Some("partition.metadata"),
+        ),
         // Error: node ID not found.
         ("identity-empty", "bad-side-file", "meta.properties", "refuses", None),
     ] {
         let path = case(&format!("disks/one-damaged-file/{name}"));
         for command in ["info", "verify"] {
-            let (cluster, text) = (only_cluster(&[command, arg(&path)]), kraftlens([command, arg(&path)]).out);
-            let (first, [event]) = (problems(&cluster)[0], items(&cluster["nodes"][0]["atStart"])) else {
+            let (cluster, text) =
+                (only_cluster(&[command, arg(&path)]), kraftlens([command, arg(&path)]).out);
+            let (first, [event]) = (problems(&cluster)[0], items(&cluster["nodes"][0]["atStart"]))
+            else {
                 panic!("{cluster}")
             };
-            assert!(first["code"] == code && first["effect"] == effect && event["effect"] == effect, "{cluster}");
+            assert!(
+                first["code"] == code && first["effect"] == effect && event["effect"] == effect,
+                "{cluster}"
+            );
             assert!(first["file"].as_str().unwrap().ends_with(file), "{first}");
-            assert!(shows(text.lines().next().unwrap(), &first["summary"]) && shows(&text, &first["kafka"]), "{text}");
+            assert!(
+                shows(text.lines().next().unwrap(), &first["summary"])
+                    && shows(&text, &first["kafka"]),
+                "{text}"
+            );
             if code == "bad-side-file" {
                 assert_eq!(has_facts(&text, &[file, "0 bytes"]), name.ends_with("empty"), "{text}");
             }
-            let [step] = steps(&cluster, if moved.is_some() { "edit" } else { "fix" })[..] else { panic!("{cluster}") };
+            let [step] = steps(&cluster, if moved.is_some() { "edit" } else { "fix" })[..] else {
+                panic!("{cluster}")
+            };
             assert!(shows(&text, &step["text"]), "{text}");
             let Some(moved) = moved else {
-                // Only the operator knows whether the snapshot came from a leader, or which id the node had.
+                // Only the operator knows whether the snapshot came from a leader, or which id the
+                // node had.
                 let advice = if file == later { ["--at 23", "move"] } else { [file, "node.id"] };
                 assert!(has_facts(step["text"].as_str().unwrap(), &advice), "{step}");
                 continue;
             };
             let edit = &step["action"]["edit"];
-            assert!(edit.get("to").unwrap_or(&edit["paths"][0]).as_str().unwrap().ends_with(moved), "{step}");
+            assert!(
+                edit.get("to").unwrap_or(&edit["paths"][0]).as_str().unwrap().ends_with(moved),
+                "{step}"
+            );
             // The whole log may be discarded only if a leader has all of it.
-            assert!(moved != LOG || step["onlyIf"]["kind"] == "leader-has" && step["onlyIf"]["offset"] == 39, "{step}");
+            assert!(
+                moved != LOG
+                    || step["onlyIf"]["kind"] == "leader-has" && step["onlyIf"]["offset"] == 39,
+                "{step}"
+            );
         }
     }
 }
@@ -61,32 +100,49 @@ fn startup_blocker_comes_first_with_repair() {
 fn readable_part_of_only_snapshot_is_shown() {
     for name in ["checkpoint-without-footer", "checkpoint-cut"] {
         let text = verbose_info(name);
-        assert!(has_facts(&text, &["read", "00000000000000000020-0000000001.checkpoint", "20"]), "{text}");
+        assert!(
+            has_facts(&text, &["read", "00000000000000000020-0000000001.checkpoint", "20"]),
+            "{text}"
+        );
         assert!(text.contains("metadata.version 4.0-IV3"), "{text}");
     }
 }
 
 #[test]
 fn log_replaced_by_snapshot_is_readable() {
-    let cluster = only_cluster(&["info", arg(&case("disks/one-damaged-file/checkpoint-of-later-epoch")), "--at", "23"]);
+    let cluster = only_cluster(&[
+        "info",
+        arg(&case("disks/one-damaged-file/checkpoint-of-later-epoch")),
+        "--at",
+        "23",
+    ]);
     let (node, first) = (&cluster["nodes"][0], problems(&cluster)[0]);
     assert!(node["offset"] == 23 && node["epoch"] == 1, "{node}");
-    assert!(first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23, "{first}");
+    assert!(
+        first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23,
+        "{first}"
+    );
 }
 
 #[test]
 fn lost_log_differs_from_unwritten_log() {
     for (name, situation, expected, facts) in [
         ("log-deleted", "log-gone", &["missing-end"][..], &[][..]),
-        // Until 4.3, `format` wrote the same files for static voters and for a node that joins an existing quorum.
+        // Until 4.3, `format` wrote the same files for static voters and for a node that joins an
+        // existing quorum.
         ("never-started", "never-started", &[], &["node-1", "node-2", "node-3", "quorum unknown"]),
         // The first leader is elected, but has not written the bootstrap records yet.
         ("nothing-written-yet", "awaiting-leader", &[], &["from bootstrap.checkpoint"]),
     ] {
-        let (cluster, text) =
-            (only_cluster(&["info", arg(&case(&format!("disks/one-damaged-file/{name}")))]), verbose_info(name));
+        let (cluster, text) = (
+            only_cluster(&["info", arg(&case(&format!("disks/one-damaged-file/{name}")))]),
+            verbose_info(name),
+        );
         assert!(cluster["situation"] == situation && codes(&cluster) == expected, "{cluster}");
-        assert!(facts.iter().all(|fact| shows(&text, &(*fact).into())) && !text.contains("1970"), "{text}");
+        assert!(
+            facts.iter().all(|fact| shows(&text, &(*fact).into())) && !text.contains("1970"),
+            "{text}"
+        );
     }
 }
 
@@ -95,10 +151,14 @@ fn nodes_without_log_are_listed() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = ["nothing-written-yet", "never-started/node-2", "log-deleted", "epochs-short"];
     for (id, name) in (1..).zip(nodes) {
-        std::os::unix::fs::symlink(case("disks/one-damaged-file").join(name), dir.path().join(format!("node-{id}")))
-            .unwrap();
+        std::os::unix::fs::symlink(
+            case("disks/one-damaged-file").join(name),
+            dir.path().join(format!("node-{id}")),
+        )
+        .unwrap();
     }
-    let (answer, text) = (run_json(&["info", arg(dir.path())]), kraftlens(["info", "-v", arg(dir.path())]).out);
+    let (answer, text) =
+        (run_json(&["info", arg(dir.path())]), kraftlens(["info", "-v", arg(dir.path())]).out);
     assert!((1..=4).all(|id| text.contains(arg(&dir.path().join(format!("node-{id}"))))), "{text}");
     let found: Vec<&str> = items(&answer["clusters"]).iter().flat_map(codes).collect();
     assert!(found.contains(&"missing-end") && found.contains(&"bad-side-file"), "{found:?}");
@@ -114,11 +174,16 @@ fn unsearched_log_is_not_reported_lost() {
         let nodes = || items(&info["clusters"]).iter().flat_map(|cluster| items(&cluster["nodes"]));
         assert!(nodes().all(|node| node["offset"] != -1), "{}", path.display());
         let broker = "broker-1/d1/__cluster_metadata-0";
-        assert!(nodes().any(|node| node["path"].as_str().unwrap().ends_with(broker)), "{}", path.display());
+        assert!(
+            nodes().any(|node| node["path"].as_str().unwrap().ends_with(broker)),
+            "{}",
+            path.display()
+        );
     }
 }
 
-/// KafkaRaftLog.createLog drops the log if the newest snapshot's file name has an offset after the end of the log.
+/// KafkaRaftLog.createLog drops the log if the newest snapshot's file name has an offset after the
+/// end of the log.
 #[test]
 fn renamed_snapshot_reports_its_effect() {
     let sample = project().join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");

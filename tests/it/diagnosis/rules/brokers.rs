@@ -8,7 +8,10 @@ use kraftlens::internal::record::{RecordBuilder, fields, record};
 
 /// Fences a broker of [`cluster`].
 pub(super) fn fence(id: i32) -> RecordBuilder {
-    record("BrokerRegistrationChangeRecord", 1).set("BrokerId", id).set("BrokerEpoch", 10i64).set("Fenced", 1i8)
+    record("BrokerRegistrationChangeRecord", 1)
+        .set("BrokerId", id)
+        .set("BrokerEpoch", 10i64)
+        .set("Fenced", 1i8)
 }
 
 pub(super) fn registration(id: i32, incarnation: u8) -> RecordBuilder {
@@ -29,7 +32,10 @@ fn kraft_version() -> RecordBuilder {
 /// A voter set of one, which supports kraft.version up to this level.
 fn voters_up_to(level: i16) -> RecordBuilder {
     let range = fields().set("MinSupportedVersion", 0i16).set("MaxSupportedVersion", level);
-    let voter = fields().set("VoterId", 3000).set("VoterDirectoryId", Uuid([1; 16])).set("KRaftVersionFeature", range);
+    let voter = fields()
+        .set("VoterId", 3000)
+        .set("VoterDirectoryId", Uuid([1; 16]))
+        .set("KRaftVersionFeature", range);
     record("VotersRecord", 0).set("Voters", vec![voter])
 }
 
@@ -37,7 +43,11 @@ pub(super) fn examples() -> Vec<Example> {
     let without_3 = |id| partition_change(id).set("Isr", vec![1, 2]).set("Leader", 1);
     let begin = || record("BeginTransactionRecord", 0).set("Name", "bootstrap");
     let endpoint = |port: u16| {
-        fields().set("Name", "EXT").set("Host", "host.example").set("Port", port).set("SecurityProtocol", 3i16)
+        fields()
+            .set("Name", "EXT")
+            .set("Host", "host.example")
+            .set("Port", port)
+            .set("SecurityProtocol", 3i16)
     };
     vec![
         Example {
@@ -55,8 +65,8 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "flapping-node",
             violating: [5, 6, 5].map(|process| registration(1, process)).into(),
-            expected: &["broker 1: 3 25s 2 27 7.2 BwcHBwcHBwcHBwcHBwcHBw host.example 1 BQUFBQUFBQUFBQUFBQUFBQ \
-                      host.example 2 BgYGBgYGBgYGBgYGBgYGBg host.example 1"],
+            expected: &["broker 1: 3 25s 2 27 7.2 BwcHBwcHBwcHBwcHBwcHBw host.example 1 \
+                 BQUFBQUFBQUFBQUFBQUFBQ host.example 2 BgYGBgYGBgYGBgYGBgYGBg host.example 1"],
             near_miss: [5, 6, 8].map(|process| registration(1, process)).into(),
         },
         Example {
@@ -65,7 +75,10 @@ pub(super) fn examples() -> Vec<Example> {
                 registration(4, 1).set("EndPoints", vec![endpoint(9092)]),
                 voters(&[(3000, 1, "c0"), (3001, 2, "C0"), (3002, 3, "c2")]),
             ],
-            expected: &["broker 4: host.example:9092 1 2023-11-14 22:13:22", "voter 3001: C0:9093 voter 3000"],
+            expected: &[
+                "broker 4: host.example:9092 1 2023-11-14 22:13:22",
+                "voter 3001: C0:9093 voter 3000",
+            ],
             // Same host, different ports.
             near_miss: vec![registration(4, 1).set("EndPoints", vec![endpoint(9099)])],
         },
@@ -98,7 +111,10 @@ pub(super) fn examples() -> Vec<Example> {
                 "broker 1: cordoned.log.dirs=/d1 metadata.version 4.2-IV1 29",
                 "broker 2: cordoned.log.dirs=/d2 metadata.version 4.2-IV1 29",
             ],
-            near_miss: vec![feature("metadata.version", 30), config(4, "1", "cordoned.log.dirs", Some("/d1"))],
+            near_miss: vec![
+                feature("metadata.version", 30),
+                config(4, "1", "cordoned.log.dirs", Some("/d1")),
+            ],
         },
         Example {
             rule: "no-voters",
@@ -149,12 +165,15 @@ pub(super) fn examples() -> Vec<Example> {
     ]
 }
 
-/// Kafka writes records that change nothing: the controller fences a fenced broker, a new process registers as fenced,
-/// and a reassignment repeats the leader, even if there is none.
+/// Kafka writes records that change nothing: the controller fences a fenced broker, a new process
+/// registers as fenced, and a reassignment repeats the leader, even if there is none.
 #[test]
 fn repeated_fencing_keeps_first_timestamp() {
     let fence = |fenced: i8| {
-        record("BrokerRegistrationChangeRecord", 1).set("BrokerId", 2).set("BrokerEpoch", 10i64).set("Fenced", fenced)
+        record("BrokerRegistrationChangeRecord", 1)
+            .set("BrokerId", 2)
+            .set("BrokerEpoch", 10i64)
+            .set("Fenced", fenced)
     };
     let no_leader = |id| partition_change(id).set("Leader", -1);
     let mut records: Vec<_> = (0..).zip(cluster()).collect();
@@ -181,7 +200,8 @@ fn repeated_fencing_keeps_first_timestamp() {
     assert!(found[0].detail.contains("down since 2023-11-14 22:50:00 UTC"), "{found:?}");
 }
 
-/// A broker is stale if it has been down for a day while others kept running, and no partition waits for it.
+/// A broker is stale if it has been down for a day while others kept running, and no partition
+/// waits for it.
 #[test]
 fn broker_down_for_one_day_is_gone() {
     let found = |rule, after: i64| {
@@ -215,7 +235,11 @@ fn shutdown_is_stuck_after_ten_minutes() {
 fn fix_texts(rule: &str, records: Vec<(i64, RecordBuilder)>) -> Vec<String> {
     let audit = audit_records(&records, &AuditOptions::default());
     let found = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule).unwrap();
-    found.fixes.iter().map(|fix| fix.command.as_ref().map_or_else(|| fix.action.clone(), ToString::to_string)).collect()
+    found
+        .fixes
+        .iter()
+        .map(|fix| fix.command.as_ref().map_or_else(|| fix.action.clone(), ToString::to_string))
+        .collect()
 }
 
 /// No broker starts with such a value, so the change must be sent to the controllers.
@@ -224,8 +248,8 @@ fn refused_topic_config_is_fixed_through_controllers() {
     let mut records: Vec<_> = (0..).zip(cluster()).collect();
     records.push((100, config(2, "t", "segment.bytes", Some("16384"))));
     let fix_texts = fix_texts("refused-topic-config", records);
-    let expected =
-        "--bootstrap-controller c0:9093 --alter --entity-type topics --entity-name t --delete-config segment.bytes";
+    let expected = "--bootstrap-controller c0:9093 --alter --entity-type topics --entity-name t \
+         --delete-config segment.bytes";
     assert!(fix_texts.iter().any(|step| step.ends_with(expected)), "{fix_texts:?}");
 }
 
@@ -233,18 +257,24 @@ fn refused_topic_config_is_fixed_through_controllers() {
 #[test]
 fn lost_directory_causes_offline_partition() {
     let on = |directory: Uuid| {
-        let change = partition_change(0).set("Replicas", vec![1]).set("Directories", vec![directory]);
+        let change =
+            partition_change(0).set("Replicas", vec![1]).set("Directories", vec![directory]);
         let mut records: Vec<_> = (0..).zip(cluster()).collect();
         records.push((100, change.set("Isr", vec![1]).set("Leader", -1)));
         let audit = audit_records(&records, &AuditOptions::default());
-        let find_problem =
-            |rule: &str| audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule).cloned();
+        let find_problem = |rule: &str| {
+            audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule).cloned()
+        };
         (find_problem("offline-partition").unwrap(), find_problem("lost-directory"))
     };
     let (offline, lost) = on(Uuid::LOST);
     assert!(offline.caused_by.is_some(), "{offline:?}");
-    let consequences: Vec<_> =
-        lost.unwrap().consequences.iter().map(|all| (all.kind.label(), all.partition_count)).collect();
+    let consequences: Vec<_> = lost
+        .unwrap()
+        .consequences
+        .iter()
+        .map(|all| (all.kind.label(), all.partition_count))
+        .collect();
     assert_eq!(consequences, [("offline", 1)]);
     let (offline, lost) = on(D1);
     assert_eq!((offline.defect.caused_by, lost), (None, None));

@@ -6,7 +6,8 @@ use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 
-/// A directory, and the objects that each rule reports there. An empty list means that the rule reports nothing.
+/// A directory, and the objects that each rule reports there. An empty list means that the rule
+/// reports nothing.
 type Expectation = (&'static str, &'static [(&'static str, &'static [&'static str])]);
 
 const EXPECTED: &[Expectation] = &[
@@ -19,18 +20,32 @@ const EXPECTED: &[Expectation] = &[
         &[
             ("static-config-drift", &[]),
             ("static-config-by-release", &[]),
-            ("shadowed-static-config", &["static config num.io.threads of broker 1: 2 4 dynamic default"]),
+            (
+                "shadowed-static-config",
+                &["static config num.io.threads of broker 1: 2 4 dynamic default"],
+            ),
         ],
     ),
     (
         "tests/cases/records/acls-and-every-type/acls",
-        &[("permissive-acl", &[]), ("shadowed-acl", &[]), ("dangling-acl", &[]), ("unmatched-acl-host", &[])],
+        &[
+            ("permissive-acl", &[]),
+            ("shadowed-acl", &[]),
+            ("dangling-acl", &[]),
+            ("unmatched-acl-host", &[]),
+        ],
     ),
-    ("tests/cases/records/acls-and-every-type/every-type", &[("unsupported-feature", &[]), ("producer-ids", &[])]),
+    (
+        "tests/cases/records/acls-and-every-type/every-type",
+        &[("unsupported-feature", &[]), ("producer-ids", &[])],
+    ),
     (
         "tests/cases/security/tokens-and-secrets",
         &[
-            ("token-expired-at-creation", &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"]),
+            (
+                "token-expired-at-creation",
+                &["token tok-b: 2026-01-01 01:00:00 2026-01-01 00:00:00"],
+            ),
             ("dropped-config", &["config remote.store.password of topic orders:"]),
         ],
     ),
@@ -40,7 +55,10 @@ const EXPECTED: &[Expectation] = &[
     ),
     (
         "tests/cases/migration/waits-to-begin",
-        &[("migration-pending", &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"])],
+        &[(
+            "migration-pending",
+            &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"],
+        )],
     ),
     (
         "tests/cases/migration/broker-left-in-zookeeper-mode",
@@ -58,7 +76,10 @@ const EXPECTED: &[Expectation] = &[
             ("decommissioned-controller", &["controller 3000: decommissioned 2026-01-01 00:00:05"]),
         ],
     ),
-    ("sample-snapshots/marked-controllers/option-a-and-g", &[("decommissioned-no-ranges", &[]), ("open-ranges", &[])]),
+    (
+        "sample-snapshots/marked-controllers/option-a-and-g",
+        &[("decommissioned-no-ranges", &[]), ("open-ranges", &[])],
+    ),
     (
         "sample-snapshots/marked-controllers/static-quorum-log",
         &[
@@ -68,7 +89,8 @@ const EXPECTED: &[Expectation] = &[
             ),
             (
                 "returned-controller",
-                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 cleared 2026-01-01 00:00:01"],
+                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 cleared \
+                     2026-01-01 00:00:01"],
             ),
             ("decommissioned-twice", &[]),
             ("early-decommission", &[]),

@@ -9,7 +9,8 @@ use kraftlens::internal::record::{RecordBuilder, fields, record};
 
 #[track_caller]
 fn assert_advises(more: &[RecordBuilder], expected: &str) {
-    let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
+    let records: Vec<_> =
+        (0..).step_by(600).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
     let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
     let steps: Vec<_> = problems
         .iter()
@@ -32,7 +33,8 @@ fn names_are_quoted() {
 #[test]
 fn invalid_host_becomes_placeholder() {
     let hostile = |id| {
-        broker(id, 3, 33, "a", &[]).set("EndPoints", [fields().set("Name", "A").set("Host", "$(id)").set("Port", id)])
+        broker(id, 3, 33, "a", &[])
+            .set("EndPoints", [fields().set("Name", "A").set("Host", "$(id)").set("Port", id)])
     };
     let orphan = config(2, "gone", "retention.ms", Some("1"));
     assert_advises(&[hostile(1), hostile(2), hostile(3), orphan], "--bootstrap-server HOST:9092 ");
@@ -40,21 +42,33 @@ fn invalid_host_becomes_placeholder() {
 
 #[test]
 fn topic_name_is_not_mistaken_for_placeholder() {
-    assert_advises(&[config(2, "News", "retention.ms", Some("1"))], "--entity-name News --delete-config");
+    assert_advises(
+        &[config(2, "News", "retention.ms", Some("1"))],
+        "--entity-name News --delete-config",
+    );
 }
 
 #[test]
 fn quoted_names_round_trip_through_bash() {
     use kraftlens::internal::render::{Page, Row};
-    for name in [r"CORP\ann", r"a\\b\", r"\'; echo no; '\", "\\\x1b[2J'\n$(echo no)", "a\u{202e}b"] {
+    for name in [r"CORP\ann", r"a\\b\", r"\'; echo no; '\", "\\\x1b[2J'\n$(echo no)", "a\u{202e}b"]
+    {
         let word = kraftlens::internal::base::text::shell_quote(name);
         let mut page = Page::default();
         page.rows(vec![Row::command("", format!("printf %s {word} 'b c' {word}"))]);
         for width in [None, Some(10)] {
-            let lines: Vec<_> = page.pane_lines(width).into_iter().map(|line| line.spans[1].1.clone()).collect();
+            let lines: Vec<_> =
+                page.pane_lines(width).into_iter().map(|line| line.spans[1].1.clone()).collect();
             assert!(lines.concat().bytes().all(|byte| matches!(byte, b' '..=b'~')), "{lines:?}");
-            let ran = std::process::Command::new("bash").args(["-c", &lines.join("\n")]).output().unwrap();
-            assert_eq!(String::from_utf8(ran.stdout).unwrap(), format!("{name}b c{name}"), "{lines:?}");
+            let ran = std::process::Command::new("bash")
+                .args(["-c", &lines.join("\n")])
+                .output()
+                .unwrap();
+            assert_eq!(
+                String::from_utf8(ran.stdout).unwrap(),
+                format!("{name}b c{name}"),
+                "{lines:?}"
+            );
         }
     }
 }
@@ -62,17 +76,20 @@ fn quoted_names_round_trip_through_bash() {
 #[test]
 fn start_fix_lists_brokers() {
     let (down, later) = (broker(2, 3, 33, "a", &[]).set("Fenced", true), record("NoOpRecord", 0));
-    let records: Vec<_> = (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
+    let records: Vec<_> =
+        (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
     let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
     let down = problems.iter().find(|problem| problem.code == Code::BROKER_DOWN).unwrap();
     assert_eq!(down.fixes[0].brokers_to_start, [NodeId(2)]);
 }
 
-/// Whether a broker is down, stale or unregistered, the affected partitions can be found by their own rule's code.
+/// Whether a broker is down, stale or unregistered, the affected partitions can be found by their
+/// own rule's code.
 #[test]
 fn symptoms_are_found_under_every_cause() {
     let fenced = || broker(4, 3, 33, "a", &[]).set("Fenced", true);
-    let unregistered = record("UnregisterBrokerRecord", 0).set("BrokerId", 4).set("BrokerEpoch", 2i64);
+    let unregistered =
+        record("UnregisterBrokerRecord", 0).set("BrokerId", 4).set("BrokerEpoch", 2i64);
     for (cause, change, seconds) in [
         ("broker-down", vec![fenced()], 3600),
         ("stale-broker", vec![fenced()], 2 * 86_400),
@@ -80,7 +97,8 @@ fn symptoms_are_found_under_every_cause() {
     ] {
         let min_isr = config(2, "u", "min.insync.replicas", Some("2"));
         let short = [topic("u", U), partition(U, 0, &[1, 4]).set("Isr", vec![1]), min_isr];
-        let mut records: Vec<_> = cluster().into_iter().chain(short).chain(change).map(|r| (0, r)).collect();
+        let mut records: Vec<_> =
+            cluster().into_iter().chain(short).chain(change).map(|r| (0, r)).collect();
         records.extend((1..=seconds / 50).map(|n| (n * 50, record("NoOpRecord", 0))));
         let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
         let problem = problems.iter().find(|problem| problem.code.as_str() == cause).expect(cause);

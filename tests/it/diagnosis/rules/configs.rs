@@ -6,7 +6,8 @@ use kraftlens::internal::record::RecordBuilder;
 
 type Configs<'a> = &'a [(&'a str, Option<&'a str>)];
 
-/// Three brokers that report these configs. The third supports metadata.version up to `level`, the others up to 33.
+/// Three brokers that report these configs. The third supports metadata.version up to `level`, the
+/// others up to 33.
 fn brokers(level: i16, configs: [Configs<'_>; 3]) -> Vec<RecordBuilder> {
     let levels = [33, 33, level];
     let all = (1..).zip(levels).zip(configs);
@@ -40,11 +41,18 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "static-config-drift",
             violating: brokers(
                 33,
-                [&[("a", None), ("b", Some("x"))], &[("a", Some("")), ("b", Some("x"))], &[("a", None)]],
+                [
+                    &[("a", None), ("b", Some("x"))],
+                    &[("a", Some("")), ("b", Some("x"))],
+                    &[("a", None)],
+                ],
             ),
             expected: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 x"],
             // A dynamic config overrides the value on the broker that differs.
-            near_miss: concat(brokers(33, [eight, four, eight]), vec![config(4, "2", THREADS, Some("8"))]),
+            near_miss: concat(
+                brokers(33, [eight, four, eight]),
+                vec![config(4, "2", THREADS, Some("8"))],
+            ),
         },
         Example {
             rule: "static-config-drift",
@@ -57,7 +65,10 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "static-config-drift",
             violating: brokers(33, [eight, eight, four]),
             expected: &["static config num.io.threads of broker 3: 4 2 8"],
-            near_miss: concat(brokers(33, [eight, four, eight]), vec![config(4, "", THREADS, Some("8"))]),
+            near_miss: concat(
+                brokers(33, [eight, four, eight]),
+                vec![config(4, "", THREADS, Some("8"))],
+            ),
         },
         Example {
             rule: "static-config-by-release",
@@ -81,8 +92,13 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "shadowed-static-config",
-            violating: concat(brokers(33, [secret, &[], &[]]), vec![config(4, "", "my.password", Some("hunter3"))]),
-            expected: &["static config my.password of broker 1: [redacted] [redacted] dynamic default"],
+            violating: concat(
+                brokers(33, [secret, &[], &[]]),
+                vec![config(4, "", "my.password", Some("hunter3"))],
+            ),
+            expected: &[
+                "static config my.password of broker 1: [redacted] [redacted] dynamic default",
+            ],
             near_miss: brokers(33, [secret, &[], &[]]),
         },
         Example {
@@ -103,24 +119,43 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "client-push-policy",
             violating: brokers(
                 33,
-                [&push(Some("org.example.Policy"), "9"), &push(None, "9"), &push(Some("org.example.Policy"), "9")],
+                [
+                    &push(Some("org.example.Policy"), "9"),
+                    &push(None, "9"),
+                    &push(Some("org.example.Policy"), "9"),
+                ],
             ),
             expected: &["broker 2: 2 org.example.Policy"],
             near_miss: brokers(33, [&push(None, "9"), &push(Some(""), "9"), &push(None, "9")]),
         },
         Example {
             rule: "client-push-size",
-            violating: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(Some("P"), "8")]),
+            violating: brokers(
+                33,
+                [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(Some("P"), "8")],
+            ),
             expected: &["broker 3: 8 2 9"],
             // A broker without a policy accepts no configs, so its size limit does not matter.
-            near_miss: brokers(33, [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(None, "8")]),
+            near_miss: brokers(
+                33,
+                [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(None, "8")],
+            ),
         },
         Example {
             rule: "orphan-broker-config",
-            violating: vec![config(4, "9", THREADS, Some("16")), config(4, "nine", THREADS, Some("16"))],
-            expected: &["config num.io.threads of broker 9: 9", "config num.io.threads of broker nine:"],
+            violating: vec![
+                config(4, "9", THREADS, Some("16")),
+                config(4, "nine", THREADS, Some("16")),
+            ],
+            expected: &[
+                "config num.io.threads of broker 9: 9",
+                "config num.io.threads of broker nine:",
+            ],
             // A controller has configs, too.
-            near_miss: vec![config(4, "3000", THREADS, Some("16")), config(4, "", THREADS, Some("16"))],
+            near_miss: vec![
+                config(4, "3000", THREADS, Some("16")),
+                config(4, "", THREADS, Some("16")),
+            ],
         },
         Example {
             rule: "orphan-topic-config",
@@ -202,7 +237,9 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "elr-without-feature",
-            violating: vec![partition_change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2])],
+            violating: vec![
+                partition_change(0).set("Isr", vec![1]).set("EligibleLeaderReplicas", vec![2]),
+            ],
             expected: &["t-0: [2] []"],
             near_miss: vec![
                 feature("eligible.leader.replicas.version", 1),
@@ -211,7 +248,11 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "unsupported-feature",
-            violating: vec![broker(3, 3, 21, "c", &[]), controller(3000, 3, false), feature("metadata.version", 34)],
+            violating: vec![
+                broker(3, 3, 21, "c", &[]),
+                controller(3000, 3, false),
+                feature("metadata.version", 34),
+            ],
             expected: &[
                 "broker 1: metadata.version 4.5-IV0 34 7 33",
                 "broker 2: metadata.version 4.5-IV0 34 7 33",

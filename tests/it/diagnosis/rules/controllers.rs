@@ -1,5 +1,5 @@
-//! Rules on decommissioned controllers. The base cluster of the examples is at metadata.version 29, and its controller
-//! 3001 is marked as decommissioned.
+//! Rules on decommissioned controllers. The base cluster of the examples is at metadata.version 29,
+//! and its controller 3001 is marked as decommissioned.
 
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
@@ -15,7 +15,10 @@ fn registration(id: i32, features: &[(&str, i16, i16)]) -> RecordBuilder {
     let features: Vec<Fields> = features
         .iter()
         .map(|(name, min, max)| {
-            fields().set("Name", *name).set("MinSupportedVersion", *min).set("MaxSupportedVersion", *max)
+            fields()
+                .set("Name", *name)
+                .set("MinSupportedVersion", *min)
+                .set("MaxSupportedVersion", *max)
         })
         .collect();
     record("RegisterControllerRecord", 0)
@@ -48,7 +51,9 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "returned-controller",
             violating: vec![controller(3001, 3, false)],
-            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 cleared 2023-11-14 22:13:45"],
+            expected: &[
+                "controller 3001: decommissioned 2023-11-14 22:13:26 1 cleared 2023-11-14 22:13:45",
+            ],
             // An unregistered controller has not returned.
             near_miss: vec![
                 feature("metadata.version", 33),
@@ -57,8 +62,14 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "decommissioned-leader",
-            violating: vec![leader_change(3001, &[]), leader_change(3000, &[]), leader_change(3001, &[])],
-            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 3001 1 1 2023-11-14 22:13:45"],
+            violating: vec![
+                leader_change(3001, &[]),
+                leader_change(3000, &[]),
+                leader_change(3001, &[]),
+            ],
+            expected: &[
+                "controller 3001: decommissioned 2023-11-14 22:13:26 3001 1 1 2023-11-14 22:13:45",
+            ],
             near_miss: vec![controller(3001, 3, false), leader_change(3001, &[])],
         },
         Example {
@@ -76,7 +87,9 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "decommissioned-twice",
             violating: vec![controller(3001, 3, true)],
-            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 2023-11-14 22:13:45"],
+            expected: &[
+                "controller 3001: decommissioned 2023-11-14 22:13:26 1 2023-11-14 22:13:45",
+            ],
             near_miss: vec![controller(3001, 3, false), controller(3001, 3, true)],
         },
         Example {
@@ -95,7 +108,10 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "unknown-controller-tag",
             violating: vec![controller(3000, 3, false).raw_tag(0, [1, 2])],
             expected: &["controller 3000: 0 2"],
-            near_miss: vec![controller(3000, 3, false).raw_tag(0, [1, 2]), controller(3000, 3, false)],
+            near_miss: vec![
+                controller(3000, 3, false).raw_tag(0, [1, 2]),
+                controller(3000, 3, false),
+            ],
         },
         Example {
             rule: "repeated-feature",
@@ -128,7 +144,10 @@ fn static_voters_are_compared_with_log() {
     ];
     let find = |rule: &str, ids: &[i32], more: &[RecordBuilder]| {
         let records = cluster.iter().chain(more).cloned();
-        reported_objects(rule, &audit_records(&(0..).zip(records).collect::<Vec<_>>(), &parameters(ids)))
+        reported_objects(
+            rule,
+            &audit_records(&(0..).zip(records).collect::<Vec<_>>(), &parameters(ids)),
+        )
     };
     let (marked, voters_differ) = ("decommissioned-static-voter", "static-voters");
     assert_eq!(
@@ -138,7 +157,10 @@ fn static_voters_are_compared_with_log() {
     assert_eq!(find(marked, &[3000], &[]), [""; 0]);
 
     assert_eq!(find(voters_differ, &[3000, 3001], &[]), [""; 0]);
-    assert_eq!(find(voters_differ, &[3000, 3009], &[]), ["voter 3009: blocks", "voter 3001: voter",]);
+    assert_eq!(
+        find(voters_differ, &[3000, 3009], &[]),
+        ["voter 3009: blocks", "voter 3001: voter",]
+    );
     let dynamic = [kraft(1), voters(&[(3000, 1, "c0"), (3001, 2, "c1")])];
     assert_eq!(
         find(voters_differ, &[3000, 3001], &dynamic),

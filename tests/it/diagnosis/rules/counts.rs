@@ -21,7 +21,8 @@ fn every_offline_partition_is_reported() {
     }
 }
 
-/// Asserts that the audit reports every offline partition, under one or more causes, and that no count is too high.
+/// Asserts that the audit reports every offline partition, under one or more causes, and that no
+/// count is too high.
 fn assert_matches_counts(audit: &Audit, path: &Path) {
     let found = |rule: &str| {
         let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);
@@ -31,9 +32,17 @@ fn assert_matches_counts(audit: &Audit, path: &Path) {
     let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);
     let offline = causes.filter(|consequence| consequence.kind.label() == "offline");
     let caused: u64 = offline.clone().map(|consequence| consequence.partition_count).sum();
-    assert!(offline.clone().all(|one| one.partition_count <= counts.offline), "{}: {counts:?}", path.display());
+    assert!(
+        offline.clone().all(|one| one.partition_count <= counts.offline),
+        "{}: {counts:?}",
+        path.display()
+    );
     let own = found("offline-partition");
-    assert!((own..=own + caused).contains(&counts.offline), "{}: {own} + {caused}, {counts:?}", path.display());
+    assert!(
+        (own..=own + caused).contains(&counts.offline),
+        "{}: {own} + {caused}, {counts:?}",
+        path.display()
+    );
     assert!(found("under-replicated-partition") <= counts.under_replicated, "{}", path.display());
     assert!(found("under-min-isr") <= counts.under_min_isr, "{}", path.display());
     let not_live = count_leaders_not_live(audit.audited_state().image());

@@ -23,11 +23,13 @@ use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Records that a rule must report, and records that it must not. They follow those of [`cluster`], one per second.
+/// Records that a rule must report, and records that it must not. They follow those of [`cluster`],
+/// one per second.
 struct Example {
     rule: &'static str,
     violating: Vec<RecordBuilder>,
-    /// The objects that the rule must report, in the format that [`ReportedObject`] is compared with.
+    /// The objects that the rule must report, in the format that [`ReportedObject`] is compared
+    /// with.
     expected: &'static [&'static str],
     /// Similar records that do not violate the rule.
     near_miss: Vec<RecordBuilder>,
@@ -40,7 +42,8 @@ struct ReportedObject {
     detail: String,
 }
 
-/// Compares with `OBJECT: FACT FACT ...`. Facts must appear in order and include every number, whatever the wording.
+/// Compares with `OBJECT: FACT FACT ...`. Facts must appear in order and include every number,
+/// whatever the wording.
 impl PartialEq<&str> for ReportedObject {
     fn eq(&self, expected: &&str) -> bool {
         fn tokens(text: &str) -> impl Iterator<Item = &str> {
@@ -70,7 +73,8 @@ fn examples() -> Vec<Example> {
 
 /// Audits records that are appended at these times, in seconds.
 fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) -> Audit {
-    let timed = records.iter().map(|(second, record)| (Timestamp(WRITE_TIME.0 + second * 1000), record));
+    let timed =
+        records.iter().map(|(second, record)| (Timestamp(WRITE_TIME.0 + second * 1000), record));
     audit(&LogBuilder::from_timed(timed).open(), parameters)
 }
 
@@ -103,7 +107,10 @@ fn assert_alarms(cases: &[(&str, &[(Severity, &str)])]) {
 }
 
 fn problem<'a>(audit: &'a Audit, code: &str) -> &'a Problem {
-    problems(audit).into_iter().find(|problem| problem.code.as_str() == code).unwrap_or_else(|| panic!("no {code}"))
+    problems(audit)
+        .into_iter()
+        .find(|problem| problem.code.as_str() == code)
+        .unwrap_or_else(|| panic!("no {code}"))
 }
 
 /// All fixes of a problem as one text.
@@ -120,7 +127,9 @@ fn reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
 fn reported_objects(rule: &str, audit: &Audit) -> Vec<ReportedObject> {
     let found = audit.rule_problems.iter().filter(|f| f.code.as_str() == rule);
     let objects = found.flat_map(|problem| problem.affected.iter().flat_map(|e| &e.first_objects));
-    objects.map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() }).collect()
+    objects
+        .map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() })
+        .collect()
 }
 
 /// Like [`reported`], without what the rule already reports for the base cluster.
@@ -148,8 +157,8 @@ fn rules_report_violations_and_ignore_near_misses() {
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// Rules that an [`Example`] cannot cover. They have their own tests beside the examples, or cases elsewhere in
-/// tests/it/diagnosis.
+/// Rules that an [`Example`] cannot cover. They have their own tests beside the examples, or cases
+/// elsewhere in tests/it/diagnosis.
 const TESTED_ELSEWHERE: &[&str] = &[
     "old-metadata-version",
     "server-properties",
@@ -201,7 +210,10 @@ fn replaced_voter_directory_is_reported() {
         reported_objects("replaced-voter-directory", &audit(&log, &AuditOptions::default()))
     };
     assert_eq!(reported(1), [""; 0]);
-    assert_eq!(reported(9), ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]);
+    assert_eq!(
+        reported(9),
+        ["voter 3000: directory.id CQkJCQkJCQkJCQkJCQkJCQ AQEBAQEBAQEBAQEBAQEBAQ"]
+    );
 }
 
 /// Each thread checks some of the topics, and the results are merged in name order.
@@ -215,7 +227,13 @@ fn result_is_independent_of_thread_count() {
         pool.install(|| audit(&log, &AuditOptions::default())).rule_problems
     };
     let one = found(1);
-    let count = |id| one.iter().find(|problem| problem.code.as_str() == id)?.affected.as_ref().map(|all| all.count);
+    let count = |id| {
+        one.iter()
+            .find(|problem| problem.code.as_str() == id)?
+            .affected
+            .as_ref()
+            .map(|all| all.count)
+    };
     assert_eq!(count("unavailable-partition"), Some(1200));
     assert_eq!(count("unregistered-broker"), Some(100));
     assert_eq!(found(8), one);

@@ -1,4 +1,5 @@
-//! Logs whose end looks like a shutdown or a new cluster but is neither, and near misses that really are one.
+//! Logs whose end looks like a shutdown or a new cluster but is neither, and near misses that
+//! really are one.
 
 use super::{alarms, assert_alarms, audit_case, fixes, open, problem, reported_objects};
 use crate::support::{case, copy_dir, has_facts, numbers};
@@ -56,11 +57,17 @@ fn cases_report_expected_problems() {
         ("brokers/unfinished-shutdown/started-again", &[]),
         ("brokers/unfinished-shutdown/clean", &[]),
         ("brokers/unfinished-shutdown/clean-without-topics", &[]),
-        ("elections/majority-stopped/left-running", &[(Error, "lost-majority"), (Warning, "broker-down")]),
+        (
+            "elections/majority-stopped/left-running",
+            &[(Error, "lost-majority"), (Warning, "broker-down")],
+        ),
         ("elections/majority-stopped/all-stopped", &[]),
         ("snapshots/overdue-across-a-pause/one-process", &[(Warning, "missing-snapshot")]),
         ("snapshots/overdue-across-a-pause/three-processes", &[]),
-        ("elections/leader-without-followers/same-winner/n1", &[(Error, "leader-without-followers")]),
+        (
+            "elections/leader-without-followers/same-winner/n1",
+            &[(Error, "leader-without-followers")],
+        ),
         ("elections/leader-without-followers/same-winner/n2", &[(Warning, "failed-elections")]),
         ("elections/leader-without-followers/changing-winners", &[(Warning, "frequent-elections")]),
         ("brokers/several-registrations-per-start/two-starts", &[]),
@@ -73,9 +80,16 @@ fn cases_report_expected_problems() {
 fn crash_of_all_brokers_is_outage_immediately() {
     for offset in [55, 56, 200, 415] {
         let audit = audit_at("brokers/crashed-or-shut-down/all-crashed", offset);
-        assert_eq!((stop(&audit), alarms(&audit)), (None, vec![(Error, "broker-down")]), "{offset}");
+        assert_eq!(
+            (stop(&audit), alarms(&audit)),
+            (None, vec![(Error, "broker-down")]),
+            "{offset}"
+        );
         let down = problem(&audit, "broker-down");
-        assert_eq!((down.affected.as_ref().unwrap().count, down.consequences[0].partition_count), (3, 3));
+        assert_eq!(
+            (down.affected.as_ref().unwrap().count, down.consequences[0].partition_count),
+            (3, 3)
+        );
     }
     assert_eq!(stop(&audit_case("brokers/crashed-or-shut-down/shut-down")), Some(StopKind::Clean));
 }
@@ -88,11 +102,18 @@ fn earlier_state_is_no_shutdown_if_log_continues() {
     ] {
         for offset in offsets {
             let audit = audit_at(name, offset);
-            assert_eq!((stop(&audit), alarms(&audit)[0].1), (None, "broker-down"), "{name} at {offset}");
+            assert_eq!(
+                (stop(&audit), alarms(&audit)[0].1),
+                (None, "broker-down"),
+                "{name} at {offset}"
+            );
         }
     }
     // The files describe the second process, not the stop at offset 40.
-    assert_eq!(stop(&audit_at("brokers/unfinished-shutdown/started-again", 40)), Some(StopKind::Clean));
+    assert_eq!(
+        stop(&audit_at("brokers/unfinished-shutdown/started-again", 40)),
+        Some(StopKind::Clean)
+    );
 }
 
 #[test]
@@ -122,10 +143,14 @@ fn side_files_show_whether_shutdown_finished() {
         assert_eq!(stop(&audit_case(name)), Some(expected), "{name}");
     }
     for lost in [".lock", INDEX] {
-        let (situation, _) = audit_changed_copy("brokers/unfinished-shutdown/killed-while-stopping", |node| {
-            fs::remove_file(node.join(lost)).unwrap()
-        });
-        assert!(matches!(situation, Situation::Stopped { how: StopKind::Unfinished, .. }), "without {lost}");
+        let (situation, _) =
+            audit_changed_copy("brokers/unfinished-shutdown/killed-while-stopping", |node| {
+                fs::remove_file(node.join(lost)).unwrap()
+            });
+        assert!(
+            matches!(situation, Situation::Stopped { how: StopKind::Unfinished, .. }),
+            "without {lost}"
+        );
     }
     assert!(
         matches!(situation("brokers/unfinished-shutdown/started-again"), Situation::Starting { since } if since.offset == Offset(41))
@@ -134,7 +159,10 @@ fn side_files_show_whether_shutdown_finished() {
 
 #[test]
 fn lost_majority_is_found_on_follower() {
-    assert!(matches!(situation("elections/majority-stopped/left-running"), Situation::NoLeader { last: Some(_) }));
+    assert!(matches!(
+        situation("elections/majority-stopped/left-running"),
+        Situation::NoLeader { last: Some(_) }
+    ));
     let with_leader = |leader: &str| {
         audit_changed_copy("elections/majority-stopped/left-running", |node| {
             let path = node.join("__cluster_metadata-0/quorum-state");
@@ -145,14 +173,26 @@ fn lost_majority_is_found_on_follower() {
     assert!(with_leader("2,\"leaderEpoch\":2").1.contains(&"lost-majority"));
     // Before 3.7 a leader without followers does not resign.
     let (situation, codes) = with_leader("1,\"leaderEpoch\":1");
-    assert!(matches!(situation, Situation::Running { .. }) && codes == ["broker-down"], "{situation:?} {codes:?}");
+    assert!(
+        matches!(situation, Situation::Running { .. }) && codes == ["broker-down"],
+        "{situation:?} {codes:?}"
+    );
 }
 
 #[test]
 fn started_node_is_not_never_started() {
-    assert_eq!(situation("elections/started-but-never-elected/only-formatted/node-4"), Situation::NeverStarted);
-    assert_eq!(situation("elections/started-but-never-elected/no-leader/node-4"), Situation::AwaitingLeader);
-    assert_eq!(situation("elections/authorizer-refuses-votes/node-0"), Situation::NoLeader { last: None });
+    assert_eq!(
+        situation("elections/started-but-never-elected/only-formatted/node-4"),
+        Situation::NeverStarted
+    );
+    assert_eq!(
+        situation("elections/started-but-never-elected/no-leader/node-4"),
+        Situation::AwaitingLeader
+    );
+    assert_eq!(
+        situation("elections/authorizer-refuses-votes/node-0"),
+        Situation::NoLeader { last: None }
+    );
     assert!(
         matches!(situation("brokers/never-comes-up/dies-at-once"), Situation::Running { last, .. } if last.offset == Offset(7))
     );
@@ -161,12 +201,23 @@ fn started_node_is_not_never_started() {
 #[test]
 fn starts_are_counted_by_epochs_and_processes() {
     let first = |name, rule| reported_objects(rule, &audit_case(name)).remove(0).detail;
-    assert!(first("brokers/never-comes-up/gives-up-after-a-minute", "failed-starts").starts_with("3 "));
+    assert!(
+        first("brokers/never-comes-up/gives-up-after-a-minute", "failed-starts").starts_with("3 ")
+    );
     assert!(first("brokers/never-comes-up/gives-up-five-times", "failed-starts").starts_with("5 "));
-    assert!(has_facts(&first("brokers/several-registrations-per-start/six-starts", "flapping-node"), &["5 times"]));
-    assert!(has_facts(&first("snapshots/overdue-across-a-pause/one-process", "missing-snapshot"), &["2h"]));
+    assert!(has_facts(
+        &first("brokers/several-registrations-per-start/six-starts", "flapping-node"),
+        &["5 times"]
+    ));
+    assert!(has_facts(
+        &first("snapshots/overdue-across-a-pause/one-process", "missing-snapshot"),
+        &["2h"]
+    ));
     assert_eq!(
-        reported_objects("flapping-node", &audit_case("brokers/several-registrations-per-start/two-starts")),
+        reported_objects(
+            "flapping-node",
+            &audit_case("brokers/several-registrations-per-start/two-starts")
+        ),
         [""; 0]
     );
     // A node that is only a controller may be restarted any number of times.
@@ -175,13 +226,17 @@ fn starts_are_counted_by_epochs_and_processes() {
             fs::remove_file(node.join(name)).unwrap();
         }
     };
-    assert_eq!(audit_changed_copy("brokers/never-comes-up/gives-up-after-a-minute", remove).1, [""; 0]);
+    assert_eq!(
+        audit_changed_copy("brokers/never-comes-up/gives-up-after-a-minute", remove).1,
+        [""; 0]
+    );
 }
 
 #[test]
 fn leader_without_followers_names_connection_to_check() {
     let audit = audit_case("elections/leader-without-followers/same-winner/n1");
-    let named: Vec<_> = fixes(problem(&audit, "leader-without-followers")).lines().map(numbers).collect();
+    let named: Vec<_> =
+        fixes(problem(&audit, "leader-without-followers")).lines().map(numbers).collect();
     assert_eq!(named, [vec![2, 1], vec![3]]);
     assert!(
         matches!(Situation::from_audit(&audit), Situation::NoLeader { last: Some(last) } if last.offset == Offset(41))
@@ -192,7 +247,8 @@ fn leader_without_followers_names_connection_to_check() {
 fn controllers_must_be_super_users() {
     let with = |name: &str, change: (&str, &str)| {
         let file = tempfile::NamedTempFile::new().unwrap();
-        fs::write(&file, fs::read_to_string(case(name)).unwrap().replace(change.0, change.1)).unwrap();
+        fs::write(&file, fs::read_to_string(case(name)).unwrap().replace(change.0, change.1))
+            .unwrap();
         let properties = Some(ServerProperties::read_from_disk(file.path()).unwrap());
         audit(
             &open(&case("elections/authorizer-refuses-votes/node-0")),
@@ -208,9 +264,15 @@ fn controllers_must_be_super_users() {
         [(Warning, "failed-elections")]
     );
     let over = |protocol| {
-        with("elections/authorizer-refuses-votes/with-quorum-user.properties", ("CONTROLLER:SASL_PLAINTEXT", protocol))
+        with(
+            "elections/authorizer-refuses-votes/with-quorum-user.properties",
+            ("CONTROLLER:SASL_PLAINTEXT", protocol),
+        )
     };
-    assert!(fixes(problem(&over("CONTROLLER:PLAINTEXT"), "server-properties")).contains("User:ANONYMOUS"));
+    assert!(
+        fixes(problem(&over("CONTROLLER:PLAINTEXT"), "server-properties"))
+            .contains("User:ANONYMOUS")
+    );
     assert_eq!(alarms(&over("CONTROLLER:SSL")), [(Warning, "failed-elections")]);
 }
 

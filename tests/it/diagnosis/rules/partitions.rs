@@ -32,7 +32,11 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "offline-partition",
-            violating: vec![config(2, "t", "unclean.leader.election.enable", Some("true")), fence(1), offline(&[1])],
+            violating: vec![
+                config(2, "t", "unclean.leader.election.enable", Some("true")),
+                fence(1),
+                offline(&[1]),
+            ],
             expected: &["t-0: active 2 unclean.leader.election.enable 1 fenced lost"],
             near_miss: vec![],
         },
@@ -59,7 +63,9 @@ pub(super) fn examples() -> Vec<Example> {
             violating: vec![partition_change(0).set("Isr", vec![1, 2])],
             expected: &["t-0: 2 3 3"],
             // A replica that a reassignment is still adding does not count as out of sync.
-            near_miss: vec![moved([1, 2, 3], [D1; 3]).set("Isr", vec![1, 2]).set("AddingReplicas", vec![3])],
+            near_miss: vec![
+                moved([1, 2, 3], [D1; 3]).set("Isr", vec![1, 2]).set("AddingReplicas", vec![3]),
+            ],
         },
         Example {
             rule: "recovering-partition",
@@ -93,8 +99,9 @@ pub(super) fn examples() -> Vec<Example> {
 /// Examples on directory ids. Broker 4 is registered with its own directory.
 fn directories() -> Vec<Example> {
     const D4: Uuid = Uuid([0x34; 16]);
-    let with =
-        |directory: Uuid| vec![registration(4, 1).set("LogDirs", vec![D4]), moved([1, 2, 4], [D1, D2, directory])];
+    let with = |directory: Uuid| {
+        vec![registration(4, 1).set("LogDirs", vec![D4]), moved([1, 2, 4], [D1, D2, directory])]
+    };
     vec![
         Example {
             rule: "lost-directory",
@@ -124,7 +131,8 @@ fn directories() -> Vec<Example> {
     ]
 }
 
-/// Each record differs in one detail from a healthy partition, for which the detailed checks are skipped.
+/// Each record differs in one detail from a healthy partition, for which the detailed checks are
+/// skipped.
 #[test]
 fn invalid_partition_is_reported_despite_full_isr() {
     let on = |replicas: &[i32]| partition(T, 7, replicas);

@@ -34,7 +34,9 @@ pub(super) fn examples() -> Vec<Example> {
                 migrating(2),
                 migration(2),
             ],
-            expected: &["ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:48 0ms 3000 ZooKeeper 2"],
+            expected: &[
+                "ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:48 0ms 3000 ZooKeeper 2",
+            ],
             near_miss: vec![feature("metadata.version", 19), migration(2), migration(3)],
         },
         Example {
@@ -44,10 +46,8 @@ pub(super) fn examples() -> Vec<Example> {
                 migration(2),
                 record("BeginTransactionRecord", 0).set("Name", "ZK Migration"),
             ],
-            expected: &[
-                "ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:46 0ms ZooKeeper ZK Migration 2023-11-14 \
-                 22:13:47 3000 3001",
-            ],
+            expected: &["ZooKeeper migration: PRE_MIGRATION 2023-11-14 22:13:46 0ms ZooKeeper ZK \
+                 Migration 2023-11-14 22:13:47 3000 3001"],
             near_miss: vec![feature("metadata.version", 19), migration(1)],
         },
         Example {
@@ -101,8 +101,14 @@ pub(super) fn examples() -> Vec<Example> {
     ]
 }
 
-/// What a rule reports for a log that repeats `record` every `pace` seconds, at a level with time-based snapshots.
-fn audit_paced(rule: &str, count: i64, pace: i64, record: &RecordBuilder) -> Vec<super::ReportedObject> {
+/// What a rule reports for a log that repeats `record` every `pace` seconds, at a level with
+/// time-based snapshots.
+fn audit_paced(
+    rule: &str,
+    count: i64,
+    pace: i64,
+    record: &RecordBuilder,
+) -> Vec<super::ReportedObject> {
     let level = (0, feature("metadata.version", 33));
     let rest = (1..count).map(|n| (n * pace, record.clone()));
     let records: Vec<_> = std::iter::once(level).chain(rest).collect();
@@ -114,7 +120,8 @@ fn overdue_snapshot_is_reported() {
     let rule = "missing-snapshot";
     let idle = record("NoOpRecord", 0);
     assert_eq!(audit_paced(rule, 242, 30, &idle), ["file 00000000000000000000.log: 17.0 KiB 2h"]);
-    // Exactly two hours is not more than twice the one-hour interval, and the second log is almost never written to.
+    // Exactly two hours is not more than twice the one-hour interval, and the second log is almost
+    // never written to.
     assert_eq!(audit_paced(rule, 241, 30, &idle), [""; 0]);
     assert_eq!(audit_paced(rule, 10, 3000, &idle), [""; 0]);
 }
@@ -123,18 +130,28 @@ fn overdue_snapshot_is_reported() {
 fn fast_growth_is_reported() {
     let rule = "fast-growth";
     let big = config(2, "t", "note", Some(&"x".repeat(32_000)));
-    assert_eq!(audit_paced(rule, 1802, 2, &big), ["file 00000000000000000000.log: 1.3 GiB 1h 100 % ConfigRecord",]);
+    assert_eq!(
+        audit_paced(rule, 1802, 2, &big),
+        ["file 00000000000000000000.log: 1.3 GiB 1h 100 % ConfigRecord",]
+    );
     assert_eq!(audit_paced(rule, 1202, 3, &big), [""; 0]);
 }
 
 #[test]
 fn minute_without_records_is_reported() {
     let find = |gap_seconds: i64| {
-        let idle = (0..200).map(|n| (if n < 100 { n } else { n + gap_seconds }, record("NoOpRecord", 0)));
+        let idle =
+            (0..200).map(|n| (if n < 100 { n } else { n + gap_seconds }, record("NoOpRecord", 0)));
         let records: Vec<_> = idle.collect();
-        reported_objects("no-controller-activity", &audit_records(&records, &AuditOptions::default()))
+        reported_objects(
+            "no-controller-activity",
+            &audit_records(&records, &AuditOptions::default()),
+        )
     };
-    assert_eq!(find(59), ["file 00000000000000000000.log: 99 2023-11-14 22:14:59 2023-11-14 22:15:59 1m",]);
+    assert_eq!(
+        find(59),
+        ["file 00000000000000000000.log: 99 2023-11-14 22:14:59 2023-11-14 22:15:59 1m",]
+    );
     assert_eq!(find(58), [""; 0]);
 }
 
@@ -147,7 +164,8 @@ fn frequent_elections_are_reported_unless_restarts_explain_them() {
             records.push((n * 600, leader_change(3000 + i32::try_from(n % 2).unwrap())));
             records.extend(restarts.then(|| (n * 600 + 1, controller(3000, 3, false))));
         }
-        reported_objects("frequent-elections", &audit_records(&records, &AuditOptions::default())).len()
+        reported_objects("frequent-elections", &audit_records(&records, &AuditOptions::default()))
+            .len()
     };
     assert_eq!([find(6, false), find(5, false), find(6, true)], [1, 0, 0]);
 }

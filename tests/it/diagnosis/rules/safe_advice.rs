@@ -1,6 +1,9 @@
 //! Cases in which the usual advice is wrong, or in which a setting breaks the next start.
 
-use super::{alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, reported, reported_objects};
+use super::{
+    alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, reported,
+    reported_objects,
+};
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::{T, cluster, config, partition};
 use crate::support::{case, copy_dir, has_facts, numbers};
@@ -44,12 +47,18 @@ fn cases_report_expected_problems() {
         ("upgrades/broker-left-behind/ran-4.1", &[(Error, "unregistered-broker")]),
         ("migration/nothing-copied/nothing-copied", &[(Warning, "skipped-migration")]),
         ("migration/nothing-copied/copied", &[]),
-        ("security/bootstrap-user-never-created/user-never-created", &[(Warning, "missing-bootstrap-user")]),
+        (
+            "security/bootstrap-user-never-created/user-never-created",
+            &[(Warning, "missing-bootstrap-user")],
+        ),
         ("security/bootstrap-user-never-created/user-created", &[]),
         ("upgrades/metadata-version-missing/written-by-4.2", &[(Error, "no-metadata-version")]),
         ("upgrades/metadata-version-missing/written-by-3.1", &[(Warning, "no-metadata-version")]),
         ("segments/fatal-or-harmless-damage/zeros-after-a-roll", &[]),
-        ("segments/fatal-or-harmless-damage/zeros-in-the-middle", &[(Error, "zero-tail"), (Error, "offset-gap")]),
+        (
+            "segments/fatal-or-harmless-damage/zeros-in-the-middle",
+            &[(Error, "zero-tail"), (Error, "offset-gap")],
+        ),
         ("records/one-unknown-record/unknown-tag", &[]),
         ("security/scram-keys-of-wrong-length/keys-of-20-bytes", &[(Warning, "invalid-scram")]),
         ("security/scram-keys-of-wrong-length/keys-of-32-bytes", &[]),
@@ -69,26 +78,37 @@ fn thread_count_is_checked_against_server_properties() {
     let log = open(&case("configs/threads-raised-in-steps/from-8-to-40"));
     for (in_file, is_refused) in [(19, true), (20, false), (81, false), (82, true)] {
         let found = audit(&log, &with_properties(&format!("num.io.threads={in_file}")));
-        assert_eq!(!reported_objects("refused-thread-count", &found).is_empty(), is_refused, "{in_file}");
+        assert_eq!(
+            !reported_objects("refused-thread-count", &found).is_empty(),
+            is_refused,
+            "{in_file}"
+        );
     }
 }
 
 #[test]
 fn refused_default_thread_count_is_reported_once() {
-    let keys = ["background.threads", "num.io.threads", "num.network.threads", "num.replica.fetchers"];
-    let records: Vec<_> =
-        (0..).zip(cluster().into_iter().chain(keys.map(|key| config(4, "", key, Some("500"))))).collect();
+    let keys =
+        ["background.threads", "num.io.threads", "num.network.threads", "num.replica.fetchers"];
+    let records: Vec<_> = (0..)
+        .zip(cluster().into_iter().chain(keys.map(|key| config(4, "", key, Some("500")))))
+        .collect();
     let found = audit_records(&records, &AuditOptions::default());
-    assert_eq!(problem(&found, "refused-thread-count").affected.as_ref().unwrap().count, keys.len() as u64);
+    assert_eq!(
+        problem(&found, "refused-thread-count").affected.as_ref().unwrap().count,
+        keys.len() as u64
+    );
 }
 
 #[test]
 fn partition_on_two_unregistered_brokers_is_offline_once() {
-    let records: Vec<_> =
-        (0..).zip(cluster().into_iter().chain([partition(T, 2, &[8, 9]).set("Leader", -1)])).collect();
+    let records: Vec<_> = (0..)
+        .zip(cluster().into_iter().chain([partition(T, 2, &[8, 9]).set("Leader", -1)]))
+        .collect();
     let found = audit_records(&records, &AuditOptions::default());
     let consequences = problem(&found, "unregistered-broker").consequences.iter();
-    let offline = consequences.filter(|one| one.kind.label() == "offline").map(|one| one.partition_count);
+    let offline =
+        consequences.filter(|one| one.kind.label() == "offline").map(|one| one.partition_count);
     assert_eq!(offline.collect::<Vec<_>>(), [1]);
 }
 
@@ -105,8 +125,9 @@ fn connection_limit_must_leave_room_for_nodes() {
         let found = reported("connection-limit", &[config(4, broker, key, Some(value))]);
         assert_eq!(!found.is_empty(), is_lockout, "{broker} {key}={value}");
     }
-    let records: Vec<_> =
-        (0..).zip(cluster().into_iter().chain([config(4, "", "max.connections", Some("1"))])).collect();
+    let records: Vec<_> = (0..)
+        .zip(cluster().into_iter().chain([config(4, "", "max.connections", Some("1"))]))
+        .collect();
     let found = audit_records(&records, &AuditOptions::default());
     let delete = problem(&found, "connection-limit").fixes[0].command.as_ref().unwrap();
     assert!(delete.argv.iter().any(|arg| arg == "--entity-default"), "{delete}");
@@ -115,13 +136,19 @@ fn connection_limit_must_leave_room_for_nodes() {
 #[test]
 fn zk_broker_with_voter_id_gets_no_role_advice() {
     let file = "node.id=3\nprocess.roles=broker\ncontroller.quorum.voters=3@a:1,4@b:1,5@c:1";
-    let found = audit(&open(&case("migration/controller-with-broker-id/id-3-twice")), &with_properties(file));
+    let found = audit(
+        &open(&case("migration/controller-with-broker-id/id-3-twice")),
+        &with_properties(file),
+    );
     assert!(!alarms(&found).contains(&(Error, "server-properties")), "{:?}", found.rule_problems);
 }
 
 #[test]
 fn fixes_match_what_kafka_accepts() {
-    assert!(advice("partitions/stalled-reassignment/old-replica-in-sync", "broker-down").contains("cancel"));
+    assert!(
+        advice("partitions/stalled-reassignment/old-replica-in-sync", "broker-down")
+            .contains("cancel")
+    );
     let behind = advice("partitions/stalled-reassignment/old-replicas-behind", "broker-down");
     assert!(!behind.contains("cancel") && has_facts(&behind, &["stock-0", "8"]), "{behind}");
     assert!(
@@ -131,19 +158,43 @@ fn fixes_match_what_kafka_accepts() {
     );
 
     assert_eq!(
-        reported_objects("under-min-isr", &audit_case("partitions/min-isr-too-high-and-replica-lags/one-lags")),
+        reported_objects(
+            "under-min-isr",
+            &audit_case("partitions/min-isr-too-high-and-replica-lags/one-lags")
+        ),
         ["stock-0: 2 3 3 5 2"]
     );
-    assert!(!advice("partitions/min-isr-too-high-and-replica-lags/one-lags", "under-min-isr").contains("add replicas"));
-    assert!(advice("partitions/min-isr-above-replicas/one-replica-3.6", "under-min-isr").contains("add replicas"));
+    assert!(
+        !advice("partitions/min-isr-too-high-and-replica-lags/one-lags", "under-min-isr")
+            .contains("add replicas")
+    );
+    assert!(
+        advice("partitions/min-isr-above-replicas/one-replica-3.6", "under-min-isr")
+            .contains("add replicas")
+    );
 
-    assert!(has_facts(&advice("upgrades/broker-left-behind/ran-4.0", "unregistered-broker"), &["4.1", "7"]));
-    assert_eq!(numbers(&advice("upgrades/broker-left-behind/ran-4.1", "unregistered-broker")), [0; 0]);
+    assert!(has_facts(
+        &advice("upgrades/broker-left-behind/ran-4.0", "unregistered-broker"),
+        &["4.1", "7"]
+    ));
+    assert_eq!(
+        numbers(&advice("upgrades/broker-left-behind/ran-4.1", "unregistered-broker")),
+        [0; 0]
+    );
 
-    assert_eq!(numbers(&advice("migration/rollback-with-high-epoch/epoch-412", "migration-dual-write")), [412]);
-    assert_eq!(numbers(&advice("migration/rollback-with-high-epoch/epoch-1", "migration-dual-write")), [0; 0]);
+    assert_eq!(
+        numbers(&advice("migration/rollback-with-high-epoch/epoch-412", "migration-dual-write")),
+        [412]
+    );
+    assert_eq!(
+        numbers(&advice("migration/rollback-with-high-epoch/epoch-1", "migration-dual-write")),
+        [0; 0]
+    );
 
-    assert!(advice("brokers/advertise-localhost/localhost", "under-replicated-partition").contains("localhost"));
+    assert!(
+        advice("brokers/advertise-localhost/localhost", "under-replicated-partition")
+            .contains("localhost")
+    );
     let real = advice("brokers/advertise-localhost/real-names", "under-replicated-partition");
     assert!(!real.contains("localhost") && !real.contains("disk"), "{real}");
 
@@ -155,23 +206,29 @@ fn fixes_match_what_kafka_accepts() {
 fn large_zero_segment_is_error() {
     let copy = tempfile::tempdir().unwrap();
     copy_dir(&case("segments/fatal-or-harmless-damage/zeros-after-a-roll"), copy.path());
-    let severity = || problem(&audit(&open(copy.path()), &AuditOptions::default()), "zero-tail").severity;
+    let severity =
+        || problem(&audit(&open(copy.path()), &AuditOptions::default()), "zero-tail").severity;
     assert_eq!(severity(), Info);
-    std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000]).unwrap();
+    std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000])
+        .unwrap();
     assert_eq!(severity(), Error);
 }
 
 #[test]
 fn bootstrap_checkpoint_is_format_file() {
     assert_eq!(
-        Situation::from_audit(&audit_case("security/bootstrap-user-never-created/user-created/bootstrap.checkpoint")),
+        Situation::from_audit(&audit_case(
+            "security/bootstrap-user-never-created/user-created/bootstrap.checkpoint"
+        )),
         Situation::BootstrapFileOnly
     );
 }
 
 #[test]
 fn scram_list_shows_when_and_how_set() {
-    for (name, day, with) in [("old-volume", "2026-01-01", "format"), ("password-set-again", "2026-01-04", "alter")] {
+    for (name, day, with) in
+        [("old-volume", "2026-01-01", "format"), ("password-set-again", "2026-01-04", "alter")]
+    {
         let ran = kraftlens([
             "list",
             "scram",

@@ -1,5 +1,5 @@
-//! Rules on ACLs, credentials and tokens. The base cluster of the examples allows alice to read topic t, and denies bob
-//! writes to topics with the prefix `pay`.
+//! Rules on ACLs, credentials and tokens. The base cluster of the examples allows alice to read
+//! topic t, and denies bob writes to topics with the prefix `pay`.
 
 use super::{Example, audit_records, reported_objects};
 use crate::support::builder::*;
@@ -20,7 +20,10 @@ fn id(byte: u8) -> Uuid {
 }
 
 fn times(id: &str, issued: i64, max: i64, expiry: i64) -> RecordBuilder {
-    token(id, "User:carol").set("IssueTimestamp", issued).set("MaxTimestamp", max).set("ExpirationTimestamp", expiry)
+    token(id, "User:carol")
+        .set("IssueTimestamp", issued)
+        .set("MaxTimestamp", max)
+        .set("ExpirationTimestamp", expiry)
 }
 
 pub(super) fn examples() -> Vec<Example> {
@@ -34,7 +37,9 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "duplicate-acl",
             violating: vec![acl(id(1), ("t", 3), alice, READ, ALLOWS)],
-            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ t QkJCQkJCQkJCQkJCQkJCQg"],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice READ t QkJCQkJCQkJCQkJCQkJCQg",
+            ],
             near_miss: vec![
                 acl(id(1), ("t", 4), alice, READ, ALLOWS),
                 acl(id(2), ("t", 3), ("User:alice", "10.0.0.1"), READ, ALLOWS),
@@ -43,7 +48,8 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "shadowed-acl",
-            // Shadowed by a wildcard, by a shorter prefix, by an operation that implies it, and by a DENY.
+            // Shadowed by a wildcard, by a shorter prefix, by an operation that implies it, and by
+            // a DENY.
             violating: vec![
                 acl(id(1), ANY, everyone, READ, ALLOWS),
                 acl(id(2), ("pa", 4), ("User:bob", "*"), ALL, DENIES),
@@ -51,13 +57,14 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(4), ("t", 3), alice, DESCRIBE, ALLOWS),
             ],
             expected: &[
-                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay AgICAgICAgICAgICAgICAg denies User:bob ALL pa",
-                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob 10.0.0.1 READ pay AgICAgICAgICAgICAgICAg denies User:bob \
-                 ALL pa",
-                "ACL QkJCQkJCQkJCQkJCQkJCQg: allows User:alice READ t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
-                 every",
-                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE t AQEBAQEBAQEBAQEBAQEBAQ allows everyone READ \
-                 every",
+                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay AgICAgICAgICAgICAgICAg \
+                 denies User:bob ALL pa",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob 10.0.0.1 READ pay \
+                 AgICAgICAgICAgICAgICAg denies User:bob ALL pa",
+                "ACL QkJCQkJCQkJCQkJCQkJCQg: allows User:alice READ t AQEBAQEBAQEBAQEBAQEBAQ \
+                 allows everyone READ every",
+                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE t AQEBAQEBAQEBAQEBAQEBAQ \
+                 allows everyone READ every",
             ],
             // None of these is covered by another ACL, or covers one.
             near_miss: vec![
@@ -130,8 +137,12 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "misnamed-cluster-acl",
-            violating: vec![acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8)],
-            expected: &["ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE cluster my-cluster"],
+            violating: vec![
+                acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice DESCRIBE cluster my-cluster",
+            ],
             near_miss: vec![
                 acl(id(1), ("kafka-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
                 acl(id(2), ("kafka-", 4), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
@@ -147,7 +158,8 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(4), ("t", 3), ("User:d", "10.0.0.0/33"), READ, ALLOWS),
             ],
             expected: &[
-                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t metadata.version 4.2-IV1 29",
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t metadata.version \
+                 4.2-IV1 29",
                 "ACL AgICAgICAgICAgICAgICAg: denies User:b host.example READ t address",
                 "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:c ::1 READ t address 0:0:0:0:0:0:0:1",
                 "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:d 10.0.0.0/33 READ t range",
@@ -167,7 +179,11 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "ip-quota-by-name",
-            violating: vec![quota(&[("ip", Some("host.example"))], "connection_creation_rate", Some(5.0))],
+            violating: vec![quota(
+                &[("ip", Some("host.example"))],
+                "connection_creation_rate",
+                Some(5.0),
+            )],
             expected: &["quota connection_creation_rate of ip=host.example: host.example address"],
             near_miss: vec![
                 quota(&[("ip", Some("10.0.0.1"))], "connection_creation_rate", Some(5.0)),

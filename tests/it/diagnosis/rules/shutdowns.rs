@@ -1,5 +1,5 @@
-//! The effects of a shutdown are not problems. Earlier problems are reported, and other changes made during the
-//! shutdown are applied.
+//! The effects of a shutdown are not problems. Earlier problems are reported, and other changes
+//! made during the shutdown are applied.
 
 use super::audit_records;
 use crate::assessed::{alarms, assess_log};
@@ -49,8 +49,8 @@ fn leader_change(id: i32, leader: i32, isr: &[i32]) -> RecordBuilder {
     change.set("Leader", leader).set("Isr", isr.to_vec())
 }
 
-/// Audits a cluster of brokers 1, 2 and 3, with orders-0 on all of them and orders-1 only on 3. `events` follow at the
-/// given seconds.
+/// Audits a cluster of brokers 1, 2 and 3, with orders-0 on all of them and orders-1 only on 3.
+/// `events` follow at the given seconds.
 fn audit_after(events: &[(i64, RecordBuilder)]) -> Audit {
     let begin = [
         voters(&[(10, 10, "c10"), (11, 11, "c11"), (12, 12, "c12")]),
@@ -63,14 +63,18 @@ fn audit_after(events: &[(i64, RecordBuilder)]) -> Audit {
         placed(T, 1, &[3]),
     ];
     let begin = begin.into_iter().map(|record| (0, record));
-    audit_records(&begin.chain(events.iter().cloned()).collect::<Vec<_>>(), &AuditOptions::default())
+    audit_records(
+        &begin.chain(events.iter().cloned()).collect::<Vec<_>>(),
+        &AuditOptions::default(),
+    )
 }
 
 fn assess(audit: &Audit) -> Assessment {
     assess_log(audit.state.image().log().clone())
 }
 
-/// The second of the last stop and whether it was clean (`None` unless the cluster is stopped), and the alarms.
+/// The second of the last stop and whether it was clean (`None` unless the cluster is stopped), and
+/// the alarms.
 type StopAndProblems = (Option<(i64, bool)>, Vec<(Severity, &'static str)>);
 
 fn summarize(events: &[(i64, RecordBuilder)]) -> StopAndProblems {
@@ -114,13 +118,20 @@ fn sequential_shutdown_is_no_problem() {
 
 #[test]
 fn crash_before_shutdown_is_reported() {
-    let crash = [(900, leader_change(0, 1, &[1, 2])), (900, leader_change(1, -1, &[3])), (900, fenced(3))];
+    let crash =
+        [(900, leader_change(0, 1, &[1, 2])), (900, leader_change(1, -1, &[3])), (900, fenced(3))];
     for gap in [10, 60, 400] {
         let all = [&crash[..], &others_stop(900 + gap)].concat();
-        assert_eq!(summarize(&all), (Some((903 + gap, true)), vec![(Error, "broker-down")]), "{gap}");
+        assert_eq!(
+            summarize(&all),
+            (Some((903 + gap, true)), vec![(Error, "broker-down")]),
+            "{gap}"
+        );
     }
     // All brokers are killed at once, which is an outage from the first second.
-    let killed = [&crash[..], &[(901, fenced(2)), (903, leader_change(0, -1, &[1])), (903, fenced(1))]].concat();
+    let killed =
+        [&crash[..], &[(901, fenced(2)), (903, leader_change(0, -1, &[1])), (903, fenced(1))]]
+            .concat();
     assert_eq!(summarize(&killed), (None, vec![(Error, "broker-down")]));
     let outage = [&killed[..], &[(1500, feature("group.version", 1))]].concat();
     assert_eq!(summarize(&outage), (None, vec![(Error, "broker-down")]));
@@ -162,18 +173,30 @@ fn changes_during_shutdown_are_applied() {
         (905, topic("late", U)),
         (905, placed(U, 0, &[2])),
     ];
-    let late = record("PartitionChangeRecord", 2).set("PartitionId", 0).set("TopicId", U).set("Leader", -1);
+    let late = record("PartitionChangeRecord", 2)
+        .set("PartitionId", 0)
+        .set("TopicId", U)
+        .set("Leader", -1);
     let audit = audit_after(&[&third[..], &others_stop(910), &[(910, late)]].concat());
     let image = audit.audited_state().image();
     assert_eq!(image.quorum().voter_ids(), [NodeId(10), NodeId(11)]);
     assert_eq!(image.features().level("group.version"), 1);
     let late = image.topics().by_name("late").unwrap();
     assert_eq!(late.partition(0).unwrap().leader(), NodeId(2));
-    assert!(image.cluster().brokers().values().all(|broker| !broker.fenced && !broker.in_controlled_shutdown));
+    assert!(
+        image
+            .cluster()
+            .brokers()
+            .values()
+            .all(|broker| !broker.fenced && !broker.in_controlled_shutdown)
+    );
     assert_eq!(alarms(&assess(&audit)), []);
     // The state at the end of the log still includes the shutdown.
     assert_eq!(audit.state.image().topics().partition_counts().offline, 3);
-    assert_eq!(audit.shutdown_and_prior_state.unwrap().0.last_event.time, Timestamp(1_700_000_913_000));
+    assert_eq!(
+        audit.shutdown_and_prior_state.unwrap().0.last_event.time,
+        Timestamp(1_700_000_913_000)
+    );
 }
 
 #[test]
@@ -198,30 +221,43 @@ fn never_unfenced_broker_is_not_called_down() {
 
 #[test]
 fn broker_gets_two_minutes_to_catch_up() {
-    let back = [(900, leader_change(0, 1, &[1, 3])), (900, fenced(2)), (1000, changed(2).set("Fenced", -1i8))];
-    let until = |second| summarize(&[&back[..], &[(second, feature("group.version", 1))]].concat()).1;
+    let back = [
+        (900, leader_change(0, 1, &[1, 3])),
+        (900, fenced(2)),
+        (1000, changed(2).set("Fenced", -1i8)),
+    ];
+    let until =
+        |second| summarize(&[&back[..], &[(second, feature("group.version", 1))]].concat()).1;
     assert_eq!(until(1030), []);
     assert_eq!(until(1200), [(Warning, "under-replicated-partition")]);
 }
 
 #[test]
 fn past_restarts_are_no_problem() {
-    let restarts: Vec<_> = (1..7).map(|n| (i64::from(n) * 30, up(2).set("IncarnationId", Uuid([n; 16])))).collect();
-    let until = |second| summarize(&[&restarts[..], &[(second, feature("group.version", 1))]].concat()).1;
+    let restarts: Vec<_> =
+        (1..7).map(|n| (i64::from(n) * 30, up(2).set("IncarnationId", Uuid([n; 16])))).collect();
+    let until =
+        |second| summarize(&[&restarts[..], &[(second, feature("group.version", 1))]].concat()).1;
     assert_eq!(until(200), [(Warning, "flapping-node")]);
     assert_eq!(until(4000), []);
 }
 
 #[test]
 fn offsets_topic_on_single_broker_is_warning() {
-    let on = |replicas| summarize(&[(1, topic("__consumer_offsets", U)), (1, placed(U, 0, replicas))]).1;
+    let on =
+        |replicas| summarize(&[(1, topic("__consumer_offsets", U)), (1, placed(U, 0, replicas))]).1;
     assert_eq!(on(&[1]), [(Warning, "unreplicated-offsets")]);
     assert_eq!(on(&[1, 2]), []);
 }
 
 #[test]
 fn features_of_confluent_server_are_no_problem() {
-    assert_eq!(audit_after(&[(1, feature("confluent.metadata.version", 120))]).read_problems.count(Warning), 0);
+    assert_eq!(
+        audit_after(&[(1, feature("confluent.metadata.version", 120))])
+            .read_problems
+            .count(Warning),
+        0
+    );
     assert_eq!(audit_after(&[(1, feature("vendor.version", 120))]).read_problems.count(Warning), 1);
 }
 
@@ -231,6 +267,9 @@ fn shared_voter_address_has_fix_without_leader() {
     let problem = assess(&audit_after(&[(1, same)])).diagnosis.causes.remove(0).problem;
     assert_eq!((problem.severity, problem.code.as_str()), (Error, "shared-endpoint"));
     assert!(
-        problem.fixes.iter().any(|step| step.when == Some(kraftlens::internal::base::problem::Fix::WHEN_NO_LEADER))
+        problem
+            .fixes
+            .iter()
+            .any(|step| step.when == Some(kraftlens::internal::base::problem::Fix::WHEN_NO_LEADER))
     );
 }

@@ -1,5 +1,5 @@
-//! Causes and effects: records that cannot be applied because of earlier damage, records that Kafka never reaches at
-//! startup, and whether the rest of the log would load.
+//! Causes and effects: records that cannot be applied because of earlier damage, records that Kafka
+//! never reaches at startup, and whether the rest of the log would load.
 
 use super::inputs::{MetadataDir, assert_codes, level, topic};
 use super::{Report, describe, report, serious_problems};
@@ -27,7 +27,8 @@ fn find_problem(report: &Report, code: Code) -> &Defect {
     all.find(|f| f.code == code).unwrap_or_else(|| panic!("{code}:\n{}", describe(report)))
 }
 
-/// The TopicRecord is in a batch with a wrong CRC. That batch is reported as the cause, with the highest severity.
+/// The TopicRecord is in a batch with a wrong CRC. That batch is reported as the cause, with the
+/// highest severity.
 #[test]
 fn symptoms_of_skipped_batch_point_to_it() {
     let mut dir = MetadataDir::new();
@@ -39,8 +40,12 @@ fn symptoms_of_skipped_batch_point_to_it() {
     dir.data(1, &[partition(9)]);
     dir.segment[flipped] ^= 1;
     let report = dir.report();
-    // The flipped bit is in the last byte of the topic id, so neither partition matches the damaged record.
-    assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic), (WARNING, Code::UnknownTopic)]);
+    // The flipped bit is in the last byte of the topic id, so neither partition matches the damaged
+    // record.
+    assert_codes(
+        &report,
+        &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic), (WARNING, Code::UnknownTopic)],
+    );
     let mut dir = MetadataDir::new();
     dir.data(1, &[level()]);
     dir.data(1, &[topic("orders", 7)]);
@@ -53,7 +58,8 @@ fn symptoms_of_skipped_batch_point_to_it() {
     assert_eq!(location.position.map(|p| p.0), Some(bad as u64));
     assert_eq!(location.offset, Some(Offset(2)));
     assert!(why.contains("TopicRecord"), "{why}");
-    // At startup Kafka truncates the log at the bad batch, so a controller never reaches the partition.
+    // At startup Kafka truncates the log at the bad batch, so a controller never reaches the
+    // partition.
     assert_eq!(symptom.loads_if_record_skipped, None);
     let message = symptom.kafka_behavior.as_deref().unwrap();
     assert!(message.contains("never reaches"), "{message}");
@@ -114,7 +120,10 @@ fn each_bad_record_reports_whether_rest_loads() {
         // The partition at 164 needs the topic that is refused at 163.
         ("copies/two-histories/one-log", &[(163, false)]),
         ("records/old-formats/b-preview-2-8", &[(1, false), (2, false), (3, true)]),
-        ("records/old-formats/c-withdrawn-records", &[(2, false), (3, false), (4, false), (5, true)]),
+        (
+            "records/old-formats/c-withdrawn-records",
+            &[(2, false), (3, false), (4, false), (5, true)],
+        ),
         ("records/open-and-broken-transactions/d-second-begin", &[(11, true)]),
         ("records/open-and-broken-transactions/e-end-without-begin", &[(10, true)]),
         ("records/open-and-broken-transactions/f-abort-and-more-in-one-batch", &[]),
@@ -123,12 +132,12 @@ fn each_bad_record_reports_whether_rest_loads() {
         let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
         let report = report(&path);
         let all = report.problems.stored().iter();
-        let found: Vec<_> = all.filter_map(|f| Some((f.location.offset?.0, f.loads_if_record_skipped?))).collect();
+        let found: Vec<_> =
+            all.filter_map(|f| Some((f.location.offset?.0, f.loads_if_record_skipped?))).collect();
         assert_eq!(found, expected, "{case}:\n{}", describe(&report));
-        let step = report
-            .at_start
-            .iter()
-            .find(|s| matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch));
+        let step = report.at_start.iter().find(|s| {
+            matches!(s.effect, StartupEffect::FailsAtRecord | StartupEffect::FailsAtBatch)
+        });
         assert_eq!(
             step.and_then(|s| s.location.offset).map(|o| o.0),
             expected.first().map(|e| e.0),
@@ -137,7 +146,8 @@ fn each_bad_record_reports_whether_rest_loads() {
     }
 }
 
-/// The expected effects are what KafkaRaftLog of 4.4.0, and then its Raft reader, did with logs damaged in these ways.
+/// The expected effects are what KafkaRaftLog of 4.4.0, and then its Raft reader, did with logs
+/// damaged in these ways.
 #[test]
 fn damaged_log_predicts_startup_effect() {
     let build_log = |damage: &dyn Fn(&mut MetadataDir, usize)| {
@@ -163,11 +173,23 @@ fn damaged_log_predicts_startup_effect() {
         ("intact", build_log(&|_, _| {}), &[]),
         ("a decreasing epoch", build_log(&patched(12, &[0, 0, 0, 0])), &[]),
         ("more offsets than records", build_log(&patched(23, &[0, 0, 0, 5])), &[]),
-        ("fewer records than counted", build_log(&patched(57, &[0, 0, 0, 2])), &[StartupEffect::FailsAtBatch]),
-        ("more records than counted", build_log(&patched(57, &[0, 0, 0, 0])), &[StartupEffect::FailsAtBatch]),
+        (
+            "fewer records than counted",
+            build_log(&patched(57, &[0, 0, 0, 2])),
+            &[StartupEffect::FailsAtBatch],
+        ),
+        (
+            "more records than counted",
+            build_log(&patched(57, &[0, 0, 0, 0])),
+            &[StartupEffect::FailsAtBatch],
+        ),
         ("invalid gzip data", build_log(&patched(21, &[0, 1])), &[StartupEffect::FailsAtBatch]),
         ("codec 7", build_log(&patched(21, &[0, 7])), &[StartupEffect::FailsAtBatch]),
-        ("a flipped bit", build_log(&|dir, position| dir.segment[position + 65] ^= 1), &[StartupEffect::Truncates]),
+        (
+            "a flipped bit",
+            build_log(&|dir, position| dir.segment[position + 65] ^= 1),
+            &[StartupEffect::Truncates],
+        ),
         (
             "a truncated batch",
             build_log(&|dir, _| {
@@ -181,9 +203,15 @@ fn damaged_log_predicts_startup_effect() {
         let report = dir.report();
         let effects = report.effects();
         assert_eq!(effects, expected, "{what}: {}", describe(&report));
-        assert_eq!(serious_problems(&report).is_empty(), what == "intact", "{what}: {}", describe(&report));
+        assert_eq!(
+            serious_problems(&report).is_empty(),
+            what == "intact",
+            "{what}: {}",
+            describe(&report)
+        );
     }
-    // The CRC does not cover the magic byte: recovery keeps a batch with magic 3, and the reader stops at it.
+    // The CRC does not cover the magic byte: recovery keeps a batch with magic 3, and the reader
+    // stops at it.
     let dir = build_log(&|dir, position| dir.segment[position + 16] = 3);
     let effects = dir.report().effects();
     assert_eq!(effects, [StartupEffect::FailsAtBatch]);
@@ -202,8 +230,8 @@ fn damaged_log_predicts_startup_effect() {
     }
 }
 
-/// What KafkaRaftLog of 4.4.0 kept of three segments when the first was damaged: with its index, as on a node, and
-/// without, as in many copies.
+/// What KafkaRaftLog of 4.4.0 kept of three segments when the first was damaged: with its index, as
+/// on a node, and without, as in many copies.
 #[test]
 fn truncation_deletes_later_segments() {
     let mut damaged = MetadataDir::new();
@@ -230,7 +258,9 @@ fn truncation_deletes_later_segments() {
     let mut flipped = intact.clone();
     flipped[position + 65] ^= 1;
     let zeros = [&intact[..], &[0; 40]].concat();
-    for (bytes, lost_offsets) in [(intact[..intact.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))] {
+    for (bytes, lost_offsets) in
+        [(intact[..intact.len() - 3].to_vec(), (2, 4)), (flipped, (2, 4)), (zeros, (3, 4))]
+    {
         damaged.segment = bytes;
         let (offsets, message) = lost(&damaged.report());
         assert_eq!(offsets, Some(lost_offsets), "{message}");
@@ -260,7 +290,9 @@ fn truncation_loses_salvageable_batches() {
 
 #[test]
 fn recreated_topic_loses_its_partitions() {
-    for (name, rest_loads, topics) in [("orders", Some(true), &["orders"][..]), ("audit", None, &["audit", "orders"])] {
+    for (name, rest_loads, topics) in
+        [("orders", Some(true), &["orders"][..]), ("audit", None, &["audit", "orders"])]
+    {
         let mut dir = MetadataDir::new();
         dir.data(1, &[level(), topic("orders", 7), partition(7)]);
         dir.data(1, &[topic(name, 7)]);
@@ -268,8 +300,10 @@ fn recreated_topic_loses_its_partitions() {
         assert_codes(&report, &[(ERROR, Code::DuplicateTopicId)]);
         let problem = find_problem(&report, Code::DuplicateTopicId);
         assert_eq!(problem.loads_if_record_skipped, rest_loads, "{name}");
-        let named =
-            problem.summary.split(|c: char| !c.is_alphabetic()).filter(|word| ["orders", "audit"].contains(word));
+        let named = problem
+            .summary
+            .split(|c: char| !c.is_alphabetic())
+            .filter(|word| ["orders", "audit"].contains(word));
         assert_eq!(named.collect::<Vec<_>>(), topics, "{}", problem.summary);
         assert!(problem.summary.contains("1 partition "), "{}", problem.summary);
     }

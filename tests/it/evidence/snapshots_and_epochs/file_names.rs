@@ -1,5 +1,5 @@
-//! File names and side file contents in a metadata directory that can prevent a start. A controller of 4.4.0 was
-//! started on each.
+//! File names and side file contents in a metadata directory that can prevent a start. A controller
+//! of 4.4.0 was started on each.
 
 use super::inputs::{MetadataDir, level};
 use super::{Report, describe};
@@ -16,7 +16,8 @@ fn is_refused(report: &Report) -> bool {
     report.at_start.iter().any(|step| step.effect == StartupEffect::Refuses)
 }
 
-/// `NumberFormatException` and `StringIndexOutOfBoundsException` of `LogLoader` and `Snapshots.parse`.
+/// `NumberFormatException` and `StringIndexOutOfBoundsException` of `LogLoader` and
+/// `Snapshots.parse`.
 #[test]
 fn file_name_without_offset_prevents_start() {
     for name in [
@@ -96,7 +97,8 @@ fn zeroed_segment_is_a_loss() {
     assert!(truncation.description.contains("new node"), "{}", truncation.description);
 }
 
-/// "Batch must contain at least one record". If a batch's count is too low, Kafka reads only that many records.
+/// "Batch must contain at least one record". If a batch's count is too low, Kafka reads only that
+/// many records.
 #[test]
 fn batch_without_records_stops_reader() {
     let mut dir = MetadataDir::new();

@@ -70,7 +70,11 @@ pub(super) fn leader_change(leader: i32) -> Vec<u8> {
 }
 
 pub(super) fn level() -> Vec<u8> {
-    record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16).to_bytes().unwrap()
+    record("FeatureLevelRecord", 0)
+        .set("Name", "metadata.version")
+        .set("FeatureLevel", 25i16)
+        .to_bytes()
+        .unwrap()
 }
 
 pub(super) fn topic(name: &str, id: u8) -> Vec<u8> {
@@ -90,8 +94,8 @@ pub(super) fn info_count(report: &Report, code: Code) -> u64 {
     counts.filter(|c| c.0 == code).map(|c| c.2).sum()
 }
 
-/// A log with a leader change at offset 0, a level at 1, and two topics at 2 and 3 in one batch. Also returns the byte
-/// positions of the batches.
+/// A log with a leader change at offset 0, a level at 1, and two topics at 2 and 3 in one batch.
+/// Also returns the byte positions of the batches.
 fn sample_log() -> (MetadataDir, [i32; 3]) {
     let mut dir = MetadataDir::new();
     let second = i32::try_from(dir.segment.len()).unwrap();
@@ -137,7 +141,8 @@ fn epochs_agree_with_leader_epoch_checkpoint() {
         let dir = build_log();
         dir.write_file("leader-epoch-checkpoint", entries);
         let report = dir.report();
-        let expected: &[_] = if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
+        let expected: &[_] =
+            if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
         assert_codes(&report, expected);
         let all = info_count(&report, Code::SideFileMismatch);
         assert_eq!(all, u64::from(wrong) + note_count, "{entries:?}: {}", describe(&report));
@@ -163,7 +168,8 @@ fn quorum_state_is_checked_against_log_leaders() {
     ] {
         let (dir, _) = sample_log();
         dir.write_file("quorum-state", &text);
-        let expected: &[_] = if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
+        let expected: &[_] =
+            if wrong { &[(Severity::Warning, Code::SideFileMismatch)] } else { &[] };
         assert_codes(&dir.report(), expected);
     }
 }
@@ -180,8 +186,8 @@ fn metadata_dir_needs_metadata_topic_id() {
 
 #[test]
 fn epoch_begins_with_one_leader_change() {
-    // A new epoch with a leader change and without one, then a second leader change in one epoch: to the same leader,
-    // and to another.
+    // A new epoch with a leader change and without one, then a second leader change in one epoch:
+    // to the same leader, and to another.
     let (mut dir, _) = sample_log();
     dir.leader(2, 2);
     dir.data(2, &[topic("late", 9)]);
@@ -203,7 +209,11 @@ fn epoch_begins_with_one_leader_change() {
     // Damage before the leader change or in it does not make the leader change count as missing.
     for is_leader_change_damaged in [false, true] {
         let (mut dir, [_, second, _]) = sample_log();
-        let damaged = if is_leader_change_damaged { dir.segment.len() } else { usize::try_from(second).unwrap() };
+        let damaged = if is_leader_change_damaged {
+            dir.segment.len()
+        } else {
+            usize::try_from(second).unwrap()
+        };
         dir.leader(2, 2);
         dir.data(2, &[level()]);
         dir.segment[damaged + 62] ^= 1;
@@ -225,7 +235,10 @@ fn invalid_utf8_is_reported() {
     let report = dir.report();
     assert_codes(&report, &[(Severity::Warning, Code::BadUtf8)]);
     let message = &report.problems.stored()[0].summary;
-    assert!(message.contains("TopicRecord") && has_facts(message, &["byte 3", "value"]), "{message}");
+    assert!(
+        message.contains("TopicRecord") && has_facts(message, &["byte 3", "value"]),
+        "{message}"
+    );
 }
 
 /// Encodings that Kafka reads and does not write.

@@ -1,6 +1,6 @@
-//! Missing files and a damaged newest snapshot: what the other files can replace, and what they show about the loss.
-//! The directory is from a real 4.4.0 node, with snapshots up to offset 157 and a log up to 235, as the name of its
-//! producer state snapshot shows.
+//! Missing files and a damaged newest snapshot: what the other files can replace, and what they
+//! show about the loss. The directory is from a real 4.4.0 node, with snapshots up to offset 157
+//! and a log up to 235, as the name of its producer state snapshot shows.
 
 use super::{Report, describe, report, serious_problems};
 use crate::support::{has_facts, project, samples};
@@ -94,7 +94,8 @@ fn deleted_log_is_reported() {
     assert!(gone.is_damaged());
     assert_eq!(gone.effects(), [StartupEffect::StartsEmpty]);
 
-    // Without the producer snapshot the log's end is unknown, but quorum-state shows that a log existed.
+    // Without the producer snapshot the log's end is unknown, but quorum-state shows that a log
+    // existed.
     let less = NodeCopy::node().without(&[LOG, PRODUCER_SNAPSHOT]).report();
     let problem = missing(&less);
     assert_eq!((problem.severity, &problem.lost), (Severity::Warning, &None));
@@ -119,7 +120,8 @@ fn zeroed_log_reports_lost_offsets() {
 
 #[test]
 fn deleted_middle_segment_is_reported() {
-    let case = project().join("tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0");
+    let case = project()
+        .join("tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0");
     let segments: Vec<_> = fs::read_dir(&case)
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
@@ -134,7 +136,9 @@ fn deleted_middle_segment_is_reported() {
     let copy = NodeCopy::from_dir(&case).without(&[last]);
     fs::write(copy.path(&last.replace("log", "index")), []).unwrap();
     let report = copy.report();
-    assert!(missing(&report).location.file.as_ref().unwrap().ends_with(last.replace("log", "index")));
+    assert!(
+        missing(&report).location.file.as_ref().unwrap().ends_with(last.replace("log", "index"))
+    );
 }
 
 /// The older snapshot and the log together contain everything that the damaged snapshot had.
@@ -157,10 +161,10 @@ fn damaged_snapshot_is_skipped_for_older_one() {
         assert!(has_facts(&message, &[NEWEST, "damaged"]), "{message}");
         // The damage is still reported, once, and Kafka is predicted to fail in that snapshot.
         let report = copy.report();
-        let newest =
-            report.problems.stored().iter().filter(|f| {
-                f.code == Code::CrcMismatch && f.location.file.as_ref().is_some_and(|f| f.ends_with(NEWEST))
-            });
+        let newest = report.problems.stored().iter().filter(|f| {
+            f.code == Code::CrcMismatch
+                && f.location.file.as_ref().is_some_and(|f| f.ends_with(NEWEST))
+        });
         assert_eq!(newest.count(), 1, "{}", describe(&report));
         assert!(report.effects().contains(&StartupEffect::FailsInSnapshot));
     }

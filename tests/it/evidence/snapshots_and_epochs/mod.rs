@@ -1,4 +1,5 @@
-//! The checks of a node's metadata files report each kind of damage at its location, and nothing for intact files.
+//! The checks of a node's metadata files report each kind of damage at its location, and nothing
+//! for intact files.
 
 mod consequences;
 mod controllers;
@@ -20,7 +21,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// What the checks find in a directory, before a diagnosis ranks it, and what Kafka would do with it.
+/// What the checks find in a directory, before a diagnosis ranks it, and what Kafka would do with
+/// it.
 struct Report {
     problems: Defects,
     at_start: Vec<StartupEvent>,
@@ -42,14 +44,20 @@ impl Report {
 }
 
 fn report(path: &Path) -> Report {
-    let log = Log::open(path, &LogOptions::default()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let log = Log::open(path, &LogOptions::default())
+        .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let node = Node::from_log(Arc::new(log));
     let mut problems = node.defects().clone();
     problems.extend(check_every_record(&node.log).without(&problems));
-    Report { problems, at_start: StartupPrediction::predict(&node).events, batches: node.log.batch_count() }
+    Report {
+        problems,
+        at_start: StartupPrediction::predict(&node).events,
+        batches: node.log.batch_count(),
+    }
 }
 
-/// The severity, code, byte position and offset of each problem, with -1 for a missing position or offset.
+/// The severity, code, byte position and offset of each problem, with -1 for a missing position or
+/// offset.
 fn all_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
     let all = report.problems.stored().iter();
     let location = |f: &Defect| {
@@ -68,7 +76,8 @@ fn serious_problems(report: &Report) -> Vec<(Severity, Code, i64, i64)> {
 
 fn describe(report: &Report) -> String {
     let all = report.problems.stored().iter();
-    let lines: Vec<_> = all.map(|f| format!("{} {} {}: {}", f.severity, f.code, f.location, f.summary)).collect();
+    let lines: Vec<_> =
+        all.map(|f| format!("{} {} {}: {}", f.severity, f.code, f.location, f.summary)).collect();
     lines.join("\n")
 }
 
@@ -103,7 +112,10 @@ type Expected = (&'static str, &'static [(Severity, Code, i64, i64)]);
 const CASES: &[Expected] = &[
     (
         "segments/log-starts-above-zero/a",
-        &[(Severity::Error, Code::NoBaseSnapshot, 0, 100), (Severity::Warning, Code::UnknownTopic, 61, 100)],
+        &[
+            (Severity::Error, Code::NoBaseSnapshot, 0, 100),
+            (Severity::Warning, Code::UnknownTopic, 61, 100),
+        ],
     ),
     ("segments/log-starts-above-zero/b", &[(Severity::Error, Code::NoBaseSnapshot, 0, 100)]),
     ("segments/log-starts-above-zero/d", &[(Severity::Info, Code::SnapshotAhead, -1, -1)]),
@@ -116,10 +128,16 @@ const CASES: &[Expected] = &[
     ("segments/half-written-last-batch/b", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
     ("segments/half-written-last-batch/c", &[(Severity::Warning, Code::TruncatedBatch, 940, 12)]),
     ("snapshots/ends-inside-a-batch", &[(Severity::Info, Code::SnapshotInsideBatch, 171, 100)]),
-    ("records/broker-epoch-mismatch/a-change", &[(Severity::Error, Code::BrokerEpochMismatch, 8390, 9_915_570)]),
+    (
+        "records/broker-epoch-mismatch/a-change",
+        &[(Severity::Error, Code::BrokerEpochMismatch, 8390, 9_915_570)],
+    ),
     (
         "records/broker-epoch-mismatch/b-fence-unfence",
-        &[(Severity::Error, Code::BrokerEpochMismatch, 527, 5), (Severity::Error, Code::BrokerEpochMismatch, 611, 6)],
+        &[
+            (Severity::Error, Code::BrokerEpochMismatch, 527, 5),
+            (Severity::Error, Code::BrokerEpochMismatch, 611, 6),
+        ],
     ),
     (
         "records/broker-epoch-mismatch/c-never-registered",
@@ -130,7 +148,10 @@ const CASES: &[Expected] = &[
         ],
     ),
     ("copies/two-histories/one-log", &[(Severity::Error, Code::DuplicateTopicName, 3540, 163)]),
-    ("upgrades/level-raised/b-newer-record", &[(Severity::Warning, Code::PrematureRecordVersion, 20233, 1613)]),
+    (
+        "upgrades/level-raised/b-newer-record",
+        &[(Severity::Warning, Code::PrematureRecordVersion, 20233, 1613)],
+    ),
     ("records/old-formats/a-release-3-0", &[(Severity::Warning, Code::NoMetadataVersion, -1, -1)]),
     (
         "records/old-formats/b-preview-2-8",
@@ -150,9 +171,18 @@ const CASES: &[Expected] = &[
             (Severity::Warning, Code::LeftoverBytes, 489, 5),
         ],
     ),
-    ("records/open-and-broken-transactions/c-open-at-end", &[(Severity::Info, Code::OpenTransaction, 588, 7)]),
-    ("records/open-and-broken-transactions/d-second-begin", &[(Severity::Error, Code::BadTransaction, 966, 11)]),
-    ("records/open-and-broken-transactions/e-end-without-begin", &[(Severity::Error, Code::BadTransaction, 874, 10)]),
+    (
+        "records/open-and-broken-transactions/c-open-at-end",
+        &[(Severity::Info, Code::OpenTransaction, 588, 7)],
+    ),
+    (
+        "records/open-and-broken-transactions/d-second-begin",
+        &[(Severity::Error, Code::BadTransaction, 966, 11)],
+    ),
+    (
+        "records/open-and-broken-transactions/e-end-without-begin",
+        &[(Severity::Error, Code::BadTransaction, 874, 10)],
+    ),
     (
         "records/open-and-broken-transactions/f-abort-and-more-in-one-batch",
         &[(Severity::Warning, Code::RecordsAfterAbort, 999, 12)],
@@ -207,8 +237,10 @@ const WITHOUT_DEFECTS: &[&str] = &[
 fn cases_have_exactly_their_listed_defects() {
     let cases = project().join("tests/cases");
     let with_defects = CASES.iter().map(|row| Path::new(row.0).iter().take(2).collect::<PathBuf>());
-    let names: BTreeSet<PathBuf> = with_defects.chain(WITHOUT_DEFECTS.iter().map(PathBuf::from)).collect();
-    let files: Vec<PathBuf> = names.iter().flat_map(|name| crate::support::walk(&cases.join(name))).collect();
+    let names: BTreeSet<PathBuf> =
+        with_defects.chain(WITHOUT_DEFECTS.iter().map(PathBuf::from)).collect();
+    let files: Vec<PathBuf> =
+        names.iter().flat_map(|name| crate::support::walk(&cases.join(name))).collect();
     let is_log = |file: &&PathBuf| {
         let name = file.file_name().unwrap().to_str().unwrap();
         name.ends_with(".log") || name.ends_with(".checkpoint")

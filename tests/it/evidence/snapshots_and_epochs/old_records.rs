@@ -18,9 +18,14 @@ fn check_record(value: &[u8], expected: &[(Severity, Code)]) -> String {
     assert_codes(&report, expected);
     let log = kraftlens::internal::log::Log::open(&dir.path(), &Default::default()).unwrap();
     let state = kraftlens::internal::image::State::read(log.into());
-    let names: Vec<_> = state.image().topics().reachable_by_name().map(|(n, _)| n.to_string()).collect();
+    let names: Vec<_> =
+        state.image().topics().reachable_by_name().map(|(n, _)| n.to_string()).collect();
     assert_eq!(names.len(), 2, "the other records are applied: {names:?}");
-    assert_eq!(state.image().features().metadata_version().map(|l| l.0), Some(25), "the level is what was recorded");
+    assert_eq!(
+        state.image().features().metadata_version().map(|l| l.0),
+        Some(25),
+        "the level is what was recorded"
+    );
     describe(&report)
 }
 
@@ -28,8 +33,8 @@ fn check_record(value: &[u8], expected: &[(Severity, Code)]) -> String {
 fn feature_levels_had_two_layouts_under_one_version() {
     let old = [
         1, 12, 0, // frame: feature level
-        17, b'm', b'e', b't', b'a', b'd', b'a', b't', b'a', b'.', b'v', b'e', b'r', b's', b'i', b'o',
-        b'n', // name
+        17, b'm', b'e', b't', b'a', b'd', b'a', b't', b'a', b'.', b'v', b'e', b'r', b's', b'i',
+        b'o', b'n', // name
         0, 1, // lowest level 1
         0, 5, // highest level 5
         0, // no tags
@@ -67,12 +72,18 @@ fn retired_record_types_are_named() {
 
 #[test]
 fn kraft_version_as_a_feature_has_no_effect() {
-    let kraft =
-        record("FeatureLevelRecord", 0).set("Name", "kraft.version").set("FeatureLevel", 1i16).to_bytes().unwrap();
+    let kraft = record("FeatureLevelRecord", 0)
+        .set("Name", "kraft.version")
+        .set("FeatureLevel", 1i16)
+        .to_bytes()
+        .unwrap();
     let description = check_record(&kraft, &[]);
     assert!(description.contains("kraft.version"), "{description}");
-    let other =
-        record("FeatureLevelRecord", 0).set("Name", "group.version").set("FeatureLevel", 1i16).to_bytes().unwrap();
+    let other = record("FeatureLevelRecord", 0)
+        .set("Name", "group.version")
+        .set("FeatureLevel", 1i16)
+        .to_bytes()
+        .unwrap();
     assert_eq!(check_record(&other, &[]), "");
 }
 
@@ -117,7 +128,9 @@ fn frames_of_2_8_among_others_are_reported() {
 #[test]
 fn leader_change_version_1_is_read() {
     let voter = |id: i32| {
-        kraftlens::internal::record::fields().set("VoterId", id).set("VoterDirectoryId", Uuid([id as u8; 16]))
+        kraftlens::internal::record::fields()
+            .set("VoterId", id)
+            .set("VoterDirectoryId", Uuid([id as u8; 16]))
     };
     let value = record("LeaderChangeMessage", 1)
         .set("LeaderId", 2)
@@ -133,7 +146,8 @@ fn leader_change_version_1_is_read() {
     assert_codes(&report, &[]);
 }
 
-/// Control records that Raft never writes stop its reader: producer transaction markers and unknown types.
+/// Control records that Raft never writes stop its reader: producer transaction markers and unknown
+/// types.
 #[test]
 fn foreign_control_records_are_reported() {
     let bad = (Severity::Error, Code::BadControlRecord);

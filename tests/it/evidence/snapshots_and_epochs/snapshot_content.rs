@@ -41,8 +41,9 @@ fn real_snapshots_match_their_logs() {
     ] {
         let log = Log::open(&samples().join(node), &LogOptions::default()).unwrap();
         // Every snapshot in the directory except those that `format` wrote.
-        let ends =
-            log.snapshot_paths().filter_map(|path| path.file_name()?.to_str()?.get(..20)?.parse().ok().map(Offset));
+        let ends = log
+            .snapshot_paths()
+            .filter_map(|path| path.file_name()?.to_str()?.get(..20)?.parse().ok().map(Offset));
         let ends: Vec<_> = ends.filter(|end| end.0 > 0).collect();
         let mut compared = 0;
         for end in &ends {
@@ -53,7 +54,10 @@ fn real_snapshots_match_their_logs() {
             let problems = check_snapshot_content(&State::read(earliest), &State::read(newest));
             assert!(problems.is_empty(), "{node}: {problems:?}");
         }
-        assert!(compared > 0 && compared + unproven == ends.len(), "{node}: {compared} of {ends:?}");
+        assert!(
+            compared > 0 && compared + unproven == ends.len(),
+            "{node}: {compared} of {ends:?}"
+        );
     }
 }
 
@@ -65,7 +69,11 @@ fn controllers_missing_from_snapshot_are_named() {
         let found = differences(&path);
         assert_eq!(found.len(), 3, "{dir}: {found:?}");
         for (controller, found) in (1..=3).zip(found) {
-            assert!(has_facts(&found.summary, &["controller", &controller.to_string()]), "{}", found.summary);
+            assert!(
+                has_facts(&found.summary, &["controller", &controller.to_string()]),
+                "{}",
+                found.summary
+            );
             assert_eq!(found.severity, severity);
             let (location, _) = found.conflict.as_ref().unwrap();
             assert_eq!(location.offset.unwrap().0, 4 + controller);
@@ -106,7 +114,8 @@ fn partition(isr: Vec<i32>, elr: Option<Vec<i32>>) -> Vec<u8> {
     record.to_bytes().unwrap()
 }
 
-/// A directory whose log has a level and the records `log`, and whose snapshot has that level and `snapshot`.
+/// A directory whose log has a level and the records `log`, and whose snapshot has that level and
+/// `snapshot`.
 fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
     let mut dir = MetadataDir::new();
     dir.data(1, &[level()]);
@@ -124,8 +133,8 @@ fn dir(log: &[Vec<u8>], snapshot: &[Vec<u8>]) -> MetadataDir {
     dir
 }
 
-/// Some differences are expected: `PartitionRegistration.toRecord` omits the ELR while the feature is off, and since
-/// 4.2 Kafka drops config keys that it does not know.
+/// Some differences are expected: `PartitionRegistration.toRecord` omits the ELR while the feature
+/// is off, and since 4.2 Kafka drops config keys that it does not know.
 #[test]
 fn expected_snapshot_omissions_are_only_info() {
     let orders = || topic("orders", 7);
@@ -135,7 +144,11 @@ fn expected_snapshot_omissions_are_only_info() {
     let object = "orders-0";
     for (log, snapshot, expected) in [
         (vec![orders(), with_elr()], vec![orders(), with_elr()], None),
-        (vec![orders(), with_elr()], vec![orders(), without()], Some((Severity::Info, object, "elr 2", "elr none"))),
+        (
+            vec![orders(), with_elr()],
+            vec![orders(), without()],
+            Some((Severity::Info, object, "elr 2", "elr none")),
+        ),
         (
             vec![elr_on(), orders(), with_elr()],
             vec![elr_on(), orders(), without()],
@@ -167,7 +180,9 @@ fn expected_snapshot_omissions_are_only_info() {
         let all = differences(&dir.path());
         let message = format!("{all:?}");
         assert_eq!(all.len(), usize::from(expected.is_some()), "{message}");
-        let (Some((severity, object, before, after)), Some(found)) = (expected, all.first()) else { continue };
+        let (Some((severity, object, before, after)), Some(found)) = (expected, all.first()) else {
+            continue;
+        };
         assert_eq!(found.severity, severity, "{message}");
         assert!(found.summary.contains(object), "{message}");
         let contains_text = |text: &Option<String>, part: &str| {

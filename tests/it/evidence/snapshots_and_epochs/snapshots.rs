@@ -1,4 +1,5 @@
-//! Checks of the base snapshot and older ones: their contents, their names, and whether they match the log.
+//! Checks of the base snapshot and older ones: their contents, their names, and whether they match
+//! the log.
 
 use super::inputs::{MetadataDir, TIME, assert_codes, info_count, leader_change, level, topic};
 use super::{describe, report};
@@ -54,12 +55,24 @@ fn snapshot_is_checked_against_name_and_log() {
         (snapshot_name(4, 1), snapshot_bytes(1, log_time, &state()), &[][..]),
         // A snapshot that ends at an earlier offset.
         (snapshot_name(2, 1), snapshot_bytes(1, log_time, &[level()]), &[]),
-        (snapshot_name(4, 1), snapshot_bytes(2, log_time, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
+        (
+            snapshot_name(4, 1),
+            snapshot_bytes(2, log_time, &state()),
+            &[(ERROR, Code::SnapshotIdMismatch)],
+        ),
         // Seen on a real leader of 3.5.2.
         (snapshot_name(4, 1), snapshot_bytes(1, Timestamp(TIME.0 + 41), &state()), &[]),
-        (snapshot_name(4, 1), snapshot_bytes(1, late, &state()), &[(WARNING, Code::SnapshotIdMismatch)]),
+        (
+            snapshot_name(4, 1),
+            snapshot_bytes(1, late, &state()),
+            &[(WARNING, Code::SnapshotIdMismatch)],
+        ),
         // The log has epoch 1 at offset 3.
-        (snapshot_name(4, 0), snapshot_bytes(0, log_time, &state()), &[(ERROR, Code::SnapshotIdMismatch)]),
+        (
+            snapshot_name(4, 0),
+            snapshot_bytes(0, log_time, &state()),
+            &[(ERROR, Code::SnapshotIdMismatch)],
+        ),
         (
             snapshot_name(4, 1),
             snapshot_bytes(1, log_time, &[]),
@@ -82,7 +95,8 @@ fn snapshot_is_checked_against_name_and_log() {
     let report = dir.report();
     assert_codes(&report, &[]);
     assert_eq!(info_count(&report, Code::SnapshotInsideBatch), 1);
-    // Before 4.4, the snapshot that `format` writes has no data. It is not the state of a log that has records.
+    // Before 4.4, the snapshot that `format` writes has no data. It is not the state of a log that
+    // has records.
     let dir = log();
     dir.write_file(&snapshot_name(0, 0), snapshot_bytes(0, log_time, &[]));
     assert!(dir.report().problems.is_empty());
@@ -126,7 +140,10 @@ fn header_must_be_first_and_footer_last() {
         .record(Some(&control_key(2)), Some(&change))
         .write(&mut batch);
     let dir = log();
-    dir.write_file(&snapshot_name(4, 1), joined(&[header.clone(), data.clone(), batch, moved(footer, 5)]));
+    dir.write_file(
+        &snapshot_name(4, 1),
+        joined(&[header.clone(), data.clone(), batch, moved(footer, 5)]),
+    );
     assert_codes(&dir.report(), &[(WARNING, Code::MisplacedRecord)]);
 }
 
@@ -149,7 +166,8 @@ fn change_records_in_snapshot_are_misplaced() {
     }
 }
 
-/// The header and footer of every snapshot are checked when a directory is opened. `verify` checks all bytes.
+/// The header and footer of every snapshot are checked when a directory is opened. `verify` checks
+/// all bytes.
 #[test]
 fn older_snapshots_are_checked() {
     let older = snapshot_bytes(1, TIME, &[level()]);
@@ -192,8 +210,8 @@ fn unfinished_and_deleted_files_are_not_read() {
     assert!(report.problems.is_empty(), "{}", describe(&report));
 }
 
-/// What Kafka 4.4.0 did with a newest snapshot damaged in these ways: KafkaRaftLog always opened the directory, and
-/// RecordsSnapshotReader either loaded the snapshot or threw.
+/// What Kafka 4.4.0 did with a newest snapshot damaged in these ways: KafkaRaftLog always opened
+/// the directory, and RecordsSnapshotReader either loaded the snapshot or threw.
 #[test]
 fn damaged_newest_snapshot_predicts_startup_effect() {
     let intact = snapshot_bytes(1, TIME, &state());
@@ -211,7 +229,11 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
         (vec![0; intact.len()], StartupEffect::FailsInSnapshot, None),
         (parts[..2].concat(), StartupEffect::LoadsPartialSnapshot, None),
         (parts[1..].concat(), StartupEffect::FailsInSnapshot, None),
-        ([parts[0].clone(), parts[2].clone()].concat(), StartupEffect::LoadsPartialSnapshot, Some("empty")),
+        (
+            [parts[0].clone(), parts[2].clone()].concat(),
+            StartupEffect::LoadsPartialSnapshot,
+            Some("empty"),
+        ),
     ] {
         let dir = log();
         dir.write_file(&snapshot_name(4, 1), &bytes);
@@ -226,18 +248,25 @@ fn damaged_newest_snapshot_predicts_startup_effect() {
             _ => panic!("{steps:?}"),
         };
         assert_eq!(found, effect, "{message}");
-        assert_eq!(["empty", "4.x"].into_iter().find(|detail| message.contains(detail)), detail, "{message}");
+        assert_eq!(
+            ["empty", "4.x"].into_iter().find(|detail| message.contains(detail)),
+            detail,
+            "{message}"
+        );
     }
 }
 
-/// "Unknown metadata version for FeaturesImage": the rest of the snapshot loads silently, and the error comes later.
+/// "Unknown metadata version for FeaturesImage": the rest of the snapshot loads silently, and the
+/// error comes later.
 #[test]
 fn snapshot_without_metadata_version_stops_controller() {
     let [header, data, ..] = &batches(&snapshot_bytes(1, TIME, &state()))[..] else {
         panic!("a header and data");
     };
     let mut segment = Vec::new();
-    BatchWriter::new(Offset(4), Epoch(1), TIME).record(None, Some(&topic("late", 9))).write(&mut segment);
+    BatchWriter::new(Offset(4), Epoch(1), TIME)
+        .record(None, Some(&topic("late", 9)))
+        .write(&mut segment);
     let dir = log();
     dir.write_file(&snapshot_name(4, 1), [&header[..], &data[..30]].concat());
     dir.write_file(&segment_name(Offset(4)), segment);
@@ -247,16 +276,19 @@ fn snapshot_without_metadata_version_stops_controller() {
     assert_eq!(effects, expected, "{}", describe(&report));
 }
 
-/// "Can't create a new in-memory snapshot at epoch 7 because there is already a snapshot with epoch 50": the controller
-/// became active, and resigned at once.
+/// "Can't create a new in-memory snapshot at epoch 7 because there is already a snapshot with epoch
+/// 50": the controller became active, and resigned at once.
 #[test]
 fn snapshot_ahead_of_newer_log_is_another_history() {
     let mut dir = log();
     dir.data(2, &[topic("last", 11)]);
     dir.write_file(&snapshot_name(50, 1), snapshot_bytes(1, TIME, &state()));
     let report = dir.report();
-    let found =
-        report.problems.stored().iter().any(|f| f.code == Code::SnapshotIdMismatch && f.summary.contains("diverged"));
+    let found = report
+        .problems
+        .stored()
+        .iter()
+        .any(|f| f.code == Code::SnapshotIdMismatch && f.summary.contains("diverged"));
     assert!(found, "{}", describe(&report));
 }
 
@@ -270,7 +302,8 @@ fn truncation_before_snapshot_end_drops_log() {
     dir.write_file(&snapshot_name(4, 1), snapshot_bytes(1, TIME, &state()));
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::CrcMismatch)]);
-    // Offsets 4 and 5 are in the bad batch, and 6 follows it. The snapshot ends at 4, where the log is truncated.
+    // Offsets 4 and 5 are in the bad batch, and 6 follows it. The snapshot ends at 4, where the log
+    // is truncated.
     let [truncation] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };
@@ -285,7 +318,12 @@ fn truncation_before_snapshot_end_drops_log() {
     dir.write_file(&snapshot_name(4, 1), snapshot_bytes(1, TIME, &state()));
     let report = dir.report();
     let effects = report.effects();
-    assert_eq!(effects, [StartupEffect::Truncates, StartupEffect::DropsLog], "{:?}", report.at_start);
+    assert_eq!(
+        effects,
+        [StartupEffect::Truncates, StartupEffect::DropsLog],
+        "{:?}",
+        report.at_start
+    );
     let lost = report.at_start[1].lost.as_ref().unwrap();
     assert_eq!(lost.first_and_last_offset, Some((Offset(4), Offset(5))));
 }
@@ -309,7 +347,8 @@ fn bootstrap_in_log_dir_is_checked() {
         let dir = log();
         dir.report();
         let above = dir.path().parent().unwrap().to_owned();
-        std::fs::write(above.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=a\n").unwrap();
+        std::fs::write(above.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=a\n")
+            .unwrap();
         std::fs::write(above.join("bootstrap.checkpoint"), bytes).unwrap();
         assert_codes(&report(&dir.path()), expected);
     }

@@ -1,5 +1,6 @@
-//! Directories of three segments and two snapshots, damaged in many ways. The expected values are what a 4.4.0
-//! controller did with each: whether it started, and at which offset its log continued.
+//! Directories of three segments and two snapshots, damaged in many ways. The expected values are
+//! what a 4.4.0 controller did with each: whether it started, and at which offset its log
+//! continued.
 
 use super::inputs::{TIME, leader_change, level, topic};
 use super::{Report, describe, report};
@@ -11,7 +12,8 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The log: a leader and a level, three topics in two batches, and one topic in the last segment.
-const SEGMENTS: [&str; 3] = ["00000000000000000000.log", "00000000000000000002.log", "00000000000000000005.log"];
+const SEGMENTS: [&str; 3] =
+    ["00000000000000000000.log", "00000000000000000002.log", "00000000000000000005.log"];
 const OLDER: &str = "00000000000000000002-0000000001.checkpoint";
 const NEWEST: &str = "00000000000000000005-0000000001.checkpoint";
 
@@ -101,7 +103,8 @@ fn intact_dir_starts() {
     assert!(report.problems.is_empty(), "{}", describe(&report));
 }
 
-/// "Unknown metadata version for FeaturesImage": Kafka loads the newest snapshot, although the log is complete.
+/// "Unknown metadata version for FeaturesImage": Kafka loads the newest snapshot, although the log
+/// is complete.
 #[test]
 fn snapshot_without_first_data_batch_stops_node() {
     for keep in [0, 30] {
@@ -123,8 +126,8 @@ fn snapshot_without_first_data_batch_stops_node() {
     expect(truncate, &[StartupEffect::LoadsPartialSnapshot], 6);
 }
 
-/// Kafka treats a tail as the end of the snapshot if it is shorter than a batch's offset and size fields, or shorter
-/// than the size that it declares.
+/// Kafka treats a tail as the end of the snapshot if it is shorter than a batch's offset and size
+/// fields, or shorter than the size that it declares.
 #[test]
 fn short_tail_after_snapshot_is_ignored() {
     for (tail, expected) in [
@@ -175,7 +178,8 @@ fn invalid_segment_ends_log() {
     assert_eq!(lost.first_and_last_offset, Some((Offset(5), Offset(5))));
 }
 
-/// The CRC does not cover a batch's base offset. Kafka starts reading at the segment that contains the snapshot's end.
+/// The CRC does not cover a batch's base offset. Kafka starts reading at the segment that contains
+/// the snapshot's end.
 #[test]
 fn misnumbered_batch_before_snapshot_is_not_read() {
     let damage = |node: &Node| {
@@ -202,7 +206,8 @@ fn segment_with_lower_last_offset_is_read_in_loop() {
     expect(damage, &[StartupEffect::FailsAtBatch], 6);
 }
 
-/// "Can't create a new in-memory snapshot at epoch 8 because there is already a snapshot with epoch 40".
+/// "Can't create a new in-memory snapshot at epoch 8 because there is already a snapshot with epoch
+/// 40".
 #[test]
 fn snapshot_ahead_of_newer_epoch_prevents_leading() {
     let damage = |node: &Node| {
@@ -240,10 +245,12 @@ fn segment_name_may_be_any_offset_of_first_batch() {
     }
 }
 
-/// Kafka replaced the segment with the `.swap` file, unless a `.cleaned` file began at or before it.
+/// Kafka replaced the segment with the `.swap` file, unless a `.cleaned` file began at or before
+/// it.
 #[test]
 fn swap_segment_replaces_others() {
-    let swap = |node: &Node| node.write("00000000000000000002.log.swap", batch(2, 1, &[topic("e", 5)]));
+    let swap =
+        |node: &Node| node.write("00000000000000000002.log.swap", batch(2, 1, &[topic("e", 5)]));
     expect(swap, &[StartupEffect::SwapsSegment], 6);
     let cleaned = |node: &Node| {
         swap(node);
@@ -252,8 +259,8 @@ fn swap_segment_replaces_others() {
     expect(cleaned, &[], 6);
 }
 
-/// "No readable meta.properties files found". Copies often lack the file, so it only counts as missing if other files
-/// show that this is a complete log directory.
+/// "No readable meta.properties files found". Copies often lack the file, so it only counts as
+/// missing if other files show that this is a complete log directory.
 #[test]
 fn log_dir_without_meta_properties_does_not_start() {
     let beside = |node: &Node, name: &str| fs::write(node.0.path().join(name), "").unwrap();
@@ -274,6 +281,9 @@ fn truncated_bad_record_does_not_stop_node() {
             *bytes.last_mut().unwrap() ^= u8::from(is_truncated);
             bytes.extend(batch(6, 1, &[vec![1, 99, 0, 0]]));
         });
-        assert_eq!(report(&node.path("")).effects().contains(&StartupEffect::FailsAtBatch), !is_truncated);
+        assert_eq!(
+            report(&node.path("")).effects().contains(&StartupEffect::FailsAtBatch),
+            !is_truncated
+        );
     }
 }

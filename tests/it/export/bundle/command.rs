@@ -15,9 +15,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 fn node(temp: &Path) -> PathBuf {
     let data = temp.join("node/data");
     copy_dir(&case("disks/partition-without-topic-id/data"), &data);
-    fs::copy(data.join("orders-0/partition.metadata"), data.join("orders-1/partition.metadata")).unwrap();
+    fs::copy(data.join("orders-0/partition.metadata"), data.join("orders-1/partition.metadata"))
+        .unwrap();
     let mut log = Vec::new();
-    BatchWriter::new(Offset(0), Epoch(0), Timestamp(1)).record(None, Some(b"a customer's order")).write(&mut log);
+    BatchWriter::new(Offset(0), Epoch(0), Timestamp(1))
+        .record(None, Some(b"a customer's order"))
+        .write(&mut log);
     fs::write(data.join("orders-0").join(segment_name(Offset(0))), log).unwrap();
     data
 }
@@ -31,7 +34,10 @@ fn exact_bundle_has_the_metadata_and_no_message() {
     assert!(memchr::memmem::find(&decompress(&out), b"customer").is_none());
     unpack(&out, temp.path());
     let read = |dir: &Path| {
-        walk(&dir.join("__cluster_metadata-0")).iter().map(|file| fs::read(file).unwrap()).collect::<Vec<_>>()
+        walk(&dir.join("__cluster_metadata-0"))
+            .iter()
+            .map(|file| fs::read(file).unwrap())
+            .collect::<Vec<_>>()
     };
     assert_eq!(read(&temp.path().join("n/data")), read(&data));
     assert_eq!(kraftlens(["bundle", arg(&data), "--out", arg(&out)]).status, 2);
@@ -44,15 +50,24 @@ fn exact_bundle_has_the_metadata_and_no_message() {
 #[test]
 fn stream_has_only_the_archive_and_keeps_a_given_config() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, config, out) = (node(temp.path()), temp.path().join("kafka.conf"), temp.path().join("out"));
+    let (data, config, out) =
+        (node(temp.path()), temp.path().join("kafka.conf"), temp.path().join("out"));
     fs::write(&config, "node.id=77\nprocess.roles=broker\nlog.dirs=/elsewhere\n").unwrap();
     let given = ["--server-properties", arg(&config)];
-    let output = command().current_dir(&data).args(["bundle", ".", "--out", "-"]).args(given).output().unwrap();
+    let output = command()
+        .current_dir(&data)
+        .args(["bundle", ".", "--out", "-"])
+        .args(given)
+        .output()
+        .unwrap();
     assert!(output.status.success());
     fs::write(&out, output.stdout).unwrap();
     let expected = only_cluster(&[&["audit", arg(&data)][..], &given].concat());
     assert!(crate::cli::codes(&expected).contains(&"server-properties"));
-    assert_eq!(crate::cli::codes(&only_cluster(&["audit", arg(&out)])), crate::cli::codes(&expected));
+    assert_eq!(
+        crate::cli::codes(&only_cluster(&["audit", arg(&out)])),
+        crate::cli::codes(&expected)
+    );
 }
 
 #[test]
@@ -63,7 +78,11 @@ fn names_that_mean_something_to_a_reader_are_not_misread() {
     let expected = only_cluster(&["audit", arg(&odd)]);
     for name in ["lost+found", "meta.properties", "quorum-state", "plain"] {
         let out = temp.path().join(format!("{name}.tgz"));
-        assert_eq!(kraftlens(["bundle", arg(&odd), "--reveal", "--out", arg(&out)]).status, 0, "{name}");
+        assert_eq!(
+            kraftlens(["bundle", arg(&odd), "--reveal", "--out", arg(&out)]).status,
+            0,
+            "{name}"
+        );
         // This fails if the manifest has the path of a directory.
         unpack(&out, tempfile::tempdir().unwrap().path());
         let found = only_cluster(&["audit", arg(&out)]);
@@ -78,11 +97,16 @@ fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
         let temp = tempfile::tempdir().unwrap();
         node(temp.path());
         let login = "listener.name.controller.plain.sasl.jaas.config";
-        let config = format!("node.id=1\ncontroller.quorum.voters={voters}\nssl.key.password=hunter2\n{login}=x\n");
+        let config = format!(
+            "node.id=1\ncontroller.quorum.voters={voters}\nssl.key.password=hunter2\n{login}=x\n"
+        );
         fs::write(temp.path().join("node/server.properties"), config).unwrap();
         let bundle = pack(&temp.path().join("node"), &temp.path().join("b.tgz"), false);
         let not_seen = only_cluster(&["info", arg(&bundle)])["notSeen"].to_string();
-        assert_eq!((not_seen.contains("controller.quorum.voters"), not_seen.contains("ssl.key")), (is_masked, false));
+        assert_eq!(
+            (not_seen.contains("controller.quorum.voters"), not_seen.contains("ssl.key")),
+            (is_masked, false)
+        );
         assert!(not_seen.contains(login));
     }
 }
@@ -91,11 +115,17 @@ fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
 fn altered_bundle_fails_and_names_the_file() {
     type Change = fn(&Path);
     let changes: [(&str, Change); 9] = [
-        ("data/meta.properties", |path| fs::write(path, [fs::read(path).unwrap(), b"\n".into()].concat()).unwrap()),
+        ("data/meta.properties", |path| {
+            fs::write(path, [fs::read(path).unwrap(), b"\n".into()].concat()).unwrap()
+        }),
         ("data/kraftlens-partitions/summaries.jsonl", |path| fs::write(path, "").unwrap()),
-        ("data/__cluster_metadata-0/masked-do-not-restore.snapshot", |path| fs::remove_file(path).unwrap()),
+        ("data/__cluster_metadata-0/masked-do-not-restore.snapshot", |path| {
+            fs::remove_file(path).unwrap()
+        }),
         ("data/notes", |path| fs::write(path, "").unwrap()),
-        ("data/__cluster_metadata-0/._00000000000000000999.log", |path| fs::write(path, "").unwrap()),
+        ("data/__cluster_metadata-0/._00000000000000000999.log", |path| {
+            fs::write(path, "").unwrap()
+        }),
         ("data/added-0", |path| fs::create_dir(path).unwrap()),
         ("data/empty", |path| fs::remove_dir(path).unwrap()),
         ("kraftlens-manifest.json", |path| fs::write(path, "{").unwrap()),
@@ -110,17 +140,27 @@ fn altered_bundle_fails_and_names_the_file() {
         let [dir, repacked, link] = ["b", "again.tar", "link"].map(|name| temp.path().join(name));
         std::os::unix::fs::symlink("b/data", &link).unwrap();
         fs::write(dir.join("data/.DS_Store"), "").unwrap();
-        assert_eq!(kraftlens(["report", arg(&dir), "--out", arg(&dir.join("report.html"))]).status, 2);
+        assert_eq!(
+            kraftlens(["report", arg(&dir), "--out", arg(&dir.join("report.html"))]).status,
+            2
+        );
         assert_eq!(kraftlens(["records", arg(&link)]).status, 0);
         change(&dir.join(name));
         let mut tar = tar::Builder::new(fs::File::create(&repacked).unwrap());
         tar.append_dir_all("b", &dir).and_then(|()| tar.finish()).unwrap();
         for path in [&dir, &repacked, &dir.join("data"), &link] {
-            assert_eq!(crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(), Some(&"bad-archive"));
+            assert_eq!(
+                crate::cli::codes(&only_cluster(&["verify", arg(path)])).first(),
+                Some(&"bad-archive")
+            );
             for command in ["verify", "records", "history"] {
                 let output = kraftlens([command, arg(path)]);
                 assert_eq!(output.status, 2, "{command} {name}");
-                assert!(output.err.contains(if name.ends_with(".json") { "manifest" } else { name }), "{}", output.err);
+                assert!(
+                    output.err.contains(if name.ends_with(".json") { "manifest" } else { name }),
+                    "{}",
+                    output.err
+                );
             }
         }
     }
@@ -149,9 +189,14 @@ fn intact_bundle_with_odd_directories_matches_its_manifest_in_every_form() {
     }
     let [dir, zip] = ["b", "b.zip"].map(|name| temp.path().join(name));
     unpack(&pack(&data, &temp.path().join("b.tgz"), false), temp.path());
-    let named = |file: &PathBuf| (arg(file.strip_prefix(&dir).unwrap()).to_owned(), fs::read(file).unwrap());
+    let named = |file: &PathBuf| {
+        (arg(file.strip_prefix(&dir).unwrap()).to_owned(), fs::read(file).unwrap())
+    };
     let mut members: Vec<_> = walk(&dir).iter().map(named).collect();
-    members.extend(["data/empty/", "data/cleaner-offset-checkpoint/"].map(|name| (name.to_owned(), Vec::new())));
+    members.extend(
+        ["data/empty/", "data/cleaner-offset-checkpoint/"]
+            .map(|name| (name.to_owned(), Vec::new())),
+    );
     fs::write(&zip, crate::zip::zip(members, true)).unwrap();
     let output = kraftlens(["verify", arg(&zip)]);
     assert_eq!(output.status, 1, "{}", output.err);
@@ -170,7 +215,8 @@ fn summary_cannot_name_a_path_outside_its_log_directory() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), true), temp.path());
     super::remove_manifest(&temp.path().join("b"));
-    let (dir, file) = (temp.path().join("b"), temp.path().join("b/data/kraftlens-partitions/summaries.jsonl"));
+    let (dir, file) =
+        (temp.path().join("b"), temp.path().join("b/data/kraftlens-partitions/summaries.jsonl"));
     let lines = fs::read_to_string(&file).unwrap();
     for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {
         fs::write(&file, lines.replace("orders-0", name)).unwrap();
@@ -184,11 +230,17 @@ fn cut_bundle_never_passes() {
     let temp = tempfile::tempdir().unwrap();
     let path = pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false);
     let bytes = fs::read(&path).unwrap();
-    for end in (1..bytes.len()).step_by(bytes.len() / 20).chain([5, 20, bytes.len() - 1, bytes.len() - 9]) {
+    for end in
+        (1..bytes.len()).step_by(bytes.len() / 20).chain([5, 20, bytes.len() - 1, bytes.len() - 9])
+    {
         fs::write(&path, &bytes[..end]).unwrap();
         // The directory also has the intact node.
         for (command, path) in [("verify", &*path), ("records", &path), ("verify", temp.path())] {
-            assert_eq!(kraftlens([command, arg(path)]).status, 2, "{command} {path:?}, {end} bytes");
+            assert_eq!(
+                kraftlens([command, arg(path)]).status,
+                2,
+                "{command} {path:?}, {end} bytes"
+            );
         }
     }
 }
@@ -216,11 +268,15 @@ fn failed_stream_has_no_gzip_trailer() {
         created_at: Timestamp(0),
         log_options: LogOptions::default(),
     };
-    let (contents, mut out) =
-        (BundleContents::find(std::slice::from_ref(&data), &[], &options.log_options).unwrap(), Vec::new());
+    let (contents, mut out) = (
+        BundleContents::find(std::slice::from_ref(&data), &[], &options.log_options).unwrap(),
+        Vec::new(),
+    );
     fs::remove_file(data.join("server.properties")).unwrap();
     assert!(write_bundle(&contents, &options, &mut out, &()).is_err());
-    assert!(std::io::copy(&mut flate2::read::GzDecoder::new(&out[..]), &mut std::io::sink()).is_err());
+    assert!(
+        std::io::copy(&mut flate2::read::GzDecoder::new(&out[..]), &mut std::io::sink()).is_err()
+    );
 }
 
 #[test]
@@ -237,7 +293,13 @@ fn hostile_names_stay_inside_the_bundle() {
     let output = kraftlens(["bundle", arg(&data), "--out", arg(&out)]);
     assert_eq!(output.status, 0, "{}", output.err);
     for entry in tar::Archive::new(&decompress(&out)[..]).entries().unwrap().map(Result::unwrap) {
-        assert!(entry.path().unwrap().components().all(|part| matches!(part, std::path::Component::Normal(_))));
+        assert!(
+            entry
+                .path()
+                .unwrap()
+                .components()
+                .all(|part| matches!(part, std::path::Component::Normal(_)))
+        );
         assert!(entry.link_name().unwrap().is_none_or(|target| target.iter().count() == 1));
     }
     let answer = kraftlens(["verify", arg(&out)]);
@@ -248,8 +310,11 @@ fn hostile_names_stay_inside_the_bundle() {
 #[test]
 fn link_is_copied_only_if_it_leads_to_metadata() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, private, moved) = (node(temp.path()), temp.path().join("shadow"), temp.path().join("moved"));
-    let (dir, link) = (data.join("__cluster_metadata-0"), |to, from| std::os::unix::fs::symlink(to, from).unwrap());
+    let (data, private, moved) =
+        (node(temp.path()), temp.path().join("shadow"), temp.path().join("moved"));
+    let (dir, link) = (data.join("__cluster_metadata-0"), |to, from| {
+        std::os::unix::fs::symlink(to, from).unwrap()
+    });
     fs::write(&private, "root:private-hash\n").unwrap();
     let names = [
         "99.index",
@@ -290,7 +355,8 @@ fn files_may_vanish_while_a_node_is_packed() {
     });
 }
 
-/// Thousands of identical lines compress so well that they could be mistaken for a decompression bomb.
+/// Thousands of identical lines compress so well that they could be mistaken for a decompression
+/// bomb.
 #[test]
 fn bundle_of_many_partitions_fits_the_memory_budget() {
     let temp = tempfile::tempdir().unwrap();
@@ -298,23 +364,36 @@ fn bundle_of_many_partitions_fits_the_memory_budget() {
     for partition in 2..14_000 {
         let dir = data.join(format!("orders-{partition}"));
         fs::create_dir(&dir).unwrap();
-        fs::hard_link(data.join("orders-0/partition.metadata"), dir.join("partition.metadata")).unwrap();
+        fs::hard_link(data.join("orders-0/partition.metadata"), dir.join("partition.metadata"))
+            .unwrap();
     }
-    let evidence = crate::assessed::evidence(&[pack(&data, &temp.path().join("b.tar.gz"), false)], &[]);
+    let evidence =
+        crate::assessed::evidence(&[pack(&data, &temp.path().join("b.tar.gz"), false)], &[]);
     let node = &evidence.clusters[0].nodes[0];
-    assert_eq!((node.log_dirs[0].partitions.len(), node.defects().has_damage_errors()), (14_000, false));
+    assert_eq!(
+        (node.log_dirs[0].partitions.len(), node.defects().has_damage_errors()),
+        (14_000, false)
+    );
 }
 
-/// Summarizing a partition reads less than 1% of its log, according to the kernel's I/O counter for this thread.
+/// Summarizing a partition reads less than 1% of its log, according to the kernel's I/O counter for
+/// this thread.
 #[cfg(target_os = "linux")]
 #[test]
 fn summary_reads_only_the_end_of_a_large_log() {
     use kraftlens::internal::evidence::log_dirs::PartitionSummary;
     let temp = tempfile::tempdir().unwrap();
-    let size = crate::evidence::partition_summary::write_segment(temp.path(), 0..500).metadata().unwrap().len();
-    let bytes_read = || crate::support::numbers(&fs::read_to_string("/proc/thread-self/io").unwrap())[0];
+    let size = crate::evidence::partition_summary::write_segment(temp.path(), 0..500)
+        .metadata()
+        .unwrap()
+        .len();
+    let bytes_read =
+        || crate::support::numbers(&fs::read_to_string("/proc/thread-self/io").unwrap())[0];
     let before = bytes_read();
-    assert_eq!(PartitionSummary::read(temp.path(), &LogOptions::default()).unwrap().end_offset, Offset(500));
+    assert_eq!(
+        PartitionSummary::read(temp.path(), &LogOptions::default()).unwrap().end_offset,
+        Offset(500)
+    );
     assert!(bytes_read() - before < size / 100);
 }
 
@@ -323,9 +402,14 @@ fn masked_config_without_a_log_makes_no_backup() {
     let temp = tempfile::tempdir().unwrap();
     let (data, node) = (node(temp.path()), temp.path().join("node"));
     fs::remove_dir_all(data.join("__cluster_metadata-0")).unwrap();
-    fs::write(node.join("server.properties"), "log.dirs=/data\nssl.key.password=hunter2\n").unwrap();
+    fs::write(node.join("server.properties"), "log.dirs=/data\nssl.key.password=hunter2\n")
+        .unwrap();
     for (reveal, status) in [(false, 2), (true, 0)] {
-        let (first, second) = (pack(&node, &temp.path().join("b.tgz"), reveal), temp.path().join("again.tgz"));
-        assert_eq!(kraftlens(["bundle", arg(&first), "--reveal", "--out", arg(&second)]).status, status);
+        let (first, second) =
+            (pack(&node, &temp.path().join("b.tgz"), reveal), temp.path().join("again.tgz"));
+        assert_eq!(
+            kraftlens(["bundle", arg(&first), "--reveal", "--out", arg(&second)]).status,
+            status
+        );
     }
 }

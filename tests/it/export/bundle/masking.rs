@@ -28,8 +28,23 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     let new = || BatchWriter::new(Offset(100), Epoch(1), WRITE_TIME);
     let password = |text: &str| config(4, "1", "ssl.key.password", Some(text)).to_bytes().unwrap();
     let valid = [
-        new().record(None, Some(&config(4, "1", "my.plugin.setting", Some(&plant("unknown-key"))).to_bytes().unwrap())),
-        new().record(None, Some(&topic("t", Uuid([9; 16])).raw_tag(77, plant("tag").into_bytes()).to_bytes().unwrap())),
+        new().record(
+            None,
+            Some(
+                &config(4, "1", "my.plugin.setting", Some(&plant("unknown-key")))
+                    .to_bytes()
+                    .unwrap(),
+            ),
+        ),
+        new().record(
+            None,
+            Some(
+                &topic("t", Uuid([9; 16]))
+                    .raw_tag(77, plant("tag").into_bytes())
+                    .to_bytes()
+                    .unwrap(),
+            ),
+        ),
         new().record(None, Some(&[&[1, 99, 0], plant("unknown-type").as_bytes()].concat())),
         new().record(None, Some(&[&[1, 2, 9], plant("unknown-version").as_bytes()].concat())),
         new().record(Some(plant("record-key").as_bytes()), Some(plant("no-frame").as_bytes())),
@@ -38,12 +53,20 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
             .record(None, Some(&password(&plant("compressed"))))
             .compressed(4, |all| zstd::encode_all(all, 1).unwrap()),
         new().record(None, Some(plant("bad-codec").as_bytes())).add_attributes(1),
-        new().record(None, None).compressed(0, |all| [all, plant("after-records").as_bytes()].concat()),
+        new()
+            .record(None, None)
+            .compressed(0, |all| [all, plant("after-records").as_bytes()].concat()),
     ];
     let mut log = Vec::new();
     valid.iter().for_each(|batch| batch.write(&mut log));
-    let mut batch =
-        |place| batch_bytes(Offset(101), Epoch(1), WRITE_TIME, &[config(4, "1", "a.password", Some(&plant(place)))]);
+    let mut batch = |place| {
+        batch_bytes(
+            Offset(101),
+            Epoch(1),
+            WRITE_TIME,
+            &[config(4, "1", "a.password", Some(&plant(place)))],
+        )
+    };
     let (mut bad_crc, mut bad_frame, salvaged, truncated) =
         (batch("crc"), batch("frame"), batch("salvaged"), batch("cut"));
     bad_crc[70] ^= 1;
@@ -51,10 +74,22 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     update_crc(&mut bad_frame);
     log.extend([bad_crc, bad_frame, plant("garbage").into_bytes(), salvaged].concat());
     let config = format!(
-        "node.id=1\nlog.dirs=/data\n#ssl.key.password={}\nssl.keystore.password={}\nplugin.x={}\n\
-         sasl.jaas.config=Module \\\n  user_a=\"{}\"\n  user_b=\"{}\";\n{}\nnum.partitions=1 # was {}\n\
-         zookeeper.connect=u:{}@zk:2181\nssl.keystore.location=/k.jks ({})\nsuper.users=User:a pw {}\n\
-         ssl.keystore.type={}\nprocess.roles=controller,{}\nprincipal.builder.class={}\n",
+        "node.id=1\n\
+         log.dirs=/data\n\
+         #ssl.key.password={}\n\
+         ssl.keystore.password={}\n\
+         plugin.x={}\n\
+         sasl.jaas.config=Module \\\n  \
+         user_a=\"{}\"\n  \
+         user_b=\"{}\";\n\
+         {}\n\
+         num.partitions=1 # was {}\n\
+         zookeeper.connect=u:{}@zk:2181\n\
+         ssl.keystore.location=/k.jks ({})\n\
+         super.users=User:a pw {}\n\
+         ssl.keystore.type={}\n\
+         process.roles=controller,{}\n\
+         principal.builder.class={}\n",
         plant("comment"),
         plant("property"),
         plant("plugin"),
@@ -76,7 +111,10 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
         (dir.join("00000000000000000000.index"), plant("index").into_bytes()),
         (dir.join("quorum-state"), plant("quorum").into_bytes()),
         (dir.join("notes.txt"), plant("notes").into_bytes()),
-        (node.join("data/meta.properties"), format!("#{}\nversion=1\nnode.id=1\ncluster.id=c\n", plant("meta")).into()),
+        (
+            node.join("data/meta.properties"),
+            format!("#{}\nversion=1\nnode.id=1\ncluster.id=c\n", plant("meta")).into(),
+        ),
         (node.join("server.properties"), config.into()),
     ];
     files.iter().for_each(|(path, bytes)| fs::write(path, bytes).unwrap());
@@ -87,7 +125,10 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
 /// The report, and all exported tables.
 fn report_and_export(path: &Path, out: &Path) -> [String; 2] {
     kraftlens(["export", arg(path), "-o", "jsonl", "--cluster-id", "c", "--out", arg(out)]);
-    let tables = walk(out).into_iter().filter(|path| path.is_file()).map(|path| fs::read_to_string(path).unwrap());
+    let tables = walk(out)
+        .into_iter()
+        .filter(|path| path.is_file())
+        .map(|path| fs::read_to_string(path).unwrap());
     let tables = tables.collect();
     fs::remove_dir_all(out).unwrap();
     [kraftlens(["report", arg(path), "--out", "-"]).out, tables]
@@ -100,21 +141,25 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
     let planted = write_hiding_places(&node);
     let exact = decompress(&pack(&node, &temp.path().join("exact.tar.gz"), true));
     let masked = pack(&node, &temp.path().join("masked.tar.gz"), false);
-    let printed = kraftlens(["records", arg(&masked), "--reveal", "--untrusted", "-o", "jsonl"]).out;
+    let printed =
+        kraftlens(["records", arg(&masked), "--reveal", "--untrusted", "-o", "jsonl"]).out;
     assert!(printed.contains("ssl.keystore.password"));
     let (original, packed) = (assess_path(&node), assess_path(&masked));
-    let (masked, shared) = (decompress(&masked), report_and_export(&node, &temp.path().join("tables")).concat());
+    let (masked, shared) =
+        (decompress(&masked), report_and_export(&node, &temp.path().join("tables")).concat());
     for word in &planted {
         // Files that Kafka did not write are never bundled.
         assert_eq!(contains(&exact, word), !word.contains("notes"), "{word}");
         assert!(!contains(&masked, word) && !contains(printed.as_bytes(), word), "{word} leaks");
-        // Like terminal output, the report and export show a dynamic config unless its key or value looks secret
-        // (SECURITY.md).
+        // Like terminal output, the report and export show a dynamic config unless its key or value
+        // looks secret (SECURITY.md).
         assert_eq!(contains(shared.as_bytes(), word), word.contains("unknown-key"), "{word}");
     }
     let codes = |answer: &kraftlens::Assessment| {
         let defects = answer.cluster.nodes[0].defects().stored().iter();
-        defects.map(|defect| (defect.code, defect.severity, defect.location.offset)).collect::<Vec<_>>()
+        defects
+            .map(|defect| (defect.code, defect.severity, defect.location.offset))
+            .collect::<Vec<_>>()
     };
     assert_eq!(codes(&packed), codes(&original));
     assert!(find(&packed, "crc-mismatch").is_some());
@@ -125,17 +170,20 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
 fn bundle_does_not_depend_on_the_secrets() {
     let bundles = [("hunter2", 1), ("letmein", 2)].map(|(password, key)| {
         let temp = tempfile::tempdir().unwrap();
-        let (dir, records) = (temp.path().join(METADATA), [config(4, "", "ssl.key.password", Some(password))]);
+        let (dir, records) =
+            (temp.path().join(METADATA), [config(4, "", "ssl.key.password", Some(password))]);
         write(&dir, &[&cluster()[..], &records, &[scram("carol", 1, key, 4096)]].concat());
         let mut damaged = batch_bytes(Offset(500), Epoch(1), WRITE_TIME, &records);
         damaged[66] ^= 1;
-        fs::write(dir.join(segment_name(Offset(500))), [&damaged[..], &damaged[..90]].concat()).unwrap();
+        fs::write(dir.join(segment_name(Offset(500))), [&damaged[..], &damaged[..90]].concat())
+            .unwrap();
         decompress(&pack(&dir, &temp.path().join("b.tar.gz"), false))
     });
     assert!(bundles[0] == bundles[1]);
 }
 
-/// With a wrong length, the reader interprets the password or the CRC as a length, an offset or a timestamp.
+/// With a wrong length, the reader interprets the password or the CRC as a length, an offset or a
+/// timestamp.
 #[test]
 fn report_and_export_do_not_depend_on_the_secrets() {
     fn shorten(batch: &mut [u8], by: usize) {
@@ -150,7 +198,8 @@ fn report_and_export_do_not_depend_on_the_secrets() {
         ("cut-batch", |batch| shorten(batch, 14)),
         ("unsupported-magic", |batch| batch[16] = 1),
         ("not-a-batch", |batch| drop(batch.splice(..0, [0, 0, 0, 0, 0, 0, 0, 1, 0x7f]))),
-        // The longer key includes the value's length byte, so the value's first letter is read as its length.
+        // The longer key includes the value's length byte, so the value's first letter is read as
+        // its length.
         ("bad-record", |batch| {
             let key = memchr::memmem::find(batch, b"ssl.key").unwrap();
             batch[key - 1] += 1;
@@ -162,8 +211,12 @@ fn report_and_export_do_not_depend_on_the_secrets() {
     write(&dir, &cluster());
     for (code, damage) in damages {
         let outputs = ["hunter2-hunter2-hunter2", "letmein-letmein-letmein"].map(|password| {
-            let mut batch =
-                batch_bytes(Offset(500), Epoch(1), WRITE_TIME, &[config(4, "", "ssl.key.password", Some(password))]);
+            let mut batch = batch_bytes(
+                Offset(500),
+                Epoch(1),
+                WRITE_TIME,
+                &[config(4, "", "ssl.key.password", Some(password))],
+            );
             damage(&mut batch);
             fs::write(dir.join(segment_name(Offset(500))), batch).unwrap();
             report_and_export(&dir, &temp.path().join("out"))
@@ -181,13 +234,24 @@ fn file_with_a_mask_is_recognized_wherever_it_is_copied() {
     unpack(&pack(&sample, &temp.path().join("b.tar.gz"), false), temp.path());
     let is_masked = |path: &Path| Log::open(path, &LogOptions::default()).unwrap().is_masked();
     assert!(is_masked(&temp.path().join("b")) && !is_masked(&sample));
-    let mut snapshots = walk(&temp.path().join("b")).into_iter().filter(|path| arg(path).ends_with("1.checkpoint"));
+    let mut snapshots =
+        walk(&temp.path().join("b")).into_iter().filter(|path| arg(path).ends_with("1.checkpoint"));
     let copy = temp.path().join("monday.checkpoint");
     fs::copy(snapshots.next_back().unwrap(), &copy).unwrap();
     assert!(is_masked(&copy));
     fs::copy(&copy, temp.path().join("unnamed")).unwrap();
-    assert!(is_masked(&pack(&temp.path().join("unnamed"), &temp.path().join("again.tar.gz"), false)));
-    let again = kraftlens(["bundle", arg(&copy), "--reveal", "--out", arg(&temp.path().join("backup.tar.gz"))]);
+    assert!(is_masked(&pack(
+        &temp.path().join("unnamed"),
+        &temp.path().join("again.tar.gz"),
+        false
+    )));
+    let again = kraftlens([
+        "bundle",
+        arg(&copy),
+        "--reveal",
+        "--out",
+        arg(&temp.path().join("backup.tar.gz")),
+    ]);
     assert_eq!(again.status, 2);
 }
 
@@ -195,8 +259,11 @@ fn file_with_a_mask_is_recognized_wherever_it_is_copied() {
 fn diff_takes_a_masked_baseline_and_restores_no_mask() {
     let temp = tempfile::tempdir().unwrap();
     let dir = temp.path().join(METADATA);
-    let secrets = |text, key| [config(4, "", "ssl.key.password", Some(text)), scram("carol", 1, key, 4096)];
-    let start = [cluster(), secrets("old", 1).into(), vec![config(4, "", "plugin.x", Some("text"))]].concat();
+    let secrets =
+        |text, key| [config(4, "", "ssl.key.password", Some(text)), scram("carol", 1, key, 4096)];
+    let start =
+        [cluster(), secrets("old", 1).into(), vec![config(4, "", "plugin.x", Some("text"))]]
+            .concat();
     write(&dir, &start);
     let baseline = pack(&dir, &temp.path().join("b.tar.gz"), false);
     let changes = || {
@@ -207,17 +274,25 @@ fn diff_takes_a_masked_baseline_and_restores_no_mask() {
     write(&dir, &[&start[..], &secrets("longer", 2)].concat());
     assert_eq!(changes(), 0);
     assert_eq!(kraftlens(["diff", arg(&baseline), arg(&dir)]).status, 0);
-    write(&dir, &[start, vec![config(4, "", "ssl.key.password", None), topic("new", Uuid([9; 16]))]].concat());
+    write(
+        &dir,
+        &[start, vec![config(4, "", "ssl.key.password", None), topic("new", Uuid([9; 16]))]]
+            .concat(),
+    );
     assert_eq!(changes(), 2);
     let script = kraftlens(["diff", arg(&baseline), arg(&dir), "--reveal", "-o", "commands"]).out;
-    assert!(script.contains("ssl.key.password") && !script.contains("ssl.key.password="), "{script}");
+    assert!(
+        script.contains("ssl.key.password") && !script.contains("ssl.key.password="),
+        "{script}"
+    );
 }
 
 #[test]
 fn history_still_has_a_changed_password() {
     let temp = tempfile::tempdir().unwrap();
     let dir = temp.path().join(METADATA);
-    let secrets = |text, key| [config(4, "", "ssl.key.password", Some(text)), scram("carol", 1, key, 4096)];
+    let secrets =
+        |text, key| [config(4, "", "ssl.key.password", Some(text)), scram("carol", 1, key, 4096)];
     write(&dir, &[cluster(), secrets("old", 1).into(), secrets("new", 2).into()].concat());
     let masked = pack(&dir, &temp.path().join("b.tar.gz"), false);
     for object in [&[][..], &["scram:carol"]] {

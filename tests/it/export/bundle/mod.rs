@@ -17,8 +17,8 @@ fn pack(path: &Path, out: &Path, reveal: bool) -> PathBuf {
         created_at: Timestamp(0),
         log_options: LogOptions::default(),
     };
-    let contents =
-        BundleContents::find(&[path.to_owned()], &[], &options.log_options).unwrap_or_else(|error| panic!("{error}"));
+    let contents = BundleContents::find(&[path.to_owned()], &[], &options.log_options)
+        .unwrap_or_else(|error| panic!("{error}"));
     write_bundle(&contents, &options, &mut std::fs::File::create(out).unwrap(), &()).unwrap();
     out.to_owned()
 }
@@ -26,7 +26,9 @@ fn pack(path: &Path, out: &Path, reveal: bool) -> PathBuf {
 /// The tar inside a bundle.
 fn decompress(bundle: &Path) -> Vec<u8> {
     let mut tar = Vec::new();
-    flate2::read::GzDecoder::new(std::fs::File::open(bundle).unwrap()).read_to_end(&mut tar).unwrap();
+    flate2::read::GzDecoder::new(std::fs::File::open(bundle).unwrap())
+        .read_to_end(&mut tar)
+        .unwrap();
     tar
 }
 

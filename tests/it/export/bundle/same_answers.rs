@@ -10,24 +10,37 @@ use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
 fn assess(path: &Path) -> Vec<Assessment> {
-    assess_all(collect(&[path.to_owned()], &[], &LogOptions::default()), &DiagnoseOptions::default())
+    assess_all(
+        collect(&[path.to_owned()], &[], &LogOptions::default()),
+        &DiagnoseOptions::default(),
+    )
 }
 
 /// The code, severity, nodes and location of every problem, and the summary of every partition.
 fn facts(answers: &[Assessment]) -> Vec<String> {
     let mut facts = Vec::new();
     for Assessment { cluster, diagnosis, .. } in answers {
-        for (cause, problem) in diagnosis.causes.iter().flat_map(|cause| cause.problems().map(move |own| (cause, own)))
+        for (cause, problem) in
+            diagnosis.causes.iter().flat_map(|cause| cause.problems().map(move |own| (cause, own)))
         {
             let nodes: Vec<_> = cause.nodes.iter().map(|&node| cluster.nodes[node].id()).collect();
-            let (place, effect) = ((problem.location.offset, problem.location.position), problem.startup_effect);
-            facts.push(format!("{} {} {nodes:?} {place:?} {effect:?}", problem.code, problem.severity));
+            let (place, effect) =
+                ((problem.location.offset, problem.location.position), problem.startup_effect);
+            facts.push(format!(
+                "{} {} {nodes:?} {place:?} {effect:?}",
+                problem.code, problem.severity
+            ));
         }
         let options = LogOptions::default();
         for dir in cluster.nodes.iter().flat_map(|node| &node.log_dirs) {
-            let read = |name: &str| Box::new(PartitionSummary::read(&dir.path.join(name), &options));
+            let read =
+                |name: &str| Box::new(PartitionSummary::read(&dir.path.join(name), &options));
             for own in &dir.partitions {
-                facts.push(format!("{} {:?}", own.name, own.summary.clone().unwrap_or_else(|| read(&own.name))));
+                facts.push(format!(
+                    "{} {:?}",
+                    own.name,
+                    own.summary.clone().unwrap_or_else(|| read(&own.name))
+                ));
             }
         }
     }
@@ -42,13 +55,16 @@ fn plans(answers: &[Assessment]) -> String {
 
 #[test]
 fn every_case_and_sample_keeps_its_problems_and_its_plan() {
-    let samples = subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
-    let is_log_file = |path: &PathBuf| path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
+    let samples =
+        subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
+    let is_log_file =
+        |path: &PathBuf| path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
     let single_files = ["every-record", "transactions", "demo/controller-3001"]
         .map(|name| walk(&crate::support::samples().join(name)));
     let single_files = single_files.into_iter().flatten().filter(is_log_file);
     let without_identity = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0");
-    let single_files = single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
+    let single_files =
+        single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
     let inputs: Vec<_> = all_cases().into_iter().chain(samples).chain(single_files).collect();
     let compared = inputs.par_iter().filter(|path| {
         let (temp, expected) = (tempfile::tempdir().unwrap(), assess(path));
@@ -67,12 +83,15 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
     let (temp, sample) = (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic"));
     let (first, second) = (sample.join("controller-3001"), sample.join("broker-1"));
     let masked = pack(&first, &temp.path().join("b.tar.gz"), false);
-    let (mixed, expected) = (assess_paths(&[masked, second.clone()]), assess_paths(&[first, second]));
+    let (mixed, expected) =
+        (assess_paths(&[masked, second.clone()]), assess_paths(&[first, second]));
     assert_eq!(mixed.cluster.nodes.iter().filter(|node| node.log.is_masked()).count(), 1);
     assert_eq!(codes(&mixed), codes(&expected));
     assert_eq!(mixed.diagnosis.evidence_gaps.len(), expected.diagnosis.evidence_gaps.len() + 1);
-    let unchecked: Vec<&str> =
-        mixed.diagnosis.evidence_gaps[0].split([' ', ',']).filter(|word| word.contains('-')).collect();
+    let unchecked: Vec<&str> = mixed.diagnosis.evidence_gaps[0]
+        .split([' ', ','])
+        .filter(|word| word.contains('-'))
+        .collect();
     assert!(unchecked.contains(&"static-config-drift"));
     assert!(unchecked.iter().all(|code| kraftlens(["explain", code]).status == 0), "{unchecked:?}");
 }
@@ -82,10 +101,14 @@ fn no_plan_copies_masked_metadata() {
     let copies = |answer: &Assessment| {
         let mut actions = answer.plan.steps.iter().map(|step| &step.action);
         actions.any(|step| {
-            matches!(step, Action::ReplaceVoter { .. } | Action::Edit { edit: FileEdit::CopyLog { .. }, .. })
+            matches!(
+                step,
+                Action::ReplaceVoter { .. } | Action::Edit { edit: FileEdit::CopyLog { .. }, .. }
+            )
         })
     };
-    let inputs: Vec<_> = all_cases().into_par_iter().filter(|path| assess(path).iter().any(copies)).collect();
+    let inputs: Vec<_> =
+        all_cases().into_par_iter().filter(|path| assess(path).iter().any(copies)).collect();
     assert!(!inputs.is_empty());
     for path in inputs {
         let temp = tempfile::tempdir().unwrap();
@@ -100,21 +123,30 @@ fn no_plan_copies_masked_metadata() {
 #[test]
 fn summaries_beside_real_partitions_do_not_count() {
     let temp = tempfile::tempdir().unwrap();
-    unpack(&pack(&case("disks/partition-without-topic-id/data"), &temp.path().join("b.tar.gz"), true), temp.path());
+    unpack(
+        &pack(&case("disks/partition-without-topic-id/data"), &temp.path().join("b.tar.gz"), true),
+        temp.path(),
+    );
     let data = temp.path().join("b/data");
     super::remove_manifest(&temp.path().join("b"));
     assert_eq!(codes(&assess_path(&data)), ["no-topic-id"]);
     std::fs::create_dir(data.join("orders-0")).unwrap();
     let answer = assess_path(&data);
     let dir = &answer.cluster.nodes[0].log_dirs[0];
-    assert_eq!((dir.partitions.len(), &dir.unexpected_dirs[..]), (1, &["kraftlens-partitions".into()][..]));
+    assert_eq!(
+        (dir.partitions.len(), &dir.unexpected_dirs[..]),
+        (1, &["kraftlens-partitions".into()][..])
+    );
 }
 
 #[test]
 fn unformatted_disk_on_another_mount_is_kept() {
-    for (content, is_configured) in [("", true), ("lost+found", true), ("orders-0", true), ("lost+found", false)] {
+    for (content, is_configured) in
+        [("", true), ("lost+found", true), ("orders-0", true), ("lost+found", false)]
+    {
         let temp = tempfile::tempdir().unwrap();
-        let [root, data, blank] = ["node", "node/disk1/kafka", "node/disk2/kafka"].map(|dir| temp.path().join(dir));
+        let [root, data, blank] =
+            ["node", "node/disk1/kafka", "node/disk2/kafka"].map(|dir| temp.path().join(dir));
         copy_dir(&case("disks/partition-without-topic-id/data"), &data);
         std::fs::create_dir_all(blank.join(content)).unwrap();
         if is_configured {
@@ -155,20 +187,31 @@ fn files_that_were_given_one_by_one_stay_apart() {
     }
     let out = tempfile::tempdir().unwrap();
     let bundle = out.path().join("b.tgz");
-    assert_eq!(kraftlens(["bundle", arg(&paths[0]), arg(&paths[1]), "--reveal", "--out", arg(&bundle)]).status, 0);
+    assert_eq!(
+        kraftlens(["bundle", arg(&paths[0]), arg(&paths[1]), "--reveal", "--out", arg(&bundle)])
+            .status,
+        0
+    );
     unpack(&bundle, out.path());
     let expected = [assess_paths(&paths)];
     assert_eq!(expected[0].cluster.nodes.len(), 2);
     for path in [bundle, out.path().join("b")] {
-        assert_eq!((facts(&assess(&path)), plans(&assess(&path))), (facts(&expected), plans(&expected)), "{path:?}");
+        assert_eq!(
+            (facts(&assess(&path)), plans(&assess(&path))),
+            (facts(&expected), plans(&expected)),
+            "{path:?}"
+        );
     }
 }
 
 #[test]
 fn file_that_is_given_with_its_directory_raises_no_alarm() {
-    let (temp, node) = (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic/broker-1"));
-    let segment =
-        walk(&node).into_iter().find(|path| arg(path).contains("metadata-0") && arg(path).ends_with(".log")).unwrap();
+    let (temp, node) =
+        (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic/broker-1"));
+    let segment = walk(&node)
+        .into_iter()
+        .find(|path| arg(path).contains("metadata-0") && arg(path).ends_with(".log"))
+        .unwrap();
     let bundle = temp.path().join("b.tgz");
     assert_eq!(kraftlens(["bundle", arg(&node), arg(&segment), "--out", arg(&bundle)]).status, 0);
     assert_eq!(facts(&assess(&bundle)), facts(&assess(&node)));
@@ -176,8 +219,10 @@ fn file_that_is_given_with_its_directory_raises_no_alarm() {
 
 #[test]
 fn file_that_is_given_beside_a_metadata_directory_is_kept() {
-    let (temp, segment) = (tempfile::tempdir().unwrap(), samples().join("every-record/00000000000000000000.log"));
-    let [data, file, bundle] = ["data", "data/monday.log", "b.tgz"].map(|name| temp.path().join(name));
+    let (temp, segment) =
+        (tempfile::tempdir().unwrap(), samples().join("every-record/00000000000000000000.log"));
+    let [data, file, bundle] =
+        ["data", "data/monday.log", "b.tgz"].map(|name| temp.path().join(name));
     copy_dir(&case("disks/partition-without-topic-id/data"), &data);
     std::fs::copy(segment, &file).unwrap();
     assert_eq!(kraftlens(["bundle", arg(&data), arg(&file), "--out", arg(&bundle)]).status, 0);
@@ -186,22 +231,30 @@ fn file_that_is_given_beside_a_metadata_directory_is_kept() {
 
 #[test]
 fn single_file_shows_that_its_log_directory_has_no_identity() {
-    let file = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0").join("00000000000000000000.log");
+    let file = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0")
+        .join("00000000000000000000.log");
     assert_eq!(codes(&assess_path(&file)), ["no-identity"]);
 }
 
 #[test]
 fn disk_that_is_in_two_bundles_counts_once() {
-    let (temp, node) = (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1"));
-    let bundles = ["d1", "d2"].map(|disk| pack(&node.join(disk), &temp.path().join(format!("{disk}.tgz")), false));
+    let (temp, node) =
+        (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1"));
+    let bundles = ["d1", "d2"]
+        .map(|disk| pack(&node.join(disk), &temp.path().join(format!("{disk}.tgz")), false));
     let found = assess_paths(&bundles);
-    assert_eq!((codes(&found), found.cluster.nodes[0].log_dirs.len()), (codes(&assess_path(&node)), 2));
+    assert_eq!(
+        (codes(&found), found.cluster.nodes[0].log_dirs.len()),
+        (codes(&assess_path(&node)), 2)
+    );
 }
 
 #[test]
 fn bootstrap_file_does_not_pass_for_a_node_that_never_ran() {
-    let (temp, file) =
-        (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1/d1/bootstrap.checkpoint"));
+    let (temp, file) = (
+        tempfile::tempdir().unwrap(),
+        samples().join("kafka-3.3.2-static/broker-1/d1/bootstrap.checkpoint"),
+    );
     let packed = assess_path(&pack(&file, &temp.path().join("b.tgz"), true));
     assert_eq!(packed.diagnosis.situation, assess_path(&file).diagnosis.situation);
 }

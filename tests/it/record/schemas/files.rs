@@ -1,4 +1,5 @@
-//! The directory of `--schema`: which files are loaded or skipped, and how an invalid one is reported.
+//! The directory of `--schema`: which files are loaded or skipped, and how an invalid one is
+//! reported.
 
 use super::{Fixture, LEVEL, TOPIC_SCHEMA, VAULT_SCHEMA};
 use crate::support::has_facts;
@@ -20,7 +21,15 @@ fn other_files_are_skipped_with_note() {
     );
     let ran = fixture.with_schemas(&["ls"]);
     assert_eq!(ran.status, 0, "{}", ran.err);
-    let skipped = ["--schema", "ProduceRequest.json", "request", "README.md", "numbers.json", "list", "package.json"];
+    let skipped = [
+        "--schema",
+        "ProduceRequest.json",
+        "request",
+        "README.md",
+        "numbers.json",
+        "list",
+        "package.json",
+    ];
     assert!(has_facts(&ran.err, &skipped) && ran.err.lines().count() == 1, "{}", ran.err);
 }
 
@@ -41,7 +50,11 @@ fn invalid_schema_reports_file_line_and_hint() {
         let ran = fixture.with_schemas(&["ls"]);
         assert_eq!(ran.status, 2, "{text}");
         let line = format!("line {line}");
-        assert!(has_facts(&ran.err, &[&["Bad.json", &line], facts].concat()), "{facts:?}: {}", ran.err);
+        assert!(
+            has_facts(&ran.err, &[&["Bad.json", &line], facts].concat()),
+            "{facts:?}: {}",
+            ran.err
+        );
         assert!(ran.err.contains("\nhint: "), "{}", ran.err);
     }
 }

@@ -11,7 +11,9 @@ use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::query::tree::{KafkaShellTree, Secrets, Tree, read_as_kafka_shell};
-use kraftlens::internal::record::schema::{DefaultValue, Field, RecordSchema, Schemas, Struct, SuppliedSchemas, Type};
+use kraftlens::internal::record::schema::{
+    DefaultValue, Field, RecordSchema, Schemas, Struct, SuppliedSchemas, Type,
+};
 use kraftlens::internal::record::{dynamic, json};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -68,7 +70,9 @@ fn field_json(field: &Field) -> String {
     match (&field.default, &field.kind) {
         (DefaultValue::Zero, _) => {}
         (DefaultValue::Null, _) => out.push_str(", \"default\": \"null\""),
-        (DefaultValue::Int(n), Type::Bool) => write!(out, ", \"default\": \"{}\"", *n != 0).unwrap(),
+        (DefaultValue::Int(n), Type::Bool) => {
+            write!(out, ", \"default\": \"{}\"", *n != 0).unwrap()
+        }
         (DefaultValue::Int(n), _) => write!(out, ", \"default\": \"{n}\"").unwrap(),
         (other, _) => panic!("{other:?}"),
     }
@@ -100,8 +104,9 @@ fn one_more_tag(record: &RecordSchema) -> String {
     let tags = record.layout.fields.iter().filter(|f| f.tag.is_some());
     let tag = tags.count();
     format!(
-        "{{ \"name\": \"ForkNote\", \"type\": \"string\", \"versions\": \"0+\", \"taggedVersions\": \
-         \"0+\", \"tag\": {tag}, \"nullableVersions\": \"0+\", \"default\": \"null\" }}"
+        "{{ \"name\": \"ForkNote\", \"type\": \"string\", \"versions\": \"0+\", \
+         \"taggedVersions\": \"0+\", \"tag\": {tag}, \"nullableVersions\": \"0+\", \"default\": \
+         \"null\" }}"
     )
 }
 
@@ -144,7 +149,8 @@ fn samples_decode_identically_with_schema_files() {
     assert!(compared > 10_000, "{compared} records");
 }
 
-/// The typed decoders are not used here: each record is decoded with a supplied schema and applied by field name.
+/// The typed decoders are not used here: each record is decoded with a supplied schema and applied
+/// by field name.
 #[test]
 fn samples_match_kafka_tree_with_supplied_schemas() {
     let schemas = supplied(one_more_tag);
@@ -354,7 +360,10 @@ fn secrets_of_supplied_records_are_masked() {
     let other = r#"{ "apiKey": 4, "type": "metadata", "name": "SettingRecord",
         "validVersions": "0", "flexibleVersions": "0+",
         "fields": [{ "name": "Text", "type": "string", "versions": "0+" }] }"#;
-    let fixture = Fixture::new(&[("v.json", VAULT_SCHEMA), ("s.json", other)], &[value.to_vec(), config.to_vec()]);
+    let fixture = Fixture::new(
+        &[("v.json", VAULT_SCHEMA), ("s.json", other)],
+        &[value.to_vec(), config.to_vec()],
+    );
     for format in ["text", "jsonl"] {
         let out = fixture.with_schemas(&["records", "--format", format]).out;
         assert!(!out.contains("s3cr3t"), "{out}");
@@ -400,8 +409,10 @@ const TOPIC_SCHEMA: &str = r#"{
 
 #[test]
 fn supplied_version_of_known_record_is_applied_by_name() {
-    let fixture =
-        Fixture::new(&[("TopicRecord.json", TOPIC_SCHEMA)], &[LEVEL.to_vec(), TOPIC_1.to_vec(), PARTITION.to_vec()]);
+    let fixture = Fixture::new(
+        &[("TopicRecord.json", TOPIC_SCHEMA)],
+        &[LEVEL.to_vec(), TOPIC_1.to_vec(), PARTITION.to_vec()],
+    );
     let state = fixture.state(true, false);
     assert_eq!(codes(&state), []);
     let topic = state.image().topics().by_name("orders").unwrap();
@@ -415,8 +426,8 @@ fn supplied_version_of_known_record_is_applied_by_name() {
     let schemas = SuppliedSchemas::load(&fixture.temp.path().join("schemas")).unwrap().schemas;
     assert!(schemas.metadata_for_version(2, 0).is_some() && schemas.uses_builtin_layout(2, 0));
 
-    // Region comes before the topic id, so the built-in layout misreads the id and leaves bytes over. The record is not
-    // applied, even if it is assumed to be compatible.
+    // Region comes before the topic id, so the built-in layout misreads the id and leaves bytes
+    // over. The record is not applied, even if it is assumed to be compatible.
     for assume in [false, true] {
         let state = fixture.state(false, assume);
         assert!(state.image().topics().by_name("orders").is_none());
@@ -473,7 +484,10 @@ fn assume_compatible_applies_unknown_version_without_leftover() {
     let supplied = fixture.state(true, false);
     assert_eq!(codes(&supplied), []);
     assert_eq!(brokers(&supplied), [(3, false, true)]);
-    let rack = supplied.image().records().broker_record(supplied.image().cluster().brokers()[&3].registration);
+    let rack = supplied
+        .image()
+        .records()
+        .broker_record(supplied.image().cluster().brokers()[&3].registration);
     assert_eq!(rack.unwrap().rack.unwrap().to_str(), "r");
     let out = fixture.with_schemas(&["records", "--type", "0"]).out;
     assert!(out.contains("zone=z1"), "{out}");
@@ -481,7 +495,8 @@ fn assume_compatible_applies_unknown_version_without_leftover() {
 
 #[test]
 fn field_type_mismatch_is_reported_and_not_applied() {
-    let schema = TOPIC_SCHEMA.replace(r#""TopicId", "type": "uuid""#, r#""TopicId", "type": "int64""#);
+    let schema =
+        TOPIC_SCHEMA.replace(r#""TopicId", "type": "uuid""#, r#""TopicId", "type": "int64""#);
     let mut value = TOPIC_1[..13].to_vec();
     value.extend([0, 0, 0, 0, 0, 0, 0, 9, 0]); // TopicId 9, no tags
     let fixture = Fixture::new(&[("t.json", &schema)], &[LEVEL.to_vec(), value]);
@@ -580,7 +595,8 @@ fn transactions_and_shell_use_supplied_schemas() {
     let fixture = Fixture::new(&[("End.json", schema)], &[LEVEL.to_vec(), begin, end]);
     let records = ["records", "-o", "jsonl"];
     let is_committed = |ran: RunOutput| ran.out.contains(r#""state":"committed""#);
-    let offset = |schemas| support::numbers(&in_shell(&fixture, schemas, "/image/provenance").unwrap())[0];
+    let offset =
+        |schemas| support::numbers(&in_shell(&fixture, schemas, "/image/provenance").unwrap())[0];
     assert_eq!((is_committed(fixture.run(&records)), offset(false)), (false, 1));
     assert_eq!((is_committed(fixture.with_schemas(&records)), offset(true)), (true, 2));
 }
@@ -588,9 +604,14 @@ fn transactions_and_shell_use_supplied_schemas() {
 #[test]
 fn shell_does_not_treat_patched_record_as_draft() {
     let record = Schemas::builtin().metadata(0).unwrap();
-    let broker = kraftlens::internal::record::record("RegisterBrokerRecord", 3).set("BrokerId", 1).to_bytes().unwrap();
-    let fixture =
-        Fixture::new(&[("Broker.json", &schema_file(record, &one_more_tag(record)))], &[LEVEL.to_vec(), broker]);
+    let broker = kraftlens::internal::record::record("RegisterBrokerRecord", 3)
+        .set("BrokerId", 1)
+        .to_bytes()
+        .unwrap();
+    let fixture = Fixture::new(
+        &[("Broker.json", &schema_file(record, &one_more_tag(record)))],
+        &[LEVEL.to_vec(), broker],
+    );
     let shown = |schemas| in_shell(&fixture, schemas, "/image/cluster/brokers/1").unwrap();
     assert_eq!(shown(true), shown(false));
 }

@@ -93,7 +93,9 @@ fn field_tagged_in_later_version_decodes_both_ways() {
 fn list_is_nullable_only_in_declared_versions() {
     use kraftlens::internal::record::dynamic;
     use kraftlens::internal::record::schema::Schemas;
-    let text = with_fields(r#"{ "name": "A", "type": "[]int8", "versions": "0+", "nullableVersions": "1+" }"#);
+    let text = with_fields(
+        r#"{ "name": "A", "type": "[]int8", "versions": "0+", "nullableVersions": "1+" }"#,
+    );
     let schemas = Schemas::builtin().with_supplied(vec![record(&text)]);
     assert!(dynamic::decode(&schemas, &[1, 0xe8, 7, 0, 0, 0]).is_err());
     assert!(dynamic::decode(&schemas, &[1, 0xe8, 7, 1, 0, 0]).is_ok());
@@ -115,8 +117,9 @@ fn recursive_and_oversized_structs_are_rejected() {
     let mut many = Vec::new();
     for n in 0..8 {
         let kind = if n == 7 { "int8".to_owned() } else { format!("S{}", n + 1) };
-        let fields: Vec<_> =
-            (0..10).map(|f| format!(r#"{{ "name": "F{f}", "type": "{kind}", "versions": "0+" }}"#)).collect();
+        let fields: Vec<_> = (0..10)
+            .map(|f| format!(r#"{{ "name": "F{f}", "type": "{kind}", "versions": "0+" }}"#))
+            .collect();
         let fields = fields.join(",");
         many.push(format!(r#"{{ "name": "S{n}", "versions": "0+", "fields": [{fields}] }}"#));
     }
