@@ -46,7 +46,8 @@ fn median(mut times: Vec<Duration>) -> f64 {
 /// Presses `typed`, then prints the time from the key `last` to the next frame, and until all
 /// panels are filled in. `undo` restores the previous state.
 fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]) {
-    let (mut frames, mut filled) = (Vec::new(), Vec::new());
+    let mut frames = Vec::new();
+    let mut filled = Vec::new();
     for _ in 0..5 {
         browser.press(typed).wait_for_screen();
         let started = Instant::now();
@@ -58,7 +59,8 @@ fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]
     }
     // Tables and histories are cached, so the slowest run is usually the first.
     let slowest = |times: &[Duration]| times.iter().max().unwrap().as_secs_f64() * 1000.0;
-    let (worst, first) = (slowest(&frames), slowest(&filled));
+    let worst = slowest(&frames);
+    let first = slowest(&filled);
     println!("{name:44} {:8.1} {worst:8.1} {:8.1} {first:8.1}", median(frames), median(filled));
 }
 

@@ -107,8 +107,8 @@ fn main() -> ExitCode {
         println!("{:36} {}", command.join(" "), cells.join(" "));
     }
 
-    let (directory, state) =
-        (snapshot.parent().unwrap(), Log::open(&snapshot, &LogOptions::default()).unwrap());
+    let directory = snapshot.parent().unwrap();
+    let state = Log::open(&snapshot, &LogOptions::default()).unwrap();
     let topics: Vec<_> =
         State::read(state.into()).image().topics().iter().map(|topic| topic.id()).collect();
     println!("memory beside the files: {} MiB", memory(&snapshot, READ));
@@ -116,12 +116,10 @@ fn main() -> ExitCode {
     measure_diffs(&dir.path().join("diffs"));
     for times in [1, 3] {
         large::write_partition_changes(directory, &topics, PARTITIONS, times);
-        let (read, changed) =
-            (median_time(KRAFTLENS, &snapshot, READ), median_time(KRAFTLENS, directory, READ));
-        let (each, info) = (
-            (changed / read - 1.0) / f64::from(times),
-            median_time(KRAFTLENS, directory, &["info", "PATH"]),
-        );
+        let read = median_time(KRAFTLENS, &snapshot, READ);
+        let changed = median_time(KRAFTLENS, directory, READ);
+        let each = (changed / read - 1.0) / f64::from(times);
+        let info = median_time(KRAFTLENS, directory, &["info", "PATH"]);
         print!(
             "every partition changed {times} x: {changed:.2} s, info {info:.2} s, {} MiB; ",
             memory(directory, READ)
@@ -141,8 +139,8 @@ fn main() -> ExitCode {
     let busy = dir.path().join("busy/__cluster_metadata-0");
     large::busy::write(&busy);
     for command in BUSY_COMMANDS {
-        let (read, ours) =
-            (median_time(KRAFTLENS, &busy, READ), median_time(KRAFTLENS, &busy, command));
+        let read = median_time(KRAFTLENS, &busy, READ);
+        let ours = median_time(KRAFTLENS, &busy, command);
         println!("busy cluster: {:50} {ours:.2} s, {:.1} reads", command.join(" "), ours / read);
     }
     let small = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -170,8 +168,8 @@ fn measure_exports(snapshot: &Path, out: &Path) {
         ];
         let rounds = [(); 5]
             .map(|()| (median_time(KRAFTLENS, snapshot, READ), run(KRAFTLENS, snapshot, &command)));
-        let (seconds, reads) =
-            (median(rounds.map(|(_, ours)| ours)), median(rounds.map(|(read, ours)| ours / read)));
+        let seconds = median(rounds.map(|(_, ours)| ours));
+        let reads = median(rounds.map(|(read, ours)| ours / read));
         let more = memory(snapshot, &command).saturating_sub(memory(snapshot, READ));
         println!(
             "export -o {format:8} {seconds:.2} s, {reads:.1} reads, {more} MiB more than reading"
@@ -255,7 +253,8 @@ fn median(mut times: [f64; 5]) -> f64 {
 
 /// Runs a command and returns its wall-clock time in seconds.
 fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
-    let (mut buffer, started) = (vec![0; 1 << 17], Instant::now());
+    let mut buffer = vec![0; 1 << 17];
+    let started = Instant::now();
     let mut child = with_path(Command::new(program), path, command)
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -298,7 +297,8 @@ fn count(snapshot: &Path) -> ExitCode {
     let compiler = Command::new("rustc").arg("--version").output().unwrap().stdout;
     let compiler = String::from_utf8(compiler).unwrap().trim().to_owned();
     let is_same_compiler = known.lines().next() == Some(&compiler);
-    let (mut counted, mut has_regressed) = (vec![compiler], false);
+    let mut counted = vec![compiler];
+    let mut has_regressed = false;
     for command in COMMANDS {
         let name = command.join(" ");
         let mut valgrind = Command::new("taskset");

@@ -28,7 +28,8 @@ fn main() {
         let bytes = write_cluster(&dirs, topics, batches);
         fs::create_dir(&bundles).unwrap();
         for id in 0..BROKERS {
-            let (node, bundle) = (dirs.join(id.to_string()), bundles.join(format!("{id}.tar.gz")));
+            let node = dirs.join(id.to_string());
+            let bundle = bundles.join(format!("{id}.tar.gz"));
             run(Command::new(program)
                 .args(["bundle", "--reveal"])
                 .arg(node)
@@ -109,7 +110,8 @@ fn snapshot(topics: i32) -> Vec<u8> {
 
 /// Equal files are hard links. Returns the size of all segments.
 fn write_cluster(root: &Path, topics: i32, batches: i32) -> usize {
-    let (mut segment, mut index) = (Vec::new(), Vec::new());
+    let mut segment = Vec::new();
+    let mut index = Vec::new();
     for offset in 0..batches {
         if offset > 0 {
             index.extend([offset.to_be_bytes(), (segment.len() as i32).to_be_bytes()].concat());
@@ -118,8 +120,8 @@ fn write_cluster(root: &Path, topics: i32, batches: i32) -> usize {
             .record(None, Some(&[7; 8000]))
             .write(&mut segment);
     }
-    let (templates, name) =
-        (root.with_file_name("templates"), snapshot_name(Offset(1_000_000), Epoch(3)));
+    let templates = root.with_file_name("templates");
+    let name = snapshot_name(Offset(1_000_000), Epoch(3));
     fs::create_dir(&templates).unwrap();
     fs::write(templates.join(&name), snapshot(topics)).unwrap();
     let voters = (0..VOTERS).map(|id| format!("{id}@node-{id}:9093")).collect::<Vec<_>>().join(",");

@@ -22,7 +22,8 @@ static HEAP_LOCK: Mutex<()> = Mutex::new(());
 fn image_takes_at_most_64_bytes_per_partition() {
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = tempfile::tempdir().unwrap();
-    let (topics, partitions) = (3_500, 20);
+    let topics = 3_500;
+    let partitions = 20;
     let path = large::write_snapshot(dir.path(), topics, partitions);
     let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
     let before = HEAP.current_usage();
@@ -46,7 +47,8 @@ fn image_takes_at_most_64_bytes_per_partition() {
 fn changed_partition_takes_no_more_memory() {
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = tempfile::tempdir().unwrap();
-    let (topics, partitions) = (3_500, 20);
+    let topics = 3_500;
+    let partitions = 20;
     large::write_snapshot(dir.path(), topics, partitions);
     large::write_partition_changes(
         dir.path(),
@@ -76,7 +78,8 @@ fn browser_takes_at_most_25_bytes_per_partition() {
     const FIXED: usize = 1 << 20;
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = tempfile::tempdir().unwrap();
-    let (topics, partitions) = (3_500, 20);
+    let topics = 3_500;
+    let partitions = 20;
     let path = large::write_snapshot(dir.path(), topics, partitions);
     let log = Log::open(&path, &LogOptions::default()).unwrap();
     let state = Arc::new(State::read(Arc::new(log)));
@@ -117,7 +120,8 @@ fn browser_takes_at_most_25_bytes_per_partition() {
             let own = bytes.saturating_sub(before).saturating_sub(FIXED);
             own as f64 / count as f64
         };
-        let (held, peak) = (per_partition(HEAP.current_usage()), per_partition(HEAP.peak_usage()));
+        let held = per_partition(HEAP.current_usage());
+        let peak = per_partition(HEAP.peak_usage());
         println!("{keys:24} {held:5.1} bytes per partition, peak {peak:5.1}");
         if peak > 25.0 {
             over_budget.push(keys);
@@ -149,7 +153,8 @@ fn shell_commands_free_their_memory() {
 #[test]
 fn diff_of_all_partitions_retains_few_changes() {
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
-    let (topics, partitions) = (3_000, 20);
+    let topics = 3_000;
+    let partitions = 20;
     let [before, after] = [0, topics * partitions].map(|shrunk| {
         let dir = tempfile::tempdir().unwrap();
         let path = large::write_snapshot_with_shrunk_isr(dir.path(), topics, partitions, shrunk);

@@ -30,7 +30,8 @@ const MAX_SEED_BYTES: usize = 1 << 10;
 
 /// The first batches of a file, and the footer of a snapshot.
 fn shortened(bytes: &[u8]) -> Vec<u8> {
-    let (mut rest, mut short) = (bytes, Vec::new());
+    let mut rest = bytes;
+    let mut short = Vec::new();
     while let Ok(header) = BatchHeader::parse(rest)
         && let Some((batch, remainder)) = rest.split_at_checked(header.length as usize)
     {

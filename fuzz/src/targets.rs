@@ -178,8 +178,12 @@ fn read_frames(path: &Path, options: &LogOptions) {
 pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| value.first().is_some_and(|first| *first != 0);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
-    let (mut offset, mut epoch, mut time) = (Offset(0), Epoch(1), Timestamp(1_767_225_600_000));
-    let (mut files, mut segment, mut so_far) = (Vec::new(), Vec::new(), Vec::new());
+    let mut offset = Offset(0);
+    let mut epoch = Epoch(1);
+    let mut time = Timestamp(1_767_225_600_000);
+    let mut files = Vec::new();
+    let mut segment = Vec::new();
+    let mut so_far = Vec::new();
     let batches = values.chunk_by(|a, b| shape & 4 == 0 && is_data(a) && is_data(b));
     for values in batches.filter(|values| !values[0].is_empty()) {
         let control = values[0].split_at_checked(4).filter(|(key, _)| key[0] == 0);
@@ -218,8 +222,8 @@ pub fn image(data: &[u8]) {
         let Ok(log) = Log::open(dir, &options(0)).map(Arc::new) else {
             return;
         };
-        let (state, single) =
-            (State::read(Arc::clone(&log)), State::read_with_changes(log, &mut |_, _| {}));
+        let state = State::read(Arc::clone(&log));
+        let single = State::read_with_changes(log, &mut |_, _| {});
         assert_eq!(
             state.image().topics().partition_counts(),
             single.image().topics().partition_counts()
@@ -318,7 +322,8 @@ pub fn audit(data: &[u8]) {
     let [choice, shape, rest @ ..] = data else {
         return;
     };
-    let (choice, values) = (usize::from(*choice) % COMMANDS.len(), parts(rest));
+    let choice = usize::from(*choice) % COMMANDS.len();
+    let values = parts(rest);
     let line = COMMANDS[choice];
     with_files(&make_files(*shape, &values), |dir| {
         let args = line
@@ -455,10 +460,8 @@ pub fn record(value: &[u8]) {
     }) {
         None => assert_eq!(planned, ""),
         Some(tags) => {
-            let (data, mut exact) = (
-                by_schema.as_ref().expect("a template writes only valid records").data,
-                String::new(),
-            );
+            let data = by_schema.as_ref().expect("a template writes only valid records").data;
+            let mut exact = String::new();
             json::JsonWriter { is_lossless: true, redact: None }.write_fields(&data, &mut exact);
             assert_eq!((&planned, tags), (&exact, data.known_tag_mask()));
             // Kafka must refuse the frame version of a masked record, which is `m`.
@@ -494,7 +497,8 @@ fn check_struct(data: &dynamic::Struct<'_>) {
 /// A control record: its key up to the separator, then its value.
 pub fn control(data: &[u8]) {
     let parts = parts(data);
-    let (key, value) = (parts[0], parts.get(1).copied().unwrap_or_default());
+    let key = parts[0];
+    let value = parts.get(1).copied().unwrap_or_default();
     let typed = record::read_control(key, value);
     let spanned = record::read_control_with_spans(key, value, &mut SpanBounds(value.len()));
     assert_eq!(typed.is_ok(), spanned.is_ok());
@@ -681,7 +685,9 @@ pub fn bundle(data: &[u8]) {
     with_files(
         &files.filter(|(name, _)| name.matches('/').count() == 2).collect::<Vec<_>>(),
         |dir| {
-            let (node, path, mut bytes) = (dir.join("node"), dir.join("b.tar.gz"), Vec::new());
+            let node = dir.join("node");
+            let path = dir.join("b.tar.gz");
+            let mut bytes = Vec::new();
             let config = dir.join("server.properties");
             let key = ["log.dirs=", "listeners=", "super.users=", ""][usize::from(choice >> 1 & 3)];
             std::fs::write(&config, [key.as_bytes(), rest].concat()).expect("a temporary file");

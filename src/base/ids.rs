@@ -91,7 +91,8 @@ impl Uuid {
         /// Two characters for each value of twelve bits.
         static BASE64_PAIRS: [[u8; 2]; 4096] = {
             let digits = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-            let (mut pairs, mut n) = ([[0; 2]; 4096], 0);
+            let mut pairs = [[0; 2]; 4096];
+            let mut n = 0;
             while n < pairs.len() {
                 pairs[n] = [digits[n / 64], digits[n % 64]];
                 n += 1;

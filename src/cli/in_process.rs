@@ -17,8 +17,9 @@ pub fn run_in_process(
     let first: &[&str] =
         if is_terminal { &["kraftlens", "--no-pager", "--color=never"] } else { &["kraftlens"] };
     let args = first.iter().map(OsString::from).chain(args.into_iter().map(Into::into)).collect();
-    let (mut program, mut out, mut err) =
-        (PROGRAM.take().unwrap_or_else(super::command), Vec::new(), Vec::new());
+    let mut program = PROGRAM.take().unwrap_or_else(super::command);
+    let mut out = Vec::new();
+    let mut err = Vec::new();
     let status =
         super::run(&mut program, args, &mut Console::new(&mut out, &mut err, is_terminal), false);
     PROGRAM.set(Some(program));

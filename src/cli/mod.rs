@@ -76,7 +76,8 @@ pub use in_process::run_in_process;
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
     signal::install_crash_handlers();
-    let (stdout, mut stderr) = (std::io::stdout(), std::io::stderr());
+    let stdout = std::io::stdout();
+    let mut stderr = std::io::stderr();
     let terminal = stdout.is_terminal();
     // A pipe that holds whole chunks saves up to a third of the time. This fails harmlessly if
     // stdout is no pipe.

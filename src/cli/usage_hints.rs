@@ -26,7 +26,9 @@ fn hint_with_path_check(
         .zip(before)
         .filter(|(arg, before)| !arg.starts_with('-') && !before.is_some_and(takes_value))
         .map(|(arg, _)| arg);
-    let (first, second, third) = (operands.next()?, operands.next(), operands.next());
+    let first = operands.next()?;
+    let second = operands.next();
+    let third = operands.next();
     if !is_command(first) {
         if let (Some(command), true) = (second.filter(|second| is_command(second)), exists(first)) {
             let path = shell_quote(first);
@@ -49,12 +51,15 @@ fn hint_with_path_check(
         return None;
     }
     if first == "list" {
-        let (path, kind) = (second.filter(|second| exists(second))?, third?);
+        let path = second.filter(|second| exists(second))?;
+        let kind = third?;
         return Some(format!("KIND comes first: kraftlens list {kind} {}", shell_quote(path)));
     }
-    let (arg, path) = (second?, third.filter(|third| exists(third))?);
+    let arg = second?;
+    let path = third.filter(|third| exists(third))?;
     if !exists(arg) && first != "whatif" {
-        let (path, arg) = (shell_quote(path), shell_quote(arg));
+        let path = shell_quote(path);
+        let arg = shell_quote(arg);
         return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
     }
     let takes_several = matches!(

@@ -26,7 +26,8 @@ pub struct BackupStatus {
 impl BackupStatus {
     /// Assesses the copy that `state` was read from.
     pub fn from_state(state: &State) -> Self {
-        let (image, log) = (state.image(), state.image().log());
+        let image = state.image();
+        let log = state.image().log();
         let is_in_snapshot = |problem: &&Defect| {
             log.snapshot().is_some_and(|file| problem.location.file.as_ref() == Some(&file.path))
         };

@@ -85,7 +85,8 @@ pub fn diagnose(
     let (mut audit, replayed) =
         audit_longest_replay(best, &audit_options_for(best, options), progress)?;
     let election = QuorumElection::new(cluster);
-    let (mut causes, mut inventories) = (Vec::new(), Vec::new());
+    let mut causes = Vec::new();
+    let mut inventories = Vec::new();
     for (index, (report, mut dir_problems)) in
         node_files::check_log_dirs(cluster).into_iter().enumerate()
     {
@@ -135,7 +136,8 @@ pub fn diagnose(
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
-    let (audited_state, baselined_count) = (audit.audited_state().clone(), audit.baselined_count);
+    let audited_state = audit.audited_state().clone();
+    let baselined_count = audit.baselined_count;
     Some(Diagnosis {
         situation,
         causes,

@@ -74,8 +74,8 @@ pub(super) fn find_evidence_gaps(
         phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
     }
     let lacks_dirs = |index: &NodeIndex| {
-        let (node, own) =
-            (&cluster.nodes[*index], causes.iter().filter(|cause| cause.nodes.contains(index)));
+        let node = &cluster.nodes[*index];
+        let own = causes.iter().filter(|cause| cause.nodes.contains(index));
         own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
             || node
                 .config

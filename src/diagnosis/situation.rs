@@ -77,7 +77,8 @@ impl Situation {
     /// Derives the situation from the end of the log and the files beside it.
     pub fn from_audit(audit: &Audit) -> Self {
         let image = audit.state.image();
-        let (log, provenance) = (image.log(), image.provenance());
+        let log = image.log();
+        let provenance = image.provenance();
         let last = PointInTime { offset: provenance.offset, time: provenance.time };
         let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
         let known = Some(last).filter(|last| last.offset >= Offset(0));

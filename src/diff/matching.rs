@@ -60,7 +60,8 @@ impl<'a> ImagePair<'a> {
     /// topic.
     pub(super) fn candidate_pairs(self, kinds: Vec<Kind>) -> impl Iterator<Item = ObjectPair<'a>> {
         let has = |kind| kinds.contains(&kind);
-        let (topics, partitions) = (has(Kind::Topic), has(Kind::Partition));
+        let topics = has(Kind::Topic);
+        let partitions = has(Kind::Partition);
         kinds.into_iter().flat_map(move |kind| -> Box<dyn Iterator<Item = ObjectPair<'a>> + 'a> {
             match kind {
                 Kind::Topic => Box::new(self.topic_and_partition_pairs(true, partitions)),
@@ -146,7 +147,8 @@ impl<'a> ImagePair<'a> {
         includes_topics: bool,
         includes_partitions: bool,
     ) -> impl Iterator<Item = ObjectPair<'a>> {
-        let (before, after) = (self.before.topics(), self.after.topics());
+        let before = self.before.topics();
+        let after = self.after.topics();
         let old = before.iter().map(|topic| (Some(topic), after.by_id(topic.id())));
         let new = after
             .iter()
@@ -237,7 +239,8 @@ impl<'a> ImagePair<'a> {
 
     /// Names that now resolve to a different topic, although neither topic was added or removed.
     fn reused_name_pairs(self, differing: &[TopicPair<'a>]) -> Vec<ObjectPair<'a>> {
-        let (before, after) = (self.before.topics(), self.after.topics());
+        let before = self.before.topics();
+        let after = self.after.topics();
         if [before, after].iter().all(|topics| topics.len() == topics.reachable_by_name().count()) {
             return Vec::new();
         }

@@ -53,7 +53,8 @@ enum LossEffect {
 impl LossEffect {
     /// `same_history` is false if the offsets of the two states are unrelated.
     fn assess(state: &State, other: &State, same_history: bool) -> Self {
-        let (log, other_log) = (state.image().log(), other.image().log());
+        let log = state.image().log();
+        let other_log = other.image().log();
         let other_end = other.image().provenance().offset;
         // A renamed snapshot does not say where it ends.
         let is_ordered = same_history && (other_end.0 >= 0 || other_log.snapshot().is_none());

@@ -116,7 +116,8 @@ impl<'a> SummaryBuilder<'a> {
 
     pub(super) fn add(&mut self, change: &AssessedDifference) {
         let difference = &change.difference;
-        let (kind, action) = (difference.kind(), difference.action);
+        let kind = difference.kind();
+        let action = difference.action;
 
         match &difference.id {
             Id::Partition(_, number) => {

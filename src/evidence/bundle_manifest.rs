@@ -120,7 +120,8 @@ impl Manifest {
     /// Walks the directories instead of opening the listed paths, which could lead anywhere.
     fn find_changes(&mut self, files: &Storage, own_path: &Path) -> io::Result<Vec<String>> {
         let root = own_path.parent().unwrap_or(own_path);
-        let (mut changes, mut pending) = (Vec::new(), files.entries(root)?);
+        let mut changes = Vec::new();
+        let mut pending = files.entries(root)?;
         while let Some(entry) = pending.pop() {
             let name = Self::file_key(entry.path.strip_prefix(root).unwrap_or(&entry.path));
             if entry.kind == EntryKind::Dir {

@@ -59,8 +59,8 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         collector.search(path);
     }
     configs.iter().for_each(|config| collector.search_configured_disks(config));
-    let (mut manifests, mut nodes) =
-        (std::mem::take(&mut collector.discovery.manifests), collector.load_nodes());
+    let mut manifests = std::mem::take(&mut collector.discovery.manifests);
+    let mut nodes = collector.load_nodes();
     manifests.extend(
         nodes.iter().filter_map(|node| Manifest::find_above(node.log.storage(), node.path())),
     );

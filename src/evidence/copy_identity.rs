@@ -30,7 +30,8 @@ pub(crate) struct CopyIdentity {
 impl CopyIdentity {
     /// `path` is what was asked about.
     pub(crate) fn new(state: &State, path: &Path) -> Self {
-        let (log, provenance) = (state.image().log(), state.image().provenance());
+        let log = state.image().log();
+        let provenance = state.image().provenance();
         let meta = log.side_files().meta_properties.as_ref();
         Self {
             path: log.dir().unwrap_or(path).to_string_lossy().into_owned(),

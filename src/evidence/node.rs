@@ -228,7 +228,8 @@ impl Node {
 
     /// The number of errors and of warnings about damaged files.
     pub(crate) fn damage_error_and_warning_counts(&self) -> (u64, u64) {
-        let (mut errors, mut warnings) = (0, 0);
+        let mut errors = 0;
+        let mut warnings = 0;
         for (code, severity, count) in
             self.defects().counts().filter(|(code, ..)| code.is_data_damage())
         {

@@ -137,7 +137,8 @@ impl Interval {
 impl ClusterHistory {
     /// The events with all folds opened, in log order.
     pub(crate) fn expanded_events(&self) -> Vec<&ClusterEvent> {
-        let (mut all, mut folded) = (Vec::new(), Vec::from_iter(self.events.iter().rev()));
+        let mut all = Vec::new();
+        let mut folded = Vec::from_iter(self.events.iter().rev());
         while let Some(event) = folded.pop() {
             if event.is_aggregate() {
                 folded.extend(event.children.iter().rev());

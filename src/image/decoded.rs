@@ -43,7 +43,8 @@ impl<'a> DecodedRecord<'a> {
             return Self::decode_builtin(value);
         }
         let Ok(frame) = Frame::parse(value) else { return Self::decode_builtin(value) };
-        let (key, version) = (frame.api_key, frame.version);
+        let key = frame.api_key;
+        let version = frame.version;
         let schemas = log.schemas();
         if schemas.uses_builtin_layout(key, version) {
             return Self::decode_builtin(value);
@@ -160,8 +161,8 @@ impl<'a> DecodedRecord<'a> {
                 ),
             ),
             Self::CustomSchemaTrailingBytes(decoded) => {
-                let (record, bytes) =
-                    (record(&decoded.frame), counted(decoded.leftover.len(), "byte", "bytes"));
+                let record = record(&decoded.frame);
+                let bytes = counted(decoded.leftover.len(), "byte", "bytes");
                 (
                     Code::LeftoverBytes,
                     format!("{record} with {bytes} after its end, according to --schema"),
@@ -260,7 +261,8 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             defect
         }
         ParseError::MalformedBody(Frame { api_key, version, .. }, error) => {
-            let (name, position) = (type_name(*api_key), error.position);
+            let name = type_name(*api_key);
+            let position = error.position;
             let message =
                 format!("{name} of version {version}: {error}, at byte {position} of its value");
             let defect = Defect::new(Code::BadRecord, location, message);
@@ -274,7 +276,8 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             defect
         }
         ParseError::TrailingBytes(frame, _, left) => {
-            let (name, bytes) = (type_name(frame.api_key), counted(left.len(), "byte", "bytes"));
+            let name = type_name(frame.api_key);
+            let bytes = counted(left.len(), "byte", "bytes");
             let layout = describe_old_layout(frame);
             let layout =
                 layout.as_deref().unwrap_or("a different layout with the same version number");

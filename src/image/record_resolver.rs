@@ -38,7 +38,9 @@ impl<'a> RecordResolver<'a> {
     /// Loads the first `N` bytes of records into the CPU cache. The loop is short enough for many
     /// misses to overlap.
     pub(super) fn prefetch<const N: usize>(self, all: impl Iterator<Item = RecordRef>) {
-        let (mut buffer, mut bytes, mut sum) = (None, &[][..], 0);
+        let mut buffer = None;
+        let mut bytes = &[][..];
+        let mut sum = 0;
         for handle in all {
             if buffer.replace(handle.buffer()) != Some(handle.buffer()) {
                 bytes = self.0.buffers().bytes(handle.buffer());

@@ -23,7 +23,9 @@ pub(crate) fn describe_old_layout(frame: &Frame<'_>) -> Option<String> {
     let mut cursor = Cursor::new(frame.body);
     let length = cursor.uvarint().ok()?.checked_sub(1)?;
     let name = Text::new(cursor.take(usize::try_from(length).ok()?).ok()?);
-    let (min, max, tags) = (cursor.i16().ok()?, cursor.i16().ok()?, cursor.uvarint().ok()?);
+    let min = cursor.i16().ok()?;
+    let max = cursor.i16().ok()?;
+    let tags = cursor.uvarint().ok()?;
     let fits = tags == 0 && cursor.remaining() == 0;
     fits.then(|| {
         format!(

@@ -290,7 +290,8 @@ pub(crate) fn release_text_by_max_level(max: i16) -> Option<String> {
         return Some(release.to_string());
     }
     // No release ends at this level: it is a development build, or unstable versions are enabled.
-    let (level, first) = (level(max)?, first_release_knowing(max)?.to_string());
+    let level = level(max)?;
+    let first = first_release_knowing(max)?.to_string();
     Some(match level.name.split_once("-IV") {
         Some((level_release, _)) if level_release != first => {
             format!("{first} unstable or {level_release}")

@@ -64,11 +64,9 @@ impl Log {
     fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
         for batch in self.applicable_batches() {
-            let (first, last, time) = (
-                batch.header.base_offset,
-                batch.header.last_offset(),
-                Some(batch.header.max_timestamp),
-            );
+            let first = batch.header.base_offset;
+            let last = batch.header.last_offset();
+            let time = Some(batch.header.max_timestamp);
             match ranges.last_mut() {
                 Some(range) if range.last.plus(1) >= first => {
                     (range.last, range.last_time) = (last, time)

@@ -49,10 +49,8 @@ pub(crate) fn for_each_changed_object<'a>(
             if registered(before) == registered(after) {
                 return;
             }
-            let (old, new) = (
-                static_config_keys(before.as_deref(), records),
-                static_config_keys(after.as_deref(), records),
-            );
+            let old = static_config_keys(before.as_deref(), records);
+            let new = static_config_keys(after.as_deref(), records);
             for key in old.union(&new) {
                 visit(ObjectChange {
                     id: Id::StaticConfig(*id, key.clone()),
@@ -63,7 +61,8 @@ pub(crate) fn for_each_changed_object<'a>(
             }
         }
         Change::Controller { id, before, after } => {
-            let (before, after) = (before.as_deref(), after.as_deref());
+            let before = before.as_deref();
+            let after = after.as_deref();
             emit(Id::Controller(*id), before.map(Data::Controller), after.map(Data::Controller));
         }
         Change::Topic { before, after } => {
@@ -141,7 +140,8 @@ pub(crate) fn for_each_changed_object<'a>(
             let both = before.iter().chain([after]).flat_map(|set| &set.voters);
             let ids: BTreeSet<i32> = both.map(|voter| voter.id.0).collect();
             for id in ids {
-                let (old, new) = (data(before.as_deref(), id), data(Some(after), id));
+                let old = data(before.as_deref(), id);
+                let new = data(Some(after), id);
                 // The record contains the whole voter set, so skip unchanged voters.
                 if !matches!((old, new), (Some(Data::Voter(old, _)), Some(Data::Voter(new, _))) if old == new)
                 {

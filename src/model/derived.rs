@@ -101,7 +101,8 @@ impl<'a> DerivedState<'a> {
     // Kafka: StandardAuthorizerData.checkSection.
     pub(crate) fn topic_acl_ids(&self, topic: &str) -> Vec<Uuid> {
         let by_name = self.topic_acls.get_or_init(|| {
-            let (image, mut by_name) = (self.state.image(), HashMap::<_, Vec<_>>::new());
+            let image = self.state.image();
+            let mut by_name = HashMap::<_, Vec<_>>::new();
             for &record in image.acls().values() {
                 if let Some(MetadataRecord::AccessControlEntry(acl)) = image.records().read(record)
                     && AclResourceType(acl.resource_type) == AclResourceType::TOPIC

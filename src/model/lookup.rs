@@ -101,7 +101,8 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
 impl DerivedState<'_> {
     /// Like [`ids`], with the configs of any `server.properties` files.
     pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
-        let (state, image) = (self.state(), self.state().image());
+        let state = self.state();
+        let image = self.state().image();
         match kind {
             Kind::Transaction => (0..state.transactions().len()).map(Id::Transaction).collect(),
             Kind::Problem => (0..state.defects().stored().len()).map(Id::Problem).collect(),

@@ -123,8 +123,8 @@ impl<'a> Object<'a> {
             (&mut self.id, &mut self.data)
         {
             *number = partition.id();
-            let (before, now) =
-                (std::mem::replace(data, partition).last_record(), partition.last_record());
+            let before = std::mem::replace(data, partition).last_record();
+            let now = partition.last_record();
             self.partition = OnceCell::new();
             match self.origin.get_mut() {
                 // Within a snapshot only the position differs.

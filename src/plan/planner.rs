@@ -296,7 +296,8 @@ impl Planner<'_> {
 
     /// The current nodes that must not start with the log that they have.
     fn nodes_needing_refetch(&self, election: &QuorumElection<'_>) -> Vec<NodeIndex> {
-        let (cluster, source) = (election.cluster, election.newest_usable_node());
+        let cluster = election.cluster;
+        let source = election.newest_usable_node();
         let standalone = self.nodes_with_problem(Code::StandaloneVoter);
         let has_diverged = |node: NodeIndex| {
             let side = cluster.lineage_of(node).nodes[0];
@@ -317,8 +318,8 @@ impl Planner<'_> {
     /// they have one is not enough: it may lack records that only these nodes have.
     fn plan_with_absent_voters(&mut self, election: &QuorumElection<'_>, to_refetch: &[NodeIndex]) {
         let affected = self.present_nodes_where(|node| {
-            let (own, end) =
-                (&self.cluster.nodes[node], election.startups[node].recovered_log_end.1);
+            let own = &self.cluster.nodes[node];
+            let end = election.startups[node].recovered_log_end.1;
             let repaired = &election.cluster.nodes[node];
             let is_empty_voter = self.voters.contains(own)
                 && !repaired.has_records()
@@ -617,7 +618,8 @@ impl Planner<'_> {
         election: &QuorumElection<'_>,
         leader: NodeIndex,
     ) -> (Loss, State) {
-        let (node, startup) = (&election.cluster.nodes[leader], &election.startups[leader]);
+        let node = &election.cluster.nodes[leader];
+        let startup = &election.startups[leader];
         let end = startup.applied_end_offset();
         let as_kafka =
             (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();

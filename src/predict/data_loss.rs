@@ -147,10 +147,8 @@ impl Loss {
         is_metadata_stale: bool,
         emptied_nodes: &[NodeIndex],
     ) {
-        let (image, deleted) = (
-            surviving.image(),
-            StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics,
-        );
+        let image = surviving.image();
+        let deleted = StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics;
         let is_in_kraft = |node: &Node| {
             !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records()
         };
@@ -167,7 +165,8 @@ impl Loss {
             for (log_dir, dir, classification) in
                 report.classified_dirs(&cluster.nodes[node].log_dirs)
             {
-                let (id, partition) = (dir.valid_topic_id(), dir.partition);
+                let id = dir.valid_topic_id();
+                let partition = dir.partition;
                 let is_live = id.is_some_and(|id| image.topics().by_id(id).is_some());
                 let has_moved =
                     matches!(classification.class, DirClass::NotAReplica | DirClass::Future)
@@ -192,7 +191,8 @@ impl Loss {
                     }
                     _ => continue,
                 };
-                let (topic, path) = (dir.topic().to_owned(), log_dir.path.join(&*dir.name));
+                let topic = dir.topic().to_owned();
+                let path = log_dir.path.join(&*dir.name);
                 self.replicas.push(ReplicaLoss { node, topic, partition, path, fate });
             }
         }
@@ -230,7 +230,8 @@ fn unreadable_offset_ranges(
     });
     // A truncation also takes the valid batches after the damage, which were not applied if the log
     // ends before them.
-    let (end, startup) = (node.log_end().1, StartupPrediction::predict(node));
+    let end = node.log_end().1;
+    let startup = StartupPrediction::predict(node);
     let truncated = truncated_ranges(&startup.events).map(|(first, last)| (first.max(end), last));
     let unapplied: Vec<_> =
         truncated.filter(|(first, last)| first <= last && !has_damaged_header).collect();

@@ -85,11 +85,12 @@ impl<'a> QuorumElection<'a> {
         node: NodeIndex,
         source: NodeIndex,
     ) -> Option<Offset> {
-        let (own, log) = (&self.cluster.nodes[node], &self.cluster.nodes[source].log);
+        let own = &self.cluster.nodes[node];
+        let log = &self.cluster.nodes[source].log;
         let fork = (!self.cluster.lineage_of(source).nodes.contains(&node))
             .then(|| first_difference(log, &own.log));
-        let (from, end) =
-            (self.startups[node].recovered_log_end.1, self.startups[source].recovered_log_end.1);
+        let from = self.startups[node].recovered_log_end.1;
+        let end = self.startups[source].recovered_log_end.1;
         let from = fork.flatten().map_or(from, |fork| fork.min(from));
         if from >= end {
             return None;

@@ -148,10 +148,8 @@ impl<'a> Labeler<'a> {
     }
 
     fn label_control_value(&mut self, key: Range<usize>, range: Range<usize>) {
-        let (key, value) = (
-            self.bytes.get(key).unwrap_or_default(),
-            self.bytes.get(range.clone()).unwrap_or_default(),
-        );
+        let key = self.bytes.get(key).unwrap_or_default();
+        let value = self.bytes.get(range.clone()).unwrap_or_default();
         match dynamic::decode_control(self.schemas, key, value) {
             Ok(Some(control)) => self.label_body(&control.data, control.leftover, range),
             _ => self.add_leaf("value", range, 0, SpanValue::Unreadable("unknown control record")),

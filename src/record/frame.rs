@@ -67,7 +67,8 @@ impl<'a> Frame<'a> {
     pub fn parse(value: &'a [u8]) -> Result<Self, FrameError> {
         // The three numbers nearly always take a byte each.
         if let &[1, api_key @ ..0x80, version @ ..0x80, ref body @ ..] = value {
-            let (api_key, version) = (i16::from(api_key), i16::from(version));
+            let api_key = i16::from(api_key);
+            let version = i16::from(version);
             return Ok(Self { api_key, version, body, body_start: 3 });
         }
         let (api_key, version, body_start) = Self::parse_varints(value)?;

@@ -105,7 +105,8 @@ impl<'a> Tag<'a> {
         spans: &mut S,
         name: &'static str,
     ) -> CursorResult<T> {
-        let (position, size) = (self.value.position(), self.value.remaining());
+        let position = self.value.position();
+        let size = self.value.remaining();
         match read_field(&mut self.value, version, spans, name) {
             Ok(value) if self.value.remaining() == 0 => Ok(value),
             result => Err(tagged_value_error(

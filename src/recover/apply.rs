@@ -108,7 +108,8 @@ fn exists(path: &Path) -> bool {
 /// Gives a new file the owner and mode of `template`, or else of the log directory, limited to the
 /// bits of `mask`.
 fn copy_owner_and_mode(file: &File, dir: &Path, template: &Path, mask: u32) -> io::Result<()> {
-    let (own, known) = (file.metadata()?, template.metadata());
+    let own = file.metadata()?;
+    let known = template.metadata();
     let is_known = known.is_ok();
     let wanted: Metadata = known.or_else(|_| dir.metadata())?;
     if (own.uid(), own.gid()) != (wanted.uid(), wanted.gid()) {
@@ -201,7 +202,8 @@ impl DiskRepair<'_> {
         plan: &RecoveryPlan,
         mut checksums: BTreeMap<String, u32>,
     ) -> Result<(), Refusal> {
-        let (old, moved_in) = (self.backup_dir.join("old"), self.completed_incoming_moves());
+        let old = self.backup_dir.join("old");
+        let moved_in = self.completed_incoming_moves();
         let links = [
             self.log_dir.join(METADATA_DIR),
             self.backup_dir.clone(),
@@ -250,8 +252,8 @@ impl DiskRepair<'_> {
     }
 
     fn stage(&self, plan: &RecoveryPlan) -> io::Result<()> {
-        let (identity, metadata) =
-            (self.log_dir.join(META_PROPERTIES), self.log_dir.join(METADATA_DIR));
+        let identity = self.log_dir.join(META_PROPERTIES);
+        let metadata = self.log_dir.join(METADATA_DIR);
         // Where there is no old metadata, a partition shows how Kafka creates directories.
         let mut entries = fs::read_dir(&self.log_dir)?.filter_map(|entry| Some(entry.ok()?.path()));
         let sibling = entries.find(|path| path.join("partition.metadata").is_file());

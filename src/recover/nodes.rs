@@ -112,7 +112,8 @@ impl<'a> NodePlanner<'a> {
         copies: &MetadataCopies<'_>,
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
-        let (mut brokers, mut voters) = (BTreeSet::new(), BTreeSet::new());
+        let mut brokers = BTreeSet::new();
+        let mut voters = BTreeSet::new();
         for image in copies.images_matching_disks() {
             brokers.extend(image.cluster().brokers().keys());
             voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
@@ -179,7 +180,8 @@ impl<'a> NodePlanner<'a> {
     /// Checks that a node's disks are all here, and only once. Returns the index of the one for the
     /// metadata.
     fn choose_metadata_disk(&self, id: i32, image: Option<&Image>) -> Result<usize, Refusal> {
-        let (disks, config) = (self.disks_of(id), self.server_properties(id));
+        let disks = self.disks_of(id);
+        let config = self.server_properties(id);
         let paths = join_and(disks.iter().map(|disk| disk.dir.path.display()));
         if disks.iter().any(|disk| disk.node.uses_zookeeper()) {
             return Err(Reason::Unsupported

@@ -80,7 +80,8 @@ impl DiskPlan {
     }
 
     fn is_valid(&self) -> bool {
-        let (mut sources, mut targets) = (BTreeSet::new(), BTreeSet::new());
+        let mut sources = BTreeSet::new();
+        let mut targets = BTreeSet::new();
         let is_replaceable = |name: &String| match name.split_once('/') {
             Some((dir, file)) => {
                 file == EPOCH_CHECKPOINT_FILE && name_without_suffix(dir).is_some()

@@ -107,13 +107,12 @@ impl ReplicaPlacer<'_, '_, '_> {
                 rank(own),
             )
         });
-        let (mut used, mut loses_messages) = (Vec::<Replica<'_>>::new(), false);
+        let mut used = Vec::<Replica<'_>>::new();
+        let mut loses_messages = false;
         for replica in &all {
             let leader = &all[0];
-            let (is_live, is_newest) = (
-                replica.dir.suffix.is_none(),
-                replica.last_epoch_and_end() == leader.last_epoch_and_end(),
-            );
+            let is_live = replica.dir.suffix.is_none();
+            let is_newest = replica.last_epoch_and_end() == leader.last_epoch_and_end();
             let is_assigned = rank(replica) < usize::MAX || old.replicas.is_empty();
             let is_wanted = match replica.dir.suffix {
                 _ if used.is_empty() => true,
@@ -310,7 +309,8 @@ impl ReplicaPlacer<'_, '_, '_> {
         replica: &Replica<'_>,
         leader: &Replica<'_>,
     ) -> Option<Offset> {
-        let (own, other) = (replica.summary, leader.summary);
+        let own = replica.summary;
+        let other = leader.summary;
         let split = self
             .copies
             .split_brain

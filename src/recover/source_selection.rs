@@ -205,7 +205,8 @@ impl<'a> MetadataCopies<'a> {
         dirs: &PartitionDirs<'_>,
         options: &RecoverOptions,
     ) -> Result<Self, Refusal> {
-        let (mut all, mut max_quorum_epoch) = (Vec::new(), Epoch(0));
+        let mut all = Vec::new();
+        let mut max_quorum_epoch = Epoch(0);
         for cluster in evidence.clusters.iter().chain(&backups.clusters) {
             for (index, node) in cluster.nodes.iter().enumerate() {
                 if node.log.is_masked() {
@@ -238,7 +239,8 @@ impl<'a> MetadataCopies<'a> {
             let damage = Reverse(lost_and_skipped_records(copy.node).1.len());
             Reverse((is_chosen(copy), copy.complete_until, damage, copy.node.log_end()))
         });
-        let (mut branch_tips, mut superseded) = (Vec::<MetadataCopy<'_>>::new(), Vec::new());
+        let mut branch_tips = Vec::<MetadataCopy<'_>>::new();
+        let mut superseded = Vec::new();
         for mut copy in all {
             if branch_tips.iter().any(|head| copy.is_superseded_by(head)) {
                 superseded.push(copy);
@@ -261,8 +263,8 @@ impl<'a> MetadataCopies<'a> {
                 cluster.nodes.iter().find_map(reopen).map(|log| State::read(Arc::new(log)));
             Some(SplitBrain { cluster, last_common_state })
         });
-        let (disk_topic_count, has_explicit_source) =
-            (dirs.by_topic.len(), options.source_copy.is_some());
+        let disk_topic_count = dirs.by_topic.len();
+        let has_explicit_source = options.source_copy.is_some();
         Ok(Self {
             branch_tips,
             superseded,

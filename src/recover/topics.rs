@@ -280,8 +280,8 @@ fn collect_candidates<'a>(
         .source_image()
         .into_iter()
         .flat_map(|image| image.topics().iter().map(|topic| topic.id()));
-    let (mut all, mut unused): (Vec<_>, BTreeSet<&String>) =
-        (Vec::new(), options.topics_to_undelete.iter().collect());
+    let mut all: Vec<_> = Vec::new();
+    let mut unused: BTreeSet<&String> = options.topics_to_undelete.iter().collect();
     for id in known.chain(dirs.by_topic.keys().copied()).collect::<BTreeSet<_>>() {
         let dirs = dirs.by_topic.get(&id).unwrap_or(&NO_DIRS);
         let has_only_suffixes = |suffixes: &[DirSuffix]| {

@@ -15,8 +15,8 @@ impl RecoveryPlan {
     /// # Errors
     /// When it is no snapshot.
     pub fn open_snapshot(&self) -> crate::base::error::Result<Log> {
-        let (path, mut overlay) =
-            (PathBuf::from("the plan").join(self.snapshot_name()), Overlay::default());
+        let path = PathBuf::from("the plan").join(self.snapshot_name());
+        let mut overlay = Overlay::default();
         overlay.write(&path, self.snapshot.clone());
         Log::open(&path, &LogOptions { overlay: Some(Arc::new(overlay)), ..LogOptions::default() })
     }

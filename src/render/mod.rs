@@ -219,7 +219,8 @@ fn lay_out_problem_heading(
         .map(|full_width| full_width.saturating_sub(display_width(name)).saturating_sub(2));
     let is_beside = beside.is_none_or(|room| room >= MIN_TEXT_WIDTH);
     let room = if is_beside { beside } else { full_width };
-    let (mut label, mut beside) = (row.label.as_str(), Some(name).filter(|_| is_beside));
+    let mut label = row.label.as_str();
+    let mut beside = Some(name).filter(|_| is_beside);
     let mut line = |spans| lines.push(StyledLine { spans, link: row.link.clone() });
     for text in wrap_text(&escape_keeping_shell_quotes(&row.text), room.unwrap_or(usize::MAX)) {
         let mut spans =

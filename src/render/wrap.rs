@@ -9,7 +9,8 @@ pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
         return vec![text.to_owned()];
     }
     let tokens: Vec<&str> = text.split(' ').collect();
-    let (mut rest, mut lines) = (tokens.as_slice(), Vec::new());
+    let mut rest = tokens.as_slice();
+    let mut lines = Vec::new();
     while let Some((unit, after)) = rest.split_at_checked(code_span_token_count(rest).max(1)) {
         match wrap_command(&unit.join(" "), width).as_slice() {
             [one] => push_word(one, width, &mut lines),
@@ -26,7 +27,8 @@ pub(super) fn wrap_command(text: &str, width: usize) -> Vec<String> {
         return vec![text.to_owned()];
     }
     let mut arguments: Vec<String> = Vec::new();
-    let (mut quote, mut is_option) = (None, false);
+    let mut quote = None;
+    let mut is_option = false;
     for word in text.split(' ') {
         match arguments.last_mut() {
             Some(last) if quote.is_some() || (is_option && !word.starts_with("--")) => {

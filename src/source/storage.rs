@@ -355,7 +355,8 @@ impl FileReader {
                 Ok(all.get(position as usize..).unwrap_or_default()[..length].to_vec())
             }
             Self::Disk(file, _) => {
-                let (mut bytes, mut filled) = (vec![0; length], 0);
+                let mut bytes = vec![0; length];
+                let mut filled = 0;
                 while filled < length {
                     match file.read_at(&mut bytes[filled..], position + filled as u64) {
                         Ok(0) => break,

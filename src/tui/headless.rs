@@ -105,7 +105,8 @@ impl HeadlessApp {
     }
 
     fn from_loaded(loaded: LoadedState) -> Self {
-        let (size, (sender, events)) = ((120, 40), channel());
+        let size = (120, 40);
+        let (sender, events) = channel();
         let mut model =
             Model::new(LoadingState::default(), settings(Executor::Background(sender)), size);
         model.update(Action::Loaded(Box::new(Ok(loaded))));

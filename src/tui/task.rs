@@ -37,7 +37,8 @@ impl Executor {
         work: impl FnOnce(&TaskProgress) -> Option<T> + Send + 'static,
     ) -> Task<T> {
         let task = Task { result: Arc::default(), progress: TaskProgress::default() };
-        let (slot, progress) = (Arc::clone(&task.result), task.progress.clone());
+        let slot = Arc::clone(&task.result);
+        let progress = task.progress.clone();
         let run = move || {
             if let (result, Ok(mut slot)) = (work(&progress), slot.lock()) {
                 *slot = result;

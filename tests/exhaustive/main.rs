@@ -119,7 +119,8 @@ fn mentions(log: &Log, code: Code, position: Option<Position>) -> bool {
 #[test]
 fn every_bit_flip_is_reported() {
     let flip_all = |(dir, name): &(&str, &str)| {
-        let (damaged, mut tried) = (Damaged::new(dir, name), 0u64);
+        let damaged = Damaged::new(dir, name);
+        let mut tried = 0u64;
         for byte in 0..damaged.bytes.len() {
             for bit in 0..8 {
                 let mut bytes = damaged.bytes.clone();

@@ -82,7 +82,9 @@ fn history_diffs_match_kafka_trees() {
         moments.extend(ends.into_iter().map(|end| (path.clone(), end)));
     }
     let all = observe(&moments, true);
-    let (mut nodes, mut same, mut rest) = (0, 0, all.as_slice());
+    let mut nodes = 0;
+    let mut same = 0;
+    let mut rest = all.as_slice();
     for size in sizes {
         let (own, others) = rest.split_at(size);
         for (n, before) in own.iter().enumerate() {
@@ -133,7 +135,9 @@ fn sample_moments() -> Vec<Vec<(PathBuf, i64)>> {
 fn sample_diffs_match_kafka_trees() {
     let samples = sample_moments();
     let all = observe(&samples.concat(), false);
-    let (mut nodes, mut pairs, mut rest) = (0, 0, all.as_slice());
+    let mut nodes = 0;
+    let mut pairs = 0;
+    let mut rest = all.as_slice();
     for moments in &samples {
         let (own, others) = rest.split_at(moments.len());
         for (n, before) in own.iter().enumerate() {
@@ -288,7 +292,8 @@ fn kafka_snapshot_of_history_equals_state() {
         let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
-        let (half, last) = (history.ends[history.ends.len() / 2], history.ends.last());
+        let half = history.ends[history.ends.len() / 2];
+        let last = history.ends.last();
         moments.extend([half, *last.unwrap()].map(|end| (path.clone(), end)));
     }
     // Controllers write nothing that the current level cannot represent.
@@ -298,7 +303,8 @@ fn kafka_snapshot_of_history_equals_state() {
 /// Writes a log at the lowest level with everything that Kafka's writer can drop. Returns its end
 /// offset.
 fn write_droppable_state(dir: &Path) -> i64 {
-    let (topic, directory) = (Uuid([7; 16]), Uuid([9; 16]));
+    let topic = Uuid([7; 16]);
+    let directory = Uuid([9; 16]);
     let feature = |name: &str, level: i16| {
         record("FeatureLevelRecord", 0).set("Name", name).set("FeatureLevel", level)
     };

@@ -24,7 +24,9 @@ fn metadata_dir(root: &Path, id: u16) -> PathBuf {
 
 fn configure(root: &Path, id: u16) -> String {
     let controllers = NODES.map(|id| format!("127.0.0.1:{}", CONTROLLER_PORT + id)).join(",");
-    let (broker, controller, dir) = (BROKER_PORT + id, CONTROLLER_PORT + id, log_dir(root, id));
+    let broker = BROKER_PORT + id;
+    let controller = CONTROLLER_PORT + id;
+    let dir = log_dir(root, id);
     let settings = [
         &format!("node.id={id}\nprocess.roles=broker,controller\nlog.dirs={}", dir.display()),
         &format!("listeners=PLAINTEXT://127.0.0.1:{broker},CONTROLLER://127.0.0.1:{controller}"),
@@ -133,7 +135,8 @@ fn repaired_clusters_keep_every_acknowledged_message() {
             &voters,
         ]);
     }
-    let (nodes, mut acknowledged) = (Nodes::start(&restored), BTreeSet::new());
+    let nodes = Nodes::start(&restored);
+    let mut acknowledged = BTreeSet::new();
     nodes.write_and_read(&TOPICS[..1], &mut acknowledged);
     NODES
         .iter()

@@ -157,7 +157,8 @@ fn history_dumps_match_kafka() {
 /// sides.
 fn differences(seed: u64, expected: &str, ours: &str) -> Option<String> {
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
-    let (mut expected, mut ours) = (lines(expected), lines(ours));
+    let mut expected = lines(expected);
+    let mut ours = lines(ours);
     expected.sort();
     ours.sort();
     if expected == ours {

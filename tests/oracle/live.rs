@@ -32,7 +32,8 @@ fn live_node_is_followed() {
             Err(error) => panic!("{error}"),
         }
     };
-    let (mut steps, mut snapshots_taken) = (0, 0);
+    let mut steps = 0;
+    let mut snapshots_taken = 0;
     loop {
         let has_finished = node.is_finished();
         match poll_and_apply(&mut followed).unwrap() {

@@ -284,7 +284,8 @@ fn preflight_matches_kafka() {
     let first = std::env::var("KRAFTLENS_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let dir = tempfile::tempdir().unwrap();
     let mut shapes = BTreeMap::new();
-    let (mut cases, mut questions) = (Vec::new(), String::new());
+    let mut cases = Vec::new();
+    let mut questions = String::new();
     for seed in first..first + CLUSTERS {
         let random = &mut Random::new(seed);
         let generated = cluster(random, &mut shapes);
@@ -347,7 +348,8 @@ fn preflight_matches_kafka() {
     let answers = harness::run([Path::new("features"), &file]);
     assert_eq!(answers.lines().count(), cases.len());
 
-    let (mut reasons, mut failed) = (BTreeMap::new(), Vec::new());
+    let mut reasons = BTreeMap::new();
+    let mut failed = Vec::new();
     for ((line, cluster, changes), answer) in cases.iter().zip(answers.lines()) {
         let (nodes, last) = answer.rsplit_once('\t').unwrap_or(("", answer));
         let nodes = nodes.split('\t').filter(|node| !node.is_empty());

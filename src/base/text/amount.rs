@@ -115,8 +115,8 @@ pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
         (1000, "second", "seconds"),
     ];
     let number: i64 = number.trim().parse().ok()?;
-    let (is_time, is_size) =
-        (key.ends_with(".ms"), key.ends_with("bytes") || key.ends_with("byte_rate"));
+    let is_time = key.ends_with(".ms");
+    let is_size = key.ends_with("bytes") || key.ends_with("byte_rate");
     match number {
         -1 | i64::MAX if is_time || is_size => Some("no limit".to_owned()),
         1000.. if is_time => {

@@ -21,7 +21,8 @@ pub(crate) fn lookup_padded_digits(number: impl TryInto<usize>) -> Option<(&'sta
         1 + (n >= 10) as usize + (n >= 100) as usize + (n >= 1000) as usize
     }
     const TABLE: [u8; 4 * COUNT] = {
-        let (mut table, mut index) = ([b' '; 4 * COUNT], 0);
+        let mut table = [b' '; 4 * COUNT];
+        let mut index = 0;
         while index < table.len() {
             if let Some(power) = digits(index / 4).checked_sub(index % 4 + 1) {
                 table[index] = b'0' + (index / 4 / 10usize.pow(power as u32) % 10) as u8;
@@ -54,7 +55,8 @@ impl Append for String {
 
     fn add_uuid(&mut self, id: Uuid) -> &mut Self {
         // UTF-8 is checked much faster in whole words.
-        let (mut padded, end) = ([0; 32], self.len() + 22);
+        let mut padded = [0; 32];
+        let end = self.len() + 22;
         let [text @ .., _, _, _, _, _, _, _, _, _, _] = &mut padded;
         id.write_base64(text);
         self.add(str::from_utf8(&padded).unwrap_or_default()).truncate(end);

@@ -4,8 +4,10 @@
 pub(crate) fn distance_if_similar(a: &str, b: &str) -> Option<usize> {
     const MAX_CHARS: usize = 64;
     let normalize = |text: &str| text.to_lowercase().chars().take(MAX_CHARS).collect::<String>();
-    let (a, b) = (normalize(a), normalize(b));
-    let (a_len, b_len) = (a.chars().count(), b.chars().count());
+    let a = normalize(a);
+    let b = normalize(b);
+    let a_len = a.chars().count();
+    let b_len = b.chars().count();
     let max_distance = a_len.max(b_len).div_euclid(3).max(1);
     if a_len.abs_diff(b_len) > max_distance {
         return None;

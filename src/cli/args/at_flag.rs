@@ -69,7 +69,8 @@ impl FromToArgs {
     ) -> Result<HistoryBounds, Failure> {
         let resolve =
             |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
-        let (from, to) = (resolve(self.from)?, resolve(self.to)?);
+        let from = resolve(self.from)?;
+        let to = resolve(self.to)?;
         check_from_not_after_to(from, to)?;
         // Start after these states, not with the record that led to them.
         let from = match (from, self.from) {

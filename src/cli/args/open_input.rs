@@ -143,7 +143,8 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
         }
         [cluster] if is_split(cluster) => "the copies here have different histories".to_owned(),
         [cluster] => {
-            let (path, count) = (log_path(cluster.best_node()), cluster.nodes.len());
+            let path = log_path(cluster.best_node());
+            let count = cluster.nodes.len();
             if count > 1 {
                 global.queue_note(format!(
                     "reading {}, the newest intact of {count} copies: {}",
@@ -159,7 +160,8 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
         }
     };
     let choices = clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| {
-        let ((epoch, end), time) = (node.log_end(), node.state().image().provenance().time);
+        let (epoch, end) = node.log_end();
+        let time = node.state().image().provenance().time;
         let parts = [
             node.cluster_id().filter(|_| clusters.len() > 1).map(|id| format!("cluster {id}")),
             node.id().map(|id| format!("node {id}")),

@@ -25,7 +25,8 @@ impl SelectionArgs {
                 .map(|text| text.parse().map_err(|error| usage_error(format!("{flag}: {error}"))))
                 .collect()
         };
-        let (only, ignore) = (parse("--only", &self.only)?, parse("--ignore", &self.ignore)?);
+        let only = parse("--only", &self.only)?;
+        let ignore = parse("--ignore", &self.ignore)?;
         Ok(Selection { only, ignore, ..Selection::default() })
     }
 
@@ -87,7 +88,10 @@ fn terms(values: &[String]) -> impl Iterator<Item = &str> {
 /// `user=alice,client-id=app`.
 fn split_terms(text: &str) -> Vec<&str> {
     let mut terms = Vec::new();
-    let (mut from, mut braces, mut quoted, mut escaped) = (0, 0u32, false, false);
+    let mut from = 0;
+    let mut braces = 0u32;
+    let mut quoted = false;
+    let mut escaped = false;
     for (index, c) in text.char_indices() {
         let continues_name = || text[index..].matches([',', ':', '/', '=']).nth(1) == Some("=");
         match c {

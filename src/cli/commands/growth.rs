@@ -186,8 +186,8 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     ];
     let no_ops = activity.no_op_tally();
     if no_ops.records > 0 {
-        let (share, size) =
-            (100.0 * no_ops.records as f64 / summary.records as f64, ByteSize(no_ops.bytes));
+        let share = 100.0 * no_ops.records as f64 / summary.records as f64;
+        let size = ByteSize(no_ops.bytes);
         let text = format!(
             "{share:.1}% of the records are NoOp ({size:#}): an active controller writes two a \
              second"

@@ -330,7 +330,8 @@ fn print(
             })
         });
     }
-    let (screen_width, paint) = (console.terminal_width(), console.paint);
+    let screen_width = console.terminal_width();
+    let paint = console.paint;
     let writer = |list, columns| TableWriter {
         screen_width,
         paint,
@@ -367,7 +368,8 @@ fn print(
         && request.columns.iter().any(|field| field.same_for_snapshot_objects);
     let write = |buffer: &mut RowBuffer<'_>| {
         let mut cursor = table.cursor();
-        let (mut topic, mut origin) = (None, None);
+        let mut topic = None;
+        let mut origin = None;
         let mut written = vec![Default::default(); runs.len()];
         while let Some(row) = buffer.next_row(&rows) {
             let Some(object) = cursor.seek(*row) else { continue };

@@ -120,7 +120,8 @@ const CSV_HEADER: &str = "without,object,topic,partition,impact,leaderBefore,lea
 /// Builds each row when it is written, since a rack may have a million partitions.
 fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
     outage.affected_partitions.iter().map(|affected| {
-        let (topic, partition) = (affected.topic, affected.partition);
+        let topic = affected.topic;
+        let partition = affected.partition;
         let election = outage.predict_election(topic, partition);
         PartitionRow {
             without: &outage.failed.requested_names,
@@ -168,7 +169,8 @@ pub(crate) fn run(
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
         let failed = FailedComponents::resolve(state.image(), parts).map_err(usage_error)?;
         let outage = Outage::simulate(configs, failed);
-        let (page, is_harmful) = (outage_page(&outage), outage.is_harmful());
+        let page = outage_page(&outage);
+        let is_harmful = outage.is_harmful();
         (vec![outage], page, is_harmful)
     } else {
         let all = Outage::simulate_each_broker(configs);

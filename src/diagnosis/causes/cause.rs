@@ -172,7 +172,8 @@ pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
     for mut next in all {
         let is_same = |cause: &&mut Cause| {
-            let (one, other) = (&cause.problem, &next.problem);
+            let one = &cause.problem;
+            let other = &next.problem;
             (one.code, one.severity, &one.summary) == (other.code, other.severity, &other.summary)
         };
         match causes.iter_mut().find(is_same) {

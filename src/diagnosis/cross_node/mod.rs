@@ -96,7 +96,8 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         {
             return None;
         }
-        let (winning_names, names) = (cluster.node_names(&winning), cluster.node_names(&other));
+        let winning_names = cluster.node_names(&winning);
+        let names = cluster.node_names(&other);
         let batch = cluster.nodes[winning[0]].log.trusted_batch_at(fork.offset);
         let time = batch
             .map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
@@ -247,8 +248,8 @@ fn check_repeated_node_ids(
         let node = &cluster.nodes[older];
         let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
         let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
-        let (other, labels) =
-            (&cluster.nodes[newer], [older, newer].map(|node| cluster.path_label(node)));
+        let other = &cluster.nodes[newer];
+        let labels = [older, newer].map(|node| cluster.path_label(node));
         let (own_dir, other_dir) = node.directory_id().zip(other.directory_id())?;
         let is_as_long = node.has_records() && node.log_end() == other.log_end();
         if own_dir == other_dir {
@@ -387,7 +388,8 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
 
 fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     let QuorumElection { cluster, voters, .. } = election;
-    let (current, voting) = (cluster.one_copy_per_node(), election.voting_nodes());
+    let current = cluster.one_copy_per_node();
+    let voting = election.voting_nodes();
     let is_unnamed = cluster.nodes.iter().any(|node| node.id().is_none());
     if voters.ids.is_empty() || voting.len() >= voters.majority() || current.len() < 2 || is_unnamed
     {
@@ -526,7 +528,8 @@ fn check_stuck_followers(election: &QuorumElection<'_>) -> Vec<Cause> {
 /// such a log looks exactly like a copy of only the metadata directory.
 fn check_voters_without_meta_properties(election: &QuorumElection<'_>) -> Vec<Cause> {
     let QuorumElection { cluster, voters, .. } = election;
-    let (absent, voting) = (cluster.absent_voters(), election.voting_nodes());
+    let absent = cluster.absent_voters();
+    let voting = election.voting_nodes();
     let report = |node: NodeIndex| {
         let own = &cluster.nodes[node];
         let is_sibling =

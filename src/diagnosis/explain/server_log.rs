@@ -73,7 +73,8 @@ fn compile<'a>(messages: impl IntoIterator<Item = &'a str>) -> Regex {
 /// If `input` cannot be read.
 pub fn find_server_log_matches(mut input: impl BufRead) -> io::Result<Vec<ServerLogMatch>> {
     let mut found: BTreeMap<usize, ServerLogMatch> = BTreeMap::new();
-    let (mut bytes, mut line) = (Vec::new(), 1u64);
+    let mut bytes = Vec::new();
+    let mut line = 1u64;
     while input.by_ref().take(MAX_LINE_CHUNK_BYTES).read_until(b'\n', &mut bytes)? > 0 {
         if PATTERNS.caught_up.is_match(&bytes) {
             found.retain(|_, message| !message.codes.iter().copied().any(means_no_quorum_leader));

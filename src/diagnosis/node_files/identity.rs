@@ -123,9 +123,11 @@ pub(super) fn check_registration(
     inventory: &ReplicaInventory,
     problems: &mut Problems,
 ) {
-    let (image, dirs) = (state.image(), &node.log_dirs);
+    let image = state.image();
+    let dirs = &node.log_dirs;
     let (Some(id), Some(first)) = (node.id(), dirs.first()) else { return };
-    let (brokers, registered) = (image.cluster().brokers(), registered_dirs(image, id.0));
+    let brokers = image.cluster().brokers();
+    let registered = registered_dirs(image, id.0);
     for dir in dirs.iter().filter(|dir| dir.properties().is_some()) {
         // A node's only disk gets the metadata at the next start, unless it is one of a broker's
         // other disks.

@@ -185,7 +185,8 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
     if !is_truncated && problem.code != Code::MissingLogEnd {
         return;
     }
-    let (cluster, own) = (election.cluster, &election.cluster.nodes[node]);
+    let cluster = election.cluster;
+    let own = &election.cluster.nodes[node];
     let last = problem.lost_offsets().map(|(_, last)| last);
     let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].recovered_log_end.1;

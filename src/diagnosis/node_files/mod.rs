@@ -45,7 +45,8 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
             ReplicaInventory::new(node, metadata.map(|metadata| metadata.state.image())),
         )
     });
-    let (mut nodes, current): (Vec<_>, _) = (nodes.collect(), cluster.one_copy_per_node());
+    let mut nodes: Vec<_> = nodes.collect();
+    let current = cluster.one_copy_per_node();
     let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
     let mut reports: Vec<_> =
         running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
@@ -72,8 +73,8 @@ fn check_node_log_dirs(
     metadata: Option<&StateWithDeletedTopics>,
     inventory: &ReplicaInventory,
 ) -> Problems {
-    let (mut problems, image) =
-        (Problems::default(), metadata.map(|metadata| metadata.state.image()));
+    let mut problems = Problems::default();
+    let image = metadata.map(|metadata| metadata.state.image());
     identity::check_dir_identities(node, image, &mut problems);
     if let Some(metadata) = metadata {
         identity::check_registration(&metadata.state, node, inventory, &mut problems);

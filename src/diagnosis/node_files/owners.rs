@@ -38,7 +38,8 @@ fn wrong_owner_in_metadata_dir(
     node: &Node,
     user: FilePermissions,
 ) -> Option<(PathBuf, WrongOwner)> {
-    let (files, dir) = (node.log.storage(), node.log.dir()?);
+    let files = node.log.storage();
+    let dir = node.log.dir()?;
     let entries = files
         .entries(dir)
         .unwrap_or_default()

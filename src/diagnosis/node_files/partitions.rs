@@ -112,7 +112,8 @@ fn check_partition_dir(
                     )
                 },
             );
-            let (partition, topic) = (dir.partition, dir.topic());
+            let partition = dir.partition;
+            let topic = dir.topic();
             let summary = format!(
                 "partition {partition} of topic {topic} has another directory in these log \
                  directories"
@@ -189,8 +190,10 @@ fn check_non_replica_dir(
     broker: NodeId,
     metadata: &StateWithDeletedTopics,
 ) -> Option<Problem> {
-    let (image, id, name, partition) =
-        (metadata.state.image(), dir.valid_topic_id()?, &dir.name, dir.partition);
+    let image = metadata.state.image();
+    let id = dir.valid_topic_id()?;
+    let name = &dir.name;
+    let partition = dir.partition;
     let deleted = metadata.deleted_topics.get(&id);
     let problem = match (class, deleted) {
         (DirClass::Misnamed, _) => {

@@ -56,7 +56,8 @@ impl<'a> Replica<'a> {
 // Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the
 // gap.
 fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<Problem> {
-    let (log, broker) = (own.log_summary, own.node.id()?);
+    let log = own.log_summary;
+    let broker = own.node.id()?;
     let config_has = |key: &str, text: &str| {
         let settings = EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(
             own.dir.topic(),

@@ -203,7 +203,8 @@ fn replay_and_run_rules(
     progress: &dyn Progress,
 ) -> Option<Audit> {
     let mut pass = ReplayPass::new(log, LogRuleObserver::new(options));
-    let (mut batch_index, mut shutdown) = (0, None);
+    let mut batch_index = 0;
+    let mut shutdown = None;
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch_index;
         pass.read_unless_canceled(0..batch_index, progress).then_some(())?;

@@ -39,7 +39,8 @@ fn scan_topics<'a>(
 ) -> PartitionScan<'a> {
     let image = context.image();
     let mut violations = PARTITION_RULES.map(|(rule, _)| options.new_violations(rule, image));
-    let (mut scan, mut counter) = (PartitionScan::default(), BrokerPartitionCounter::default());
+    let mut scan = PartitionScan::default();
+    let mut counter = BrokerPartitionCounter::default();
     let prefetch =
         |some: &&[&Arc<Topic>]| image.records().prefetch_partitions(some.iter().map(|t| &***t));
     for &topic in topics.chunks(16).inspect(prefetch).flatten() {
@@ -123,7 +124,9 @@ const PARTITION_RULES: [(&Rule, Predicate); partition_rules_and_total::<0>().1] 
 
 /// The first `N` partition rules, and how many there are.
 const fn partition_rules_and_total<const N: usize>() -> ([(&'static Rule, Predicate); N], usize) {
-    let (mut found, mut count, mut rest) = ([(RULES[0], (|_| false) as Predicate); N], 0, RULES);
+    let mut found = [(RULES[0], (|_| false) as Predicate); N];
+    let mut count = 0;
+    let mut rest = RULES;
     while let [rule, others @ ..] = rest {
         if let Check::Partitions { is_violated, .. } = rule.check {
             if count < N {

@@ -81,10 +81,9 @@ impl RiskAssessor<'_> {
         if let Some(old) =
             old.as_ref().filter(|_| differs("replicas") || differs("removingReplicas"))
         {
-            let (target, replicas) = (
-                new.target_replicas(),
-                BTreeSet::from_iter(old.image.partition_view(old.partition).replicas.iter()),
-            );
+            let target = new.target_replicas();
+            let replicas =
+                BTreeSet::from_iter(old.image.partition_view(old.partition).replicas.iter());
             found.add_if(target.len() < old.target_replicas().len(), R::ReplicasReduced);
             let keeps_a_replica =
                 replicas.is_empty() || target.iter().any(|id| replicas.contains(id));

@@ -18,11 +18,10 @@ impl RiskAssessor<'_> {
                 }
                 _ => None,
             };
-        let (old, new) = (
-            permission(self.before, difference.before_record),
-            permission(self.after, difference.after_record),
-        );
-        let (allow, deny) = (Some(AclPermissionType::ALLOW), Some(AclPermissionType::DENY));
+        let old = permission(self.before, difference.before_record);
+        let new = permission(self.after, difference.after_record);
+        let allow = Some(AclPermissionType::ALLOW);
+        let deny = Some(AclPermissionType::DENY);
         found.add_if(old == deny, R::DenyRemoved);
         found.add_if(new == allow, R::AclWidened);
         found.add_if(old == allow || new == deny, R::AclNarrowed);

@@ -259,7 +259,8 @@ pub(super) fn split_lineages(
     sorted.sort_by_cached_key(|&node| {
         (is_suspect(node), Reverse(nodes[node].log_end()), nodes[node].id(), nodes[node].path())
     });
-    let (mut histories, mut unconnected) = (Vec::<Vec<NodeIndex>>::new(), Vec::new());
+    let mut histories = Vec::<Vec<NodeIndex>>::new();
+    let mut unconnected = Vec::new();
     for node in sorted {
         let agrees = |history: &mut Vec<NodeIndex>| {
             let shared = overlap(&nodes[history[0]].log, &nodes[node].log);

@@ -52,7 +52,8 @@ pub enum ForkKind {
 pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     /// An isolated leader resigns well within this many milliseconds.
     const MAX_RESIGNATION_MS: i64 = 60_000;
-    let (left_node, right_node) = (&left[0], &right[0]);
+    let left_node = &left[0];
+    let right_node = &right[0];
     let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else {
         return false;
     };
@@ -122,7 +123,8 @@ pub(crate) fn find_fork(
     right: &[NodeIndex],
 ) -> Option<Fork> {
     let nodes = [left[0], right[0]];
-    let (left_node, right_node) = (&all_nodes[left[0]], &all_nodes[right[0]]);
+    let left_node = &all_nodes[left[0]];
+    let right_node = &all_nodes[right[0]];
     let shared = overlap(&left_node.log, &right_node.log);
     let difference = shared.first_difference?;
     let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
@@ -198,7 +200,8 @@ pub(crate) fn find_fork(
     if !proofs.is_empty() {
         return fork(ForkKind::SplitBrain, minority.map(|(node, ..)| node), proofs);
     }
-    let (last, older) = (right_node.log_end().1.plus(-1), difference.right.1);
+    let last = right_node.log_end().1.plus(-1);
+    let older = difference.right.1;
     let reason =
         format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
     fork(ForkKind::UncommittedTail, None, vec![reason])

@@ -41,7 +41,8 @@ pub struct RecordDifference {
 /// control flag, timestamp, key and value.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
 pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
-    let (mut a, mut b) = (LogCursor::new(left), LogCursor::new(right));
+    let mut a = LogCursor::new(left);
+    let mut b = LogCursor::new(right);
     let mut overlap = LogOverlap::default();
     loop {
         if a.records.is_none()

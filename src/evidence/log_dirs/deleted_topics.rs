@@ -30,7 +30,8 @@ impl StateWithDeletedTopics {
     /// Replays the log again for its deletions, but only if one of these directories has a topic
     /// that `state` lacks.
     pub(crate) fn new<'a>(state: &State, dirs: impl Iterator<Item = &'a LogDir>) -> Self {
-        let (image, mut deleted_topics) = (state.image(), HashMap::new());
+        let image = state.image();
+        let mut deleted_topics = HashMap::new();
         let mut topic_ids =
             dirs.flat_map(|dir| &dir.partitions).filter_map(PartitionDir::valid_topic_id);
         let has_unknown = topic_ids.any(|id| image.topics().by_id(id).is_none());

@@ -277,7 +277,8 @@ impl LogDir {
         path: &Path,
         options: &LogOptions,
     ) -> Result<Self> {
-        let (exists, kafka_user) = (storage.is_dir(path), find_kafka_user(&storage, path));
+        let exists = storage.is_dir(path);
+        let kafka_user = find_kafka_user(&storage, path);
         let mut entries = match storage.entries(path) {
             Err(error) if !exists && error.kind() != io::ErrorKind::PermissionDenied => Vec::new(),
             entries => entries.map_err(|error| Error::io(error, path))?,

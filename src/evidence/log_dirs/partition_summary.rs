@@ -77,7 +77,8 @@ impl PartitionSummary {
     }
 
     pub(crate) fn has_any_offset_in(&self, range: &Range<Offset>) -> bool {
-        let (start, end) = (range.start.max(self.start_offset), range.end.min(self.end_offset));
+        let start = range.start.max(self.start_offset);
+        let end = range.end.min(self.end_offset);
         let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.start > start));
         start < end && gap.is_none_or(|gap| gap.end < end)
     }
@@ -109,8 +110,8 @@ impl PartitionSummary {
         };
         let mut next_base = None;
         for (base, path) in segments {
-            let (segment, index) =
-                (files.reader(path)?, files.reader(&path.with_extension("index")).ok());
+            let segment = files.reader(path)?;
+            let index = files.reader(&path.with_extension("index")).ok();
             summary.newest_segment_base_and_size.get_or_insert((base, segment.size()));
             let is_older = summary.last_epoch.is_some();
             let end = SegmentEnd::read(

@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 /// Checks the epochs of a log and the files that record them.
 pub(crate) fn check_epochs(state: &State) -> Defects {
     let log = state.image().log();
-    let (mut epochs, mut defects) = (EpochTracker::default(), Defects::default());
+    let mut epochs = EpochTracker::default();
+    let mut defects = Defects::default();
     for file in log.segments() {
         for batch in log.file_batches(file) {
             epochs.add_batch(&batch, &mut defects);
@@ -49,7 +50,8 @@ impl EpochTracker {
             return;
         }
         let header = &batch.header;
-        let (base, epoch) = (header.base_offset, header.epoch);
+        let base = header.base_offset;
+        let epoch = header.epoch;
         // Only a new highest epoch counts. A decrease is reported elsewhere.
         let is_epoch_start = match self.highest_epoch {
             None => base == Offset(0),
@@ -109,7 +111,8 @@ impl EpochTracker {
             file.entries.iter().filter(|(_, offset)| (start..end).contains(offset))
         {
             let Some(batch) = log.trusted_batch_at(offset) else { continue };
-            let (actual, base) = (batch.header.epoch, batch.header.base_offset);
+            let actual = batch.header.epoch;
+            let base = batch.header.base_offset;
             // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
             if actual != epoch || (base != offset && offset != first) {
                 wrong.push(format!(

@@ -110,7 +110,8 @@ fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut De
     };
     let location = || batch.record_location(record);
     if !parsed.leftover.is_empty() {
-        let (kind, count) = (parsed.type_id, parsed.leftover.len());
+        let kind = parsed.type_id;
+        let count = parsed.leftover.len();
         let message = format!("a control record of type {kind} with {count} bytes after its end");
         defects.push(
             Defect::new(Code::LeftoverBytes, location(), message)

@@ -79,10 +79,9 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
 }
 
 fn difference_defect(difference: &Difference, replayed: &State, location: Location) -> Defect {
-    let (name, object) = (
-        location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display(),
-        difference.object_description(),
-    );
+    let name =
+        location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display();
+    let object = difference.object_description();
     let summary = match difference.action {
         Action::Added => format!("{name} has {object}, which the log does not have"),
         Action::Removed => format!("{name} lacks {object}, which the log has"),

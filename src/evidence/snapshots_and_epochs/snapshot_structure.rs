@@ -83,7 +83,8 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
     // The snapshot in use was already checked when the log was opened.
     let is_used = log.snapshot().is_some_and(|used| used.path == file.path);
     if !is_on_boundary && !is_used {
-        let (from, to) = (batch.header.base_offset, batch.header.last_offset());
+        let from = batch.header.base_offset;
+        let to = batch.header.last_offset();
         let message = format!(
             "the snapshot ends at {snapshot_end}, inside the batch of offsets {from} to {to}"
         );

@@ -165,7 +165,8 @@ impl Masker<'_> {
     }
 
     fn mask_record(&mut self, record: &Record<'_>, is_control: bool) {
-        let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
+        let key = record.key.unwrap_or_default();
+        let value = record.value.unwrap_or_default();
         for (name, value) in record.headers() {
             self.fill(name, MASK_BYTE);
             self.fill(value.unwrap_or_default(), MASK_BYTE);

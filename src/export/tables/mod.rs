@@ -128,7 +128,8 @@ impl<'a> ExportTable<'a> {
 
 fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter) {
     let mut cursor = table.cursor();
-    let (mut topic, mut origin) = (None, None);
+    let mut topic = None;
+    let mut origin = None;
     while let Some(index) = out.next_row_index() {
         let Some(object) = cursor.seek(index as RowIndex) else { continue };
         let same_topic = topic.is_some() && topic == object.id().topic();

@@ -63,7 +63,8 @@ fn write_groups(
     // The pool encodes ahead, while this thread writes the groups in order.
     rayon::in_place_scope_fifo(|scope| {
         let mut started = groups.map(|rows| {
-            let ((sender, receiver), row_count) = (mpsc::channel(), rows.len());
+            let (sender, receiver) = mpsc::channel();
+            let row_count = rows.len();
             scope.spawn_fifo(move |_| drop(sender.send(encode(rows))));
             (receiver, row_count)
         });
@@ -150,7 +151,8 @@ fn encode_group(
     };
     let mut writers = Vec::new();
     for (index, (leaf, out)) in schema.columns().iter().zip(&mut pages).enumerate() {
-        let (max_def_level, is_repeated) = (leaf.max_def_level(), leaf.max_rep_level() > 0);
+        let max_def_level = leaf.max_def_level();
+        let is_repeated = leaf.max_rep_level() > 0;
         let buffer = LeafBuffer { max_def_level, is_repeated, ..LeafBuffer::default() };
         batch.columns[schema.get_column_root_idx(index)].leaves.push(buffer);
         let out = Box::new(SerializedPageWriter::new(out));
@@ -288,8 +290,8 @@ impl LeafBuffer {
     fn flush(&mut self, writer: &mut ColumnWriter<'_>) -> Result<()> {
         self.expand_repeats();
         self.def_levels.resize(std::mem::take(&mut self.len), self.max_def_level);
-        let (def_levels, rep_levels) =
-            (Some(&*self.def_levels), self.is_repeated.then_some(&*self.rep_levels));
+        let def_levels = Some(&*self.def_levels);
+        let rep_levels = self.is_repeated.then_some(&*self.rep_levels);
         let texts = &self.texts[..std::mem::take(&mut self.text_count)];
         match writer {
             ColumnWriter::BoolColumnWriter(out) => {

@@ -119,7 +119,8 @@ impl ClusterEvent {
 
     /// The title of a `group` of events like this one.
     fn group_title(&self, group: &Self) -> String {
-        let (count, until) = (Thousands(group.children.len() as u64), UtcNoSuffix(group.end.time));
+        let count = Thousands(group.children.len() as u64);
+        let until = UtcNoSuffix(group.end.time);
         match &self.kind {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 let title = self.node_title(&group.children);

@@ -220,7 +220,8 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
 
 fn fold_bursts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let bursts: Vec<usize> = events.chunk_by(continues_burst).map(<[_]>::len).collect();
-    let (mut events, mut folded) = (events.into_iter(), Vec::new());
+    let mut events = events.into_iter();
+    let mut folded = Vec::new();
     for length in bursts {
         let mut burst = events.by_ref().take(length);
         let Some(mut first) = burst.next() else { continue };

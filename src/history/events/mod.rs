@@ -137,8 +137,8 @@ impl HistoryRecorder {
         }
         self.finish_nodes(end);
         let offline_counts = self.finish_offline_counts(end);
-        let (events, mut intervals) =
-            (std::mem::take(&mut self.events), std::mem::take(&mut self.intervals));
+        let events = std::mem::take(&mut self.events);
+        let mut intervals = std::mem::take(&mut self.intervals);
         // Leaders that the snapshot has outlived are not part of this history.
         let ended_before_history = |one: &Interval| {
             matches!(one.kind, IntervalKind::QuorumLeader { .. })
@@ -323,7 +323,8 @@ impl HistoryRecorder {
         let record = record.and_then(|record| self.empty_image.records().read(record));
         let subject =
             record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
-        let (kind, id) = (Some(difference.kind()), Some(difference.id.clone()));
+        let kind = Some(difference.kind());
+        let id = Some(difference.id.clone());
         self.options.selection.selects_object(&RecordSubject { kind, id, ..subject })
     }
 

@@ -121,8 +121,8 @@ impl HistoryRecorder {
     /// Ends the broker's interval, and begins the next one with `event`.
     fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
         let start = self.event_start(event);
-        let (mut downtime_event_index, mut has_been_up) =
-            (None, self.is_loading_initial_state || state == Some(BrokerPhase::Up));
+        let mut downtime_event_index = None;
+        let mut has_been_up = self.is_loading_initial_state || state == Some(BrokerPhase::Up);
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval_index, start);
             has_been_up |= tracked.has_been_up;
@@ -275,7 +275,9 @@ impl HistoryRecorder {
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {
         self.flush_transitions();
-        let (leader, epoch, start) = (new.leader, new.epoch, self.log_point_of(new.record));
+        let leader = new.leader;
+        let epoch = new.epoch;
+        let start = self.log_point_of(new.record);
         let silent_since = self
             .previous_batch_end
             .filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);

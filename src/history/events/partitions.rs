@@ -153,7 +153,8 @@ impl HistoryRecorder {
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.flush_transitions();
-        let (id, point) = (topic.id(), self.log_point_of(record));
+        let id = topic.id();
+        let point = self.log_point_of(record);
         let mut is_selected = self.selects_object(Id::Topic(id));
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects_object(Id::Partition(id, partition.id()));
@@ -192,10 +193,8 @@ impl HistoryRecorder {
     /// Returns the event.
     fn add_partitions_to_event(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
         self.flush_transitions();
-        let (first, last) = (
-            partitions.first()?.creation_record(),
-            self.log_point_of(partitions.last()?.creation_record()),
-        );
+        let first = partitions.first()?.creation_record();
+        let last = self.log_point_of(partitions.last()?.creation_record());
         let continues = self.last_unemitted_event().is_some_and(|event| {
             matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partition_count, .. }
                 if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partition_count == 0))
@@ -302,8 +301,8 @@ impl HistoryRecorder {
             [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
         let event = &mut self.events[index];
         event.extend_to(first, last);
-        let (has_cause, effects) =
-            (event.kind != ClusterEventKind::OtherPartitionChanges, &mut event.effects);
+        let has_cause = event.kind != ClusterEventKind::OtherPartitionChanges;
+        let effects = &mut event.effects;
         for change in transitions {
             match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
                 (false, true) => effects.back_online += 1,
@@ -380,8 +379,8 @@ impl HistoryRecorder {
     }
 
     fn record_offline_count(&mut self, point: PointInTime) {
-        let (counts, count) =
-            (&mut self.partitions.offline_counts, self.partitions.outage_by_partition.len() as u64);
+        let counts = &mut self.partitions.offline_counts;
+        let count = self.partitions.outage_by_partition.len() as u64;
         counts.pop_if(|(last, _)| *last == point);
         if counts.last().map_or(0, |(_, last)| *last) != count {
             counts.push((point, count));

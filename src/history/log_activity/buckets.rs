@@ -86,9 +86,10 @@ pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> 
     if types.is_empty() {
         types.insert(RecordType::Unknown, TypeTally::default());
     }
-    let (on_disk, total) =
-        (u128::from(batch.header.length), u128::from(TypeTally::sum_of(&types).bytes));
-    let (mut seen, mut assigned) = (0, 0);
+    let on_disk = u128::from(batch.header.length);
+    let total = u128::from(TypeTally::sum_of(&types).bytes);
+    let mut seen = 0;
+    let mut assigned = 0;
     for tally in types.values_mut() {
         seen += u128::from(tally.bytes);
         // Use cumulative shares so that no bytes are lost to rounding.

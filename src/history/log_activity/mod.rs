@@ -128,7 +128,8 @@ impl LogActivity {
         let mut before: Option<(Offset, Timestamp)> = None;
         for batch in valid_batches() {
             let header = &batch.header;
-            let (last, time) = (header.last_offset(), header.max_timestamp);
+            let last = header.last_offset();
+            let time = header.max_timestamp;
             match before {
                 None => activity.first_batch_bytes = header.length.into(),
                 Some((after, from)) if time.millis_since(from) >= Self::MIN_CONTROLLER_GAP_MS => {
@@ -244,7 +245,8 @@ impl LogActivity {
 fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
     batches.fold(None, |span, batch| {
         let header = &batch.header;
-        let (last, time) = (header.last_offset(), header.max_timestamp);
+        let last = header.last_offset();
+        let time = header.max_timestamp;
         let span =
             span.unwrap_or(LogSpan { first: header.base_offset, last, from: time, to: time });
         Some(LogSpan { last, from: span.from.min(time), to: span.to.max(time), ..span })

@@ -100,7 +100,8 @@ impl NodeRegistrations {
 }
 
 fn summarize_run(registrations: &[Registration]) -> Option<Flapping> {
-    let (first, last) = (*registrations.first()?, *registrations.last()?);
+    let first = *registrations.first()?;
+    let last = *registrations.last()?;
     let mut seen = std::collections::BTreeSet::new();
     let process_switches = || {
         registrations.chunk_by(|a, b| a.process_index == b.process_index).filter_map(<[_]>::first)

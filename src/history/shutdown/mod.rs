@@ -332,19 +332,22 @@ struct LogTail {
 }
 
 fn read_log_tail(log: &Log) -> LogTail {
-    let (mut events_newest_first, mut partition_election_time, mut controller_restart) =
-        (Vec::new(), None, None);
+    let mut events_newest_first = Vec::new();
+    let mut partition_election_time = None;
+    let mut controller_restart = None;
     // The following batch, the time to the end of the log, and that time for the most recently
     // visited event.
     let mut next_batch: Option<Batch<'_>> = None;
-    let (mut uptime_ms_to_log_end, mut last_event_ms, mut has_seen_no_op) =
-        (0i64, None::<i64>, false);
+    let mut uptime_ms_to_log_end = 0i64;
+    let mut last_event_ms = None::<i64>;
+    let mut has_seen_no_op = false;
     let batches =
         (0..log.batch_count()).rev().take(MAX_SCANNED_BATCHES).filter_map(|index| log.batch(index));
     let batches = batches
         .filter(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.base_offset));
     'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
-        let (batch_index, time) = (batch.index, batch.header.max_timestamp);
+        let batch_index = batch.index;
+        let time = batch.header.max_timestamp;
         if let Some(later) = next_batch {
             let gap = later.header.max_timestamp.millis_since(time).max(0);
             let silent = gap >= LogActivity::MIN_CONTROLLER_GAP_MS
@@ -387,7 +390,8 @@ fn read_log_tail(log: &Log) -> LogTail {
         }
     }
     // What a fencing or an unregistration means depends on earlier events.
-    let (mut shutting_down, mut fenced) = (BTreeSet::new(), BTreeSet::new());
+    let mut shutting_down = BTreeSet::new();
+    let mut fenced = BTreeSet::new();
     for entry in events_newest_first.iter_mut().rev() {
         match entry.event {
             E::ShutdownStarted(id) => _ = shutting_down.insert(id),
@@ -405,7 +409,8 @@ fn read_log_tail(log: &Log) -> LogTail {
 /// Whether the controllers were off between two adjacent batches. A failover takes only a few
 /// seconds.
 fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
-    let (earlier, later) = (&earlier.header, &later.header);
+    let earlier = &earlier.header;
+    let later = &later.header;
     later.epoch > earlier.epoch
         && later.max_timestamp.millis_since(earlier.max_timestamp) > MAX_FAILOVER_MS
 }
@@ -420,7 +425,8 @@ fn uptime_ms_after_cutoff(log: &Log) -> i64 {
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
     let Some(mut last) = batches.next() else { return 0 };
-    let (start, mut ahead) = (last.header.max_timestamp.0, 0);
+    let start = last.header.max_timestamp.0;
+    let mut ahead = 0;
     for batch in batches {
         if ahead > MAX_MS_BETWEEN_BROKER_STOPS || is_controller_restart(&last, &batch) {
             break;

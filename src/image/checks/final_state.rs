@@ -64,7 +64,8 @@ fn open_transaction_defect(image: &Image, open: &Transaction) -> Defect {
 }
 
 fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
-    let (snapshot, damage) = (image.log().snapshot().map(|file| &file.path), image.log().defects());
+    let snapshot = image.log().snapshot().map(|file| &file.path);
+    let damage = image.log().defects();
     let truncates_snapshot = |defect: &Defect| {
         matches!(defect.code, Code::NoFooter | Code::EmptySnapshot)
             && defect.location.file.as_ref() == snapshot

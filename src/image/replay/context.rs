@@ -65,7 +65,8 @@ impl ReplayContext<'_> {
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
         let missing_before =
             self.result.history_missing_before.filter(|_| conflict.may_be_due_to_missing_history());
-        let (handle, applied) = (conflict.offending_record(), conflict.is_applied());
+        let handle = conflict.offending_record();
+        let applied = conflict.is_applied();
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = missing_before {
             if self.log.dir().is_none() {

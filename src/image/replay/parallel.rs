@@ -105,7 +105,8 @@ fn read_chunks<'a>(
 /// Splits batches into chunks of at least `min_bytes` bytes. The last chunk may be smaller.
 fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<usize>> {
     let mut chunks = Vec::new();
-    let (mut start, mut size) = (batches.start, 0u64);
+    let mut start = batches.start;
+    let mut size = 0u64;
     for batch in batches.clone().filter_map(|index| log.batch(index)) {
         let header = &batch.header;
         // Tiny batches take many times their size once decoded.
@@ -184,7 +185,8 @@ impl RecordRun {
         groups_partition_changes: bool,
         expected_partitions: &mut usize,
     ) -> Option<Self> {
-        let (log, in_snapshot) = (batch.log, batch.in_snapshot());
+        let log = batch.log;
+        let in_snapshot = batch.in_snapshot();
         let applies = |offset| {
             in_snapshot || (offset >= log.first_applied_offset() && log.is_within_cutoff(offset))
         };
@@ -196,11 +198,13 @@ impl RecordRun {
         {
             return None;
         }
-        let (mut last_offset, mut tally) = (first.offset, TypeTally::default());
+        let mut last_offset = first.offset;
+        let mut tally = TypeTally::default();
         let run_records = match api_key {
             PartitionRecord::API_KEY => {
-                let (mut topic, mut all, mut counts) =
-                    (None, Vec::new(), PartitionCounts::default());
+                let mut topic = None;
+                let mut all = Vec::new();
+                let mut counts = PartitionCounts::default();
                 all.reserve_exact(*expected_partitions);
                 while let Some(record) = records.peek_fast()
                     && applies(record.offset)

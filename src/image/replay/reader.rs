@@ -21,7 +21,8 @@ use std::ops::Range;
 
 impl<'a> ReplayContext<'a> {
     pub(super) fn read_batches(&mut self, batches: Range<usize>, replay: &mut ImageBuilder) {
-        let (log, events) = (self.log, self.observer.event_filter());
+        let log = self.log;
+        let events = self.observer.event_filter();
         let mut consume = |item| self.read_item(item, replay);
         match events {
             // Decoding ahead costs memory, while this observer itself may need very little.
@@ -282,8 +283,10 @@ impl<'a> ReplayContext<'a> {
         let Some(first) = levels::first_level_writing(api_key, version) else {
             return;
         };
-        let (name, current, first_name, first_level) =
-            (type_name(api_key), MetadataVersionText(level), first.name, first.level);
+        let name = type_name(api_key);
+        let current = MetadataVersionText(level);
+        let first_name = first.name;
+        let first_level = first.level;
         let message = format!(
             "{name} of version {version} at metadata.version {current}; \
              levels below {first_level} ({first_name}) do not write it"

@@ -176,7 +176,8 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         batches: Range<usize>,
         progress: &dyn Progress,
     ) -> bool {
-        let (log, end) = (self.log, batches.end);
+        let log = self.log;
+        let end = batches.end;
         let mut index = batches.start;
         while index < end {
             // Only bulk reading gains from large chunks.

@@ -337,7 +337,8 @@ impl Cluster {
 }
 
 fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
-    let (id, registered) = (broker.id, broker.epoch);
+    let id = broker.id;
+    let registered = broker.epoch;
     let message = format!(
         "record for broker {id} carries epoch {epoch}; the broker is registered with {registered}"
     );

@@ -73,7 +73,8 @@ impl Topic {
 // Kafka: ReplicationControlManager rejects an existing name, and TopicDelta begins with no
 // partitions.
 fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Conflict {
-    let (old, id) = (Quoted(&before.name), before.id);
+    let old = Quoted(&before.name);
+    let id = before.id;
     let partitions = counted(before.partitions.len(), "partition", "partitions");
     let same = *before.name == *name;
     let name = Quoted(name);
@@ -576,7 +577,8 @@ fn apply_to_slots(
     let needed =
         created.into_iter().filter_map(|(handle, is_preferred)| (!is_preferred).then_some(handle));
     records.prefetch::<48>(needed.chain(deferred.iter().map(|change| change.handle)));
-    let (mut counts, mut notable) = (PartitionCounts::default(), Vec::new());
+    let mut counts = PartitionCounts::default();
+    let mut notable = Vec::new();
     for changes in deferred.chunk_by(|one, next| one.topic_slot == next.topic_slot) {
         let slot =
             changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first_slot));
@@ -594,8 +596,9 @@ fn apply_to_slots(
                     counts.remove(&before);
                     counts.add(partition);
                     if !partition.is_routine_change_from(&before) {
-                        let (topic, before, after) =
-                            (record.topic_id, Some(before), partition.clone());
+                        let topic = record.topic_id;
+                        let before = Some(before);
+                        let after = partition.clone();
                         notable.push((
                             queue_index,
                             Ok((handle, Change::Partition { topic, before, after })),

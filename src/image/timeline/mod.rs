@@ -307,7 +307,8 @@ impl Timeline {
                 self.pending_divergence = Some(divergence);
             }
         }
-        let (last, last_polled_offset) = (self.last_offset(), self.last_polled_offset);
+        let last = self.last_offset();
+        let last_polled_offset = self.last_polled_offset;
         let (Some(last), true) =
             (last, last != last_polled_offset || self.pending_divergence.is_some())
         else {

@@ -27,8 +27,8 @@ impl Timeline {
         progress: &dyn Progress,
     ) -> Option<Offset> {
         let log = self.log();
-        let (start, end) =
-            (log.segments().first().map(|file| file.batch_indexes.start), log.batch_count());
+        let start = log.segments().first().map(|file| file.batch_indexes.start);
+        let end = log.batch_count();
         let (beyond, _) = log.split_batches_at_offset(from);
         let indexes = if forward {
             Either::Left(beyond..end)

@@ -34,8 +34,9 @@ pub(crate) fn listener_error(
         };
         Some(file.get_list(key)?.into_iter().map(name).collect())
     };
-    let (roles, own, controllers) =
-        (file.get_list("process.roles")?, names(LISTENERS)?, names(CONTROLLER_NAMES)?);
+    let roles = file.get_list("process.roles")?;
+    let own = names(LISTENERS)?;
+    let controllers = names(CONTROLLER_NAMES)?;
     let advertised = names(ADVERTISED).unwrap_or_default();
     for (key, names) in [(LISTENERS, &own), (ADVERTISED, &advertised)] {
         let is_host =
@@ -67,7 +68,8 @@ pub(crate) fn listener_error(
     }
     let mapped = names(PROTOCOL_MAP)
         .unwrap_or_else(|| [&PROTOCOLS.map(str::to_owned), &controllers[..]].concat());
-    let (mapped, controllers) = (BTreeSet::from_iter(mapped), BTreeSet::from_iter(controllers));
+    let mapped = BTreeSet::from_iter(mapped);
+    let controllers = BTreeSet::from_iter(controllers);
     let between_brokers = names(INTER_BROKER[0]).map(|names| names.concat());
     let mut used = own.iter().chain(&advertised).chain(&controllers).chain(&between_brokers);
     if let Some(name) = used.find(|name| !mapped.contains(*name)) {
@@ -76,7 +78,8 @@ pub(crate) fn listener_error(
             format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}"),
         ));
     }
-    let (is_broker, is_controller) = (roles.contains(&"broker"), roles.contains(&"controller"));
+    let is_broker = roles.contains(&"broker");
+    let is_controller = roles.contains(&"controller");
     // Here Kafka compares the names as they are written with the upper-case names of the listeners.
     let written = BTreeSet::from_iter(file.get_list(CONTROLLER_NAMES)?);
     let controller_count = own.iter().filter(|name| written.contains(name.as_str())).count();

@@ -141,7 +141,8 @@ pub(crate) fn is_builtin_field(record: &str, field: &str) -> bool {
         }
     }
     let fields = FIELDS.get_or_init(|| {
-        let (mut all, schemas) = (Fields::default(), Schemas::builtin());
+        let mut all = Fields::default();
+        let schemas = Schemas::builtin();
         for record in schemas.all_builtin_metadata().iter().chain(schemas.all_control()) {
             collect(&record.layout, &mut all);
         }

@@ -246,8 +246,9 @@ impl<'a> Batch<'a> {
     pub(crate) fn origin(&self, record: &Record<'_>) -> Origin {
         let position =
             if self.is_decompressed() { self.entry.position } else { record.reference.position() };
-        let (offset, epoch, time) =
-            (self.origin_offset(record), self.origin_epoch(), self.origin_time(record));
+        let offset = self.origin_offset(record);
+        let epoch = self.origin_epoch();
+        let time = self.origin_time(record);
         Origin {
             file: Arc::clone(&self.file.path),
             position,

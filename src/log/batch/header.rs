@@ -153,8 +153,11 @@ impl BatchHeader {
             return Self::parse(bytes);
         }
         let mut cursor = Cursor::new(bytes);
-        let (base_offset, size, crc) = (Offset(cursor.i64()?), cursor.i32()?, cursor.u32()?);
-        let (magic, attributes) = (cursor.i8()?, cursor.i8()?);
+        let base_offset = Offset(cursor.i64()?);
+        let size = cursor.i32()?;
+        let crc = cursor.u32()?;
+        let magic = cursor.i8()?;
+        let attributes = cursor.i8()?;
         // If the magic is what is damaged, the CRC of magic 2 is in the place of the time.
         let time = Timestamp(if magic == 1 && crc == compute_legacy_crc(bytes) {
             cursor.i64()?

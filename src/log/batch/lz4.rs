@@ -46,8 +46,8 @@ impl<'a> Lz4FrameReader<'a> {
             return Err(invalid_data("no LZ4 frame"));
         }
         let start = cursor.position();
-        let (flags, size) =
-            (cursor.u8().map_err(invalid_data)?, cursor.u8().map_err(invalid_data)?);
+        let flags = cursor.u8().map_err(invalid_data)?;
+        let size = cursor.u8().map_err(invalid_data)?;
         if flags & VERSION_MASK != VERSION_1 || flags & UNSUPPORTED_FLAGS != 0 {
             return Err(invalid_data(format!("an LZ4 frame with the flags {flags:#04x}")));
         }

@@ -27,7 +27,8 @@ const MAX_SCANNED_RECORDS: u32 = 20_000_000;
 impl Log {
     /// Returns the batch at a defect's location, and the record if the location points to one.
     pub fn find_at_location(&self, location: &Location) -> Option<(Batch<'_>, Option<Record<'_>>)> {
-        let (path, position) = (location.file.as_ref()?, location.position?);
+        let path = location.file.as_ref()?;
+        let position = location.position?;
         let file = self.file(path)?;
         let batch = self.batch(self.batch_index_at(file, position)?)?;
         let is_batch_start = position == batch.position();

@@ -131,10 +131,8 @@ impl fmt::Display for RecordError {
                 write!(f, "{declared} announced, {index} found")
             }
             RecordErrorKind::BytesAfterRecords(n) => {
-                let (n, all) = (
-                    counted(n, "byte", "bytes"),
-                    counted(index, "announced record", "announced records"),
-                );
+                let n = counted(n, "byte", "bytes");
+                let all = counted(index, "announced record", "announced records");
                 write!(f, "{n} after the last of {all}")
             }
             RecordErrorKind::NegativeCount(n) => write!(f, "record count {n}"),

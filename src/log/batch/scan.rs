@@ -109,7 +109,9 @@ impl ScannedFile {
         limits: &mut DecompressionLimits,
     ) -> Position {
         let mut entry = BatchEntry::new(header, self.buffer, position);
-        let (first, last, magic) = (header.base_offset, header.last_offset(), header.magic);
+        let first = header.base_offset;
+        let last = header.last_offset();
+        let magic = header.magic;
         let defect = |code, message: String, bytes: &[u8]| {
             let record_count = u64::try_from(header.record_count).ok();
             let lost = DataLoss {

@@ -172,7 +172,8 @@ impl<'a> ContinuityChecker<'a> {
         let Some((file, untrusted)) = self.pending_damaged_batch.take() else {
             return;
         };
-        let (first, end) = (untrusted.base_offset, entry.base_offset);
+        let first = untrusted.base_offset;
+        let end = entry.base_offset;
         if entry.is_valid_v2()
             && end > first
             && self.damaged_batch_offsets.len() < Self::MAX_INFERRED_RANGES

@@ -91,7 +91,8 @@ pub(super) fn find_misnamed_next_segment<'a>(
 // Kafka: KafkaRaftLog recreates the directory; LogManager throws on one that is not named like a
 // partition.
 fn check_dir_name(storage: &Storage, dir: &Path) -> Option<Defect> {
-    let (name, log_dir) = (dir.file_name()?, dir.parent()?);
+    let name = dir.file_name()?;
+    let log_dir = dir.parent()?;
     if !storage.is_file(&log_dir.join("meta.properties"))
         || storage.is_dir(&log_dir.join(METADATA_DIR))
     {

@@ -27,7 +27,9 @@ fn highest_offset_file<'a>(
 
 /// Reports evidence that the log once extended further. `paths` are the files of its directory.
 pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
-    let (dir, segments, side_files) = (log.dir()?, log.segments(), log.side_files());
+    let dir = log.dir()?;
+    let segments = log.segments();
+    let side_files = log.side_files();
     let bases = || segments.iter().filter_map(|file| file.kind.base_offset());
     let batch_ends = segments.iter().filter_map(|file| {
         Some(log.batch_entries.range(file.batch_indexes.clone()).next_back()?.next_offset())

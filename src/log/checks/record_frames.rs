@@ -25,7 +25,8 @@ impl Batch<'_> {
         };
         let unread =
             u64::try_from(i64::from(self.header.record_count) - i64::from(error.index)).ok();
-        let (length, index) = (error.length.map(u64::from), error.index);
+        let length = error.length.map(u64::from);
+        let index = error.index;
         let (code, index, record_count, bytes) = match error.kind {
             BadLength(_) => (Code::BadRecordFrame, index, unread, length),
             BadFields(_) | BytesAfterFields(_) => (Code::BadRecordFrame, index, Some(1), length),
@@ -94,8 +95,8 @@ impl Batch<'_> {
     /// Checks that the header's offset range matches its record count. They differ only in
     /// compacted topics.
     fn check_offset_span(&self, defects: &mut Defects) {
-        let (count, span) =
-            (self.header.record_count, i64::from(self.header.last_offset_delta) + 1);
+        let count = self.header.record_count;
+        let span = i64::from(self.header.last_offset_delta) + 1;
         if span != i64::from(count) {
             let message = format!("{count} records declared for {span} offsets");
             let defect = Defect::new(Code::RecordCountMismatch, self.location(), message);

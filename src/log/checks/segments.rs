@@ -46,7 +46,9 @@ pub(crate) fn check_empty_last_segment(
     let file = segments.last().filter(|file| file.entries.is_empty())?;
     let (last_file, last) =
         segments.iter().rev().find_map(|file| Some((file, file.entries.last()?)))?;
-    let (name, base, end) = (file_name(&file.path), file.kind.base_offset()?, last.next_offset());
+    let name = file_name(&file.path);
+    let base = file.kind.base_offset()?;
+    let end = last.next_offset();
     let known_end = snapshot_end.map_or(end, |snapshot_end| snapshot_end.max(end));
     if base > known_end {
         let message = format!(

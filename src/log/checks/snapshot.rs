@@ -23,10 +23,8 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     if file.last_contained_time.is_none()
         && file.entries.first().is_some_and(BatchEntry::is_valid_v2)
     {
-        let (location, message) = (
-            file.location().with_position(Position(0)),
-            "the snapshot does not begin with its header",
-        );
+        let location = file.location().with_position(Position(0));
+        let message = "the snapshot does not begin with its header";
         defects.push(
             Defect::new(Code::NoHeader, location, message)
                 .kafka_behavior(describe_kafka_loading(file)),
@@ -161,10 +159,8 @@ pub(crate) fn check_and_find_replay_start(
     segments: &[ScannedFile],
     defects: &mut Defects,
 ) -> Offset {
-    let (end, epoch) = (
-        snapshot.kind.snapshot_end().unwrap_or_default(),
-        snapshot.kind.epoch().unwrap_or(Epoch(-1)),
-    );
+    let end = snapshot.kind.snapshot_end().unwrap_or_default();
+    let epoch = snapshot.kind.epoch().unwrap_or(Epoch(-1));
     let batches = || {
         segments.iter().flat_map(|file| file.applicable_entries().map(move |entry| (file, entry)))
     };
@@ -213,7 +209,8 @@ pub(crate) fn check_and_find_replay_start(
     } else if let Some((file, entry)) =
         batches().find(|(_, entry)| entry.base_offset < end && end < entry.next_offset())
     {
-        let (first, last) = (entry.base_offset, entry.last_offset());
+        let first = entry.base_offset;
+        let last = entry.last_offset();
         let message =
             format!("the snapshot ends at {end}, inside the batch of offsets {first} to {last}");
         let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
@@ -250,8 +247,8 @@ pub(crate) fn snapshot_ahead_defect(
 /// Reports a snapshot that ends past the log but has an older timestamp, which suggests that it was
 /// renamed.
 fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
-    let (end, time) =
-        (snapshot.kind.snapshot_end()?, snapshot.last_contained_time.filter(|time| time.0 > 0)?);
+    let end = snapshot.kind.snapshot_end()?;
+    let time = snapshot.last_contained_time.filter(|time| time.0 > 0)?;
     // If the log contains the snapshot's last offset, the batch there is better evidence.
     let mut later = ScannedFile::applicable_headers(segments)
         .rev()

@@ -52,7 +52,8 @@ impl FileContent {
 
 /// Classifies a scanned file.
 pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
-    let (name, bytes) = (file_name(&file.path), file.bytes());
+    let name = file_name(&file.path);
+    let bytes = file.bytes();
     let is_named = FileKind::from_name(&name).is_some();
     let is_snapshot = file.kind.is_snapshot() || name.ends_with(".checkpoint");
     let by_name = if is_snapshot { FileContent::Snapshot } else { FileContent::Segment };

@@ -217,7 +217,8 @@ impl DiscoveredPaths {
 /// When `path` itself cannot be listed.
 pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths> {
     let mut found = DiscoveredPaths::default();
-    let (mut direct, mut links) = (VecDeque::from([(path.to_owned(), 0u32)]), VecDeque::new());
+    let mut direct = VecDeque::from([(path.to_owned(), 0u32)]);
+    let mut links = VecDeque::new();
     let mut seen = HashSet::new();
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
         if depth > MAX_DEPTH

@@ -23,7 +23,8 @@ fn is_deleted(path: &Path) -> bool {
 
 /// Whether `older` is intact, and `next` continues it.
 fn is_intact_predecessor(older: &ScannedFile, next: &ScannedFile) -> bool {
-    let (entries, first_of_next) = (&older.entries, next.entries.first());
+    let entries = &older.entries;
+    let first_of_next = next.entries.first();
     let continues =
         |(a, b): (&BatchEntry, &BatchEntry)| a.next_offset() == b.base_offset && a.epoch <= b.epoch;
     older.is_intact()

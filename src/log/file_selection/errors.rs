@@ -13,8 +13,8 @@ use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
 pub(super) fn not_metadata_error(storage: &Storage, path: &Path, content: FileContent) -> Error {
-    let (actual_content, hint) =
-        (content.description().to_owned(), suggest_path_to_open(storage, path, content));
+    let actual_content = content.description().to_owned();
+    let hint = suggest_path_to_open(storage, path, content);
     Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(path))
 }
 

@@ -160,7 +160,8 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
     let mut loader = LogLoader::new(storage, path, Some(dir), options);
     loader.log.ignored_files.clone_from(&listing.ignored_files);
     file_names::check_names(storage, dir, &listing.paths, &mut loader.log.defects);
-    let (mut segments, mut first_invalid) = (Vec::new(), None);
+    let mut segments = Vec::new();
+    let mut first_invalid = None;
     for (index, (base, path)) in listing.segments.iter().enumerate() {
         let is_growing = options.follow && index + 1 == listing.segments.len();
         match loader.read_or_ignore(path, FileContent::Segment, is_growing)? {

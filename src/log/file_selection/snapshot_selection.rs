@@ -35,7 +35,9 @@ pub(super) fn select_snapshot(
     // For the earliest base, those that cover the log start come first, oldest first.
     let (covering, others): (Vec<_>, Vec<_>) =
         newest_first.iter().partition(|(_, end, _)| wants_earliest && Some(*end) >= start);
-    let (mut selected, mut incomplete, mut damaged) = (None, Vec::new(), Vec::new());
+    let mut selected = None;
+    let mut incomplete = Vec::new();
+    let mut damaged = Vec::new();
     for &(epoch, end, ref path) in covering.into_iter().rev().chain(others) {
         let has_older_base = || {
             start == Some(Offset(0))

@@ -79,7 +79,8 @@ impl SegmentSummary {
         let kind = FileKind::Segment { base_offset: base };
         // The state before the first batch that is too far.
         let mut before_overflow = None;
-        let (mut indexed, mut indexed_position) = (None, 0);
+        let mut indexed = None;
+        let mut indexed_position = 0;
         for entry in entries
             .take_while(|e| e.has_flag(BatchEntry::VALID_CRC) && !e.has_flag(BatchEntry::SALVAGED))
         {
@@ -158,8 +159,9 @@ impl RecoveredLog {
         dir: &Path,
         summarize: impl Fn(&Path, Offset) -> SegmentSummary,
     ) -> Result<Self, RecoveryFailure> {
-        let (mut segments, mut indexed_bases, mut snapshots) =
-            (BTreeMap::new(), HashSet::new(), Vec::new());
+        let mut segments = BTreeMap::new();
+        let mut indexed_bases = HashSet::new();
+        let mut snapshots = Vec::new();
         for path in storage.list(dir).unwrap_or_default() {
             let name = file_name(&path);
             if let Some(id) = parse_snapshot_id(&name) {

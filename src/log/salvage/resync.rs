@@ -15,7 +15,8 @@ pub(super) fn find_intact_batches(
     file: &[u8],
     from: usize,
 ) -> impl Iterator<Item = (Position, BatchHeader)> {
-    let (mut crcs, mut next) = (SpanCrc::new(file), from);
+    let mut crcs = SpanCrc::new(file);
+    let mut next = from;
     let candidates = std::iter::from_fn(move || {
         let position = find_header_candidate(file, next)?;
         let intact = parse_intact_header(file, position, &mut crcs);

@@ -31,11 +31,13 @@ impl<'a> SpanCrc<'a> {
         if span.len() < MIN_BYTES_FOR_PREFIX_CRCS {
             return Some(crc32c(span));
         }
-        let (first, last) = (range.start.div_ceil(BLOCK_SIZE), range.end / BLOCK_SIZE);
-        let (first_position, last_position) =
-            (first.checked_mul(BLOCK_SIZE)?, last.checked_mul(BLOCK_SIZE)?);
+        let first = range.start.div_ceil(BLOCK_SIZE);
+        let last = range.end / BLOCK_SIZE;
+        let first_position = first.checked_mul(BLOCK_SIZE)?;
+        let last_position = last.checked_mul(BLOCK_SIZE)?;
         let head = crc32c(self.bytes.get(range.start..first_position)?);
-        let (before, up_to) = (self.prefix_crc(first)?, self.prefix_crc(last)?);
+        let before = self.prefix_crc(first)?;
+        let up_to = self.prefix_crc(last)?;
         let inner = append_zero_blocks(head ^ before, last.checked_sub(first)?)? ^ up_to;
         Some(crc32c_append(inner, self.bytes.get(last_position..range.end)?))
     }

@@ -145,8 +145,10 @@ fn truncated_batch_defect(
     let header = if rest.starts_with(&[0; 3]) { rest } else { &[] };
     let field = |position| Cursor::at(header, position).i32().ok();
     let base = Cursor::new(header).i64().ok().map(Offset);
-    let (size, epoch, last_offset_delta, count) =
-        (field(8), field(12).map(Epoch), field(23), field(57));
+    let size = field(8);
+    let epoch = field(12).map(Epoch);
+    let last_offset_delta = field(23);
+    let count = field(57);
     let offsets = base
         .zip(last_offset_delta.filter(|delta| *delta >= 0))
         .map(|(base, delta)| (base, base.plus(delta.into())));
@@ -193,7 +195,8 @@ fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason:
     };
     let more =
         if file.salvageable_count > file.first_salvageable.len() as u64 { " and more" } else { "" };
-    let (next, end) = (first.first_and_last_offset.0, last.first_and_last_offset.1);
+    let next = first.first_and_last_offset.0;
+    let end = last.first_and_last_offset.1;
     let found =
         format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {

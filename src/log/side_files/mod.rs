@@ -281,7 +281,8 @@ fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
     if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
         return Err("it has nothing but zeros".into());
     }
-    let (mut rest, mut has_metadata_version) = (bytes, false);
+    let mut rest = bytes;
+    let mut has_metadata_version = false;
     while let Ok(header) = BatchHeader::parse(rest) {
         let Some((batch, after)) = rest.split_at_checked(header.length as usize) else { break };
         if header.record_count <= 0 {
@@ -383,7 +384,8 @@ fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState>
         i32::try_from(value).map_err(|_| format!("{name} {value} is out of range"))
     };
     let data_version = integer("data_version")?;
-    let (mut voted_directory_id, mut current_voters) = (None, None);
+    let mut voted_directory_id = None;
+    let mut current_voters = None;
     match data_version {
         0 => {
             text("clusterId")?;
@@ -428,7 +430,8 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
         return Err(format!("version {version} is unknown"));
     }
     let count: u64 = parse_number(lines.next().unwrap_or("0"), "entry count")?;
-    let (mut entries, mut found): (Vec<(Epoch, Offset)>, u64) = (Vec::new(), 0);
+    let mut entries: Vec<(Epoch, Offset)> = Vec::new();
+    let mut found: u64 = 0;
     for line in lines {
         // Like Java's split: leading whitespace yields an empty first field.
         let parts = line.trim_end_matches(is_java_whitespace).split(is_java_whitespace).enumerate();

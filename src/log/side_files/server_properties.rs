@@ -60,8 +60,8 @@ impl ServerProperties {
     /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a
     /// masked entry is no path.
     pub(crate) fn log_dirs(&self) -> Option<Vec<&str>> {
-        let (mut dirs, mut seen) =
-            (self.get_list("log.dirs").or_else(|| self.get_list("log.dir"))?, HashSet::new());
+        let mut dirs = self.get_list("log.dirs").or_else(|| self.get_list("log.dir"))?;
+        let mut seen = HashSet::new();
         dirs.retain(|dir| !dir.contains('/') || seen.insert(*dir));
         Some(dirs)
     }

@@ -36,7 +36,8 @@ impl LeaderCandidates {
         has_failed: impl Fn(i32) -> bool,
     ) -> Self {
         let mut all = Self::default();
-        let (in_sync, eligible) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.elr));
+        let in_sync = ReplicaSet::new(view.isr);
+        let eligible = ReplicaSet::new(view.elr);
         // The ELR is used once the ISR is empty, and then includes the replicas that left the ISR.
         let isr_survives = view.isr.iter().any(|id| !has_failed(id));
         for id in view.replicas.iter() {

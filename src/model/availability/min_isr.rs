@@ -132,9 +132,8 @@ impl AvailabilityCounts {
         for (source, count) in parts.iter().flat_map(|part| &part.min_isr_sources) {
             *min_isr_sources.entry(*source).or_default() += count;
         }
-        let (sums, sum) = (image.topics().partition_counts(), |count: fn(&Self) -> u64| {
-            parts.iter().map(count).sum()
-        });
+        let sums = image.topics().partition_counts();
+        let sum = |count: fn(&Self) -> u64| parts.iter().map(count).sum();
         Self {
             partitions: sums.total as u64,
             offline: sums.offline as u64,

@@ -231,7 +231,8 @@ impl<'a> BrokerConfigs<'a> {
 
     /// Compares one key between all brokers.
     pub(crate) fn compare(&self, key: Arc<str>) -> KeyComparison {
-        let (mut statics, mut effective) = (Vec::new(), Vec::new());
+        let mut statics = Vec::new();
+        let mut effective = Vec::new();
         let mut dynamic_overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &broker in self.brokers.keys() {
             let [own, cluster_default, file, default] = self.layers(broker, &key);
@@ -257,8 +258,8 @@ impl<'a> BrokerConfigs<'a> {
                 statics.push((broker, static_value));
             }
         }
-        let (static_groups, effective_groups) =
-            (group_by_value(&key, statics), group_by_value(&key, effective));
+        let static_groups = group_by_value(&key, statics);
+        let effective_groups = group_by_value(&key, effective);
         let overriding_synonym = self.overriding_synonym(&key);
         let known = |groups: &[BrokersWithValue]| {
             groups.iter().filter(|group| group.value != ConfigValue::Unknown).count()

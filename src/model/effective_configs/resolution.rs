@@ -147,10 +147,8 @@ impl<'a> EffectiveConfigs<'a> {
         let dynamic = |source, name: &str| {
             keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor))
         };
-        let (own, default) = (
-            dynamic(ConfigSource::Broker, &broker.to_string()),
-            dynamic(ConfigSource::ClusterDefault, ""),
-        );
+        let own = dynamic(ConfigSource::Broker, &broker.to_string());
+        let default = dynamic(ConfigSource::ClusterDefault, "");
         [own, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
     }
 

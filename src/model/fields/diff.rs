@@ -38,7 +38,8 @@ pub(crate) fn diff_fields(
             continue;
         }
         let value = |object: Option<&Object<'_>>| object.map(|object| field.value(object, None));
-        let (old, new) = (value(before), value(after));
+        let old = value(before);
+        let new = value(after);
         let is_same = if is_either_masked(&old, &new) {
             !is_set_again_in_same_log(kind, before, after)
         } else {
@@ -57,7 +58,8 @@ pub(crate) fn diff_fields(
             changes.push(change(field.name.into(), old, new));
             continue;
         }
-        let (old, new) = (subfields(field.name, old), subfields(field.name, new));
+        let old = subfields(field.name, old);
+        let new = subfields(field.name, new);
         let old_values: HashMap<&str, &Value> =
             old.iter().map(|(name, value)| (&**name, value)).collect();
         for (name, value) in &new {

@@ -204,7 +204,8 @@ fn min_isr<'a>(
     object: &Object<'a>,
     derived: &DerivedState<'a>,
 ) -> Option<(i32, ConfigSource, &'a Partition)> {
-    let (topic, partition) = (object.topic()?, object.partition()?);
+    let topic = object.topic()?;
+    let partition = object.partition()?;
     let topic_override =
         *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic));
     let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);

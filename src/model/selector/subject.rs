@@ -311,8 +311,8 @@ impl<'l> TopicNames<'l> {
                 self.subject(Id::Scram(r.mechanism, r.name.to_str().into()))
             }
             R::AccessControlEntry(r) => {
-                let (resource_type, pattern_type) =
-                    (AclResourceType(r.resource_type), AclPatternType(r.pattern_type));
+                let resource_type = AclResourceType(r.resource_type);
+                let pattern_type = AclPatternType(r.pattern_type);
                 let acl_pattern = Some(AclPattern {
                     resource_type,
                     pattern_type,

@@ -93,8 +93,8 @@ impl PartitionsFile {
     }
 
     fn into_step(self, command: fn(String) -> AdminCommand) -> Option<RevertStep> {
-        let (admin, file_content) =
-            (command(TEMP_FILE_VARIABLE.to_owned()), Some(self.text + "\n]}\n"));
+        let admin = command(TEMP_FILE_VARIABLE.to_owned());
+        let file_content = Some(self.text + "\n]}\n");
         (!self.is_empty).then_some(RevertStep::Run(RevertCommand {
             admin,
             file_content,
@@ -113,11 +113,11 @@ impl RevertPlanner<'_> {
                 "two topics share this name, and Kafka's tools can address only one",
             );
         }
-        let (mut moves, mut elections) =
-            (PartitionsFile::new("\"version\":1,"), PartitionsFile::new(""));
+        let mut moves = PartitionsFile::new("\"version\":1,");
+        let mut elections = PartitionsFile::new("");
         for (name, change) in by_name {
-            let (old, current) =
-                (self.before.topics().by_name(&name), self.after.topics().by_name(&name));
+            let old = self.before.topics().by_name(&name);
+            let current = self.after.topics().by_name(&name);
             let Some(path) = current.or(old).map(|topic| Id::Topic(topic.id()).path(Some(&name)))
             else {
                 continue;
@@ -212,7 +212,8 @@ impl RevertPlanner<'_> {
         elections: &mut PartitionsFile,
     ) {
         let name = old.name();
-        let (mut not_preferred, mut out_of_sync) = (Vec::new(), Vec::new());
+        let mut not_preferred = Vec::new();
+        let mut out_of_sync = Vec::new();
         for &number in &change.partitions_with_new_leader {
             let Some((old, current)) = old.partition(number).zip(current.partition(number)) else {
                 continue;
@@ -269,7 +270,8 @@ fn creation_step(
     let unassigned =
         (0..).zip(&all).filter(|(_, ids)| assignment.is_none() || ids.len() > replicas);
     to_move.extend(unassigned.map(|(number, _): (i32, _)| number));
-    let (topic, partitions) = (topic.name().to_string(), all.len());
+    let topic = topic.name().to_string();
+    let partitions = all.len();
     Some(RevertStep::from_command(if is_deleted {
         let layout = assignment
             .map_or(TopicLayout::Counts { partitions, replicas }, TopicLayout::Assignment);

@@ -31,8 +31,8 @@ impl FeatureVerdict {
     /// it.
     pub(crate) fn describe_non_node_refusal(&self) -> Option<String> {
         let feature = self.change.feature.as_str();
-        let (from, to) =
-            (format_level(feature, self.current_level), format_level(feature, self.change.level));
+        let from = format_level(feature, self.current_level);
+        let to = format_level(feature, self.change.level);
         let draft = features::feature(feature).is_some_and(|known| !known.is_released());
         if draft && self.refusals.iter().any(Refusal::is_about_node) {
             return Some(format!("no release of Kafka supports {feature} {to} yet"));
@@ -326,8 +326,8 @@ impl Adviser<'_> {
     }
 
     fn count_replicas(&self, broker: i32) -> usize {
-        let (records, partitions) =
-            (self.image.records(), self.image.topics().iter().flat_map(|t| t.partitions()));
+        let records = self.image.records();
+        let partitions = self.image.topics().iter().flat_map(|t| t.partitions());
         partitions
             .filter(|partition| records.is_broker_in_list(partition, BrokerList::Replicas, broker))
             .count()

@@ -75,7 +75,8 @@ pub(crate) fn find_remedy(
     request: &Request,
     variant: KafkaVariant,
 ) -> Remedy {
-    let (mut cluster, mut changes) = (start.clone(), request.changes.clone());
+    let mut cluster = start.clone();
+    let mut changes = request.changes.clone();
     let mut actions = Vec::new();
     let upgrades = changes.iter().filter(|change| change.kind == UpgradeType::Upgrade);
     let needed_release = upgrades.filter_map(FeatureChange::first_supporting_release).max();
@@ -167,7 +168,8 @@ pub(super) fn simulate_actions(
     cluster: &ClusterFeatures,
     changes: &[FeatureChange],
 ) -> (ClusterFeatures, Vec<FeatureChange>) {
-    let (mut cluster, mut changes) = (cluster.clone(), changes.to_vec());
+    let mut cluster = cluster.clone();
+    let mut changes = changes.to_vec();
     for action in actions {
         action.apply(&mut cluster, &mut changes);
     }
@@ -176,7 +178,8 @@ pub(super) fn simulate_actions(
 
 /// The edits that a request needs, whatever the nodes run.
 fn find_request_edits(verdicts: &[FeatureVerdict], request: &Request) -> Vec<RemedyAction> {
-    let (mut actions, mut required) = (Vec::new(), BTreeMap::new());
+    let mut actions = Vec::new();
+    let mut required = BTreeMap::new();
     for verdict in verdicts {
         let feature = verdict.change.feature.clone();
         let is_unfixable = verdict.refusals.iter().any(|refusal| {

@@ -163,9 +163,11 @@ impl Random {
 #[test]
 fn remedy_is_sufficient_and_minimal() {
     let mut random = Random(7);
-    let (mut cured, mut stuck) = (0, 0);
+    let mut cured = 0;
+    let mut stuck = 0;
     for round in 0..4000 {
-        let (cluster, request) = (random.cluster(), random.request());
+        let cluster = random.cluster();
+        let request = random.request();
         for variant in [KafkaVariant::Stock, KafkaVariant::Patched] {
             if refusals(&cluster, &request.changes, variant).is_empty() {
                 continue;
@@ -176,9 +178,11 @@ fn remedy_is_sufficient_and_minimal() {
                 continue;
             }
             // The actions before the one that is left out are applied only once.
-            let (mut done, mut changes) = (cluster.clone(), request.changes.clone());
+            let mut done = cluster.clone();
+            let mut changes = request.changes.clone();
             for (n, spared) in found.actions.iter().enumerate() {
-                let (mut without, mut asked) = (done.clone(), changes.clone());
+                let mut without = done.clone();
+                let mut asked = changes.clone();
                 for action in &found.actions[n + 1..] {
                     action.apply(&mut without, &mut asked);
                 }

@@ -95,7 +95,8 @@ impl FailedComponents {
         for component in components {
             let found = match component {
                 Component::Node(id) => {
-                    let (broker, controller) = (is_broker(id), is_controller(id));
+                    let broker = is_broker(id);
+                    let controller = is_controller(id);
                     failed.brokers.extend(broker.then_some(*id));
                     failed.controllers.extend(controller.then_some(*id));
                     broker || controller

@@ -350,8 +350,9 @@ impl ReplicaInventory {
     fn find_missing(&mut self, image: &Image, node: i32, dirs: &[LogDir]) {
         /// The maximum number of last copies listed per directory.
         const MAX_LISTED: usize = 5;
-        let (mut present, mut named, mut futures) =
-            (HashSet::new(), HashSet::new(), HashSet::new());
+        let mut present = HashSet::new();
+        let mut named = HashSet::new();
+        let mut futures = HashSet::new();
         let mut renamed_dirs = HashMap::new();
         let mut incomplete = HashSet::new();
         for (dir, partition_dir, classified) in self.classified_dirs(dirs) {

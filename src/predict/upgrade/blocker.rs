@@ -67,7 +67,8 @@ pub(crate) fn find_blockers(
     variant: KafkaVariant,
     verdicts: &[FeatureVerdict],
 ) -> Vec<Blocker> {
-    let (voters, down) = (cluster.all_voters(), cluster.down_brokers());
+    let voters = cluster.all_voters();
+    let down = cluster.down_brokers();
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
     for (verdict, refusal) in

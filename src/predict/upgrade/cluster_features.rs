@@ -158,8 +158,9 @@ impl ClusterFeatures {
     pub fn from_image(image: &Image, overrides: &ClusterOverrides) -> Self {
         let records = image.records();
         let metadata_version = image.features().metadata_version().map(|(level, _)| level);
-        let (mut brokers, mut controllers, mut zk_brokers) =
-            (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        let mut brokers = BTreeMap::new();
+        let mut controllers = BTreeMap::new();
+        let mut zk_brokers = Vec::new();
         for (&id, broker) in image.cluster().brokers() {
             let record = records.broker_record(broker.registration);
             zk_brokers

@@ -70,7 +70,8 @@ impl Retirement {
 
         let message = match outcome {
             Outcome::LevelTooLow => {
-                let (needed, level) = (MetadataVersionText(needed), MetadataVersionText(level));
+                let needed = MetadataVersionText(needed);
+                let level = MetadataVersionText(level);
                 format!("that needs metadata.version {needed}, and the cluster is at {level}")
             }
             Outcome::NotRegistered => "it is not registered".to_owned(),

@@ -130,7 +130,9 @@ impl BlockingNode {
 
 /// `broker 1 and controllers 3, 4 and 5`, or `1,000 brokers`.
 pub(crate) fn format_nodes(nodes: impl IntoIterator<Item = BlockingNode>) -> String {
-    let (mut active, mut brokers, mut controllers) = (None, Vec::new(), Vec::new());
+    let mut active = None;
+    let mut brokers = Vec::new();
+    let mut controllers = Vec::new();
     for node in BTreeSet::from_iter(nodes) {
         match node {
             BlockingNode::Broker(id) => brokers.push(id),

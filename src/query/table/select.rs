@@ -176,7 +176,8 @@ fn count_values<'a>(
     values: impl Fn(&Object<'a>, &mut dyn FnMut(Value)) + Sync,
 ) -> Option<BTreeMap<OrderedValue, u64>> {
     let chunks = rows.par_chunks(CHUNK_ROWS).map(|chunk| {
-        let (mut cursor, mut counts) = (table.cursor(), BTreeMap::new());
+        let mut cursor = table.cursor();
+        let mut counts = BTreeMap::new();
         for row in chunk {
             if let Some(object) = cursor.seek(*row) {
                 values(object, &mut |value| *counts.entry(OrderedValue(value)).or_default() += 1);

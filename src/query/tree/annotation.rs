@@ -85,8 +85,8 @@ impl Tree<'_> {
                 let Some(topic) = image.topics().by_id(*id) else { return Annotation::default() };
                 let all = topic.partitions();
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
-                let (offline, under_replicated) =
-                    (count(Partition::is_offline), count(Partition::is_under_replicated));
+                let offline = count(Partition::is_offline);
+                let under_replicated = count(Partition::is_under_replicated);
                 let annotation = replication_annotation(all.len(), offline, under_replicated);
                 match by {
                     TopicsBy::Id => Annotation {
@@ -271,7 +271,8 @@ fn partition_annotation(partition: &Partition) -> Annotation {
         return StatusMark::Error.with_text("offline");
     }
     let leader = format!("leader {}", partition.leader());
-    let (isr, replicas) = (partition.isr_count(), partition.replica_count());
+    let isr = partition.isr_count();
+    let replicas = partition.replica_count();
     match (partition.is_under_replicated(), partition.is_reassigning()) {
         (true, _) => {
             StatusMark::Warning.with_text(format!("{leader}, {isr} of {replicas} in sync"))

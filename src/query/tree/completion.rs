@@ -24,7 +24,8 @@ impl Completions {
         prefix: &str,
         limit: usize,
     ) -> Self {
-        let (mut total, mut common_prefix) = (0, None::<String>);
+        let mut total = 0;
+        let mut common_prefix = None::<String>;
         let matching =
             names.filter(|(name, _)| name.as_ref().starts_with(prefix)).inspect(|(name, _)| {
                 let common = common_prefix.get_or_insert_with(|| name.as_ref().to_owned());
@@ -84,7 +85,9 @@ impl Tree<'_> {
 /// Splits a partly typed path after its last slash outside quotes: the directory as typed, and the
 /// unquoted rest.
 pub(crate) fn split_partial_path(path: &str) -> (&str, String) {
-    let (mut start, mut name, mut is_quoted) = (0, String::new(), false);
+    let mut start = 0;
+    let mut name = String::new();
+    let mut is_quoted = false;
     let mut chars = path.char_indices();
     while let Some((index, c)) = chars.next() {
         match c {

@@ -62,7 +62,8 @@ pub fn read_as_kafka_shell(log: Arc<Log>) -> State {
 
 /// Whether the release can read a record.
 fn is_readable_by_shell(parsed: &ParsedRecord<'_>) -> bool {
-    let (api_key, version) = (parsed.frame.api_key, parsed.frame.version);
+    let api_key = parsed.frame.api_key;
+    let version = parsed.frame.version;
     let is_known = |first: &Level| {
         levels::first_release_knowing(first.level)
             .is_some_and(|release| release <= EMULATED_RELEASE)

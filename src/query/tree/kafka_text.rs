@@ -113,12 +113,15 @@ impl Tree<'_> {
 
 /// What `ProvenanceNode` prints.
 pub(super) fn provenance_text(p: Provenance) -> String {
-    let (offset, epoch, time) = (p.offset, p.epoch, JavaTime(p.time));
+    let offset = p.offset;
+    let epoch = p.epoch;
+    let time = JavaTime(p.time);
     format!("offset {offset}, epoch {epoch}, time {time}")
 }
 
 fn broker_text(object: &Object<'_>, view: &BrokerView<'_>) -> String {
-    let (broker, r) = (view.broker, &view.registration);
+    let broker = view.broker;
+    let r = &view.registration;
     // Kafka: BrokerRegistration sorts log directories and keeps cordoned ones as recorded.
 
     format!(
@@ -149,8 +152,9 @@ fn join_sorted_by_key<'a>(entries: impl Iterator<Item = (Text<'a>, String)>) -> 
 
 fn listeners_text(node: &Object<'_>) -> String {
     join_sorted_by_key(node.endpoints().into_iter().map(|(key, host, port, protocol)| {
-        let (name, host, protocol) =
-            (key.to_str(), host.to_str(), codes::SecurityProtocol(protocol));
+        let name = key.to_str();
+        let host = host.to_str();
+        let protocol = codes::SecurityProtocol(protocol);
         (
             key,
             format!(

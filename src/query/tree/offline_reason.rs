@@ -8,7 +8,8 @@ use crate::model::availability::LeaderCandidates;
 impl Tree<'_> {
     /// Why a partition has no leader, and who could lead it.
     pub(crate) fn offline_reason(&self, node: &Node) -> Option<String> {
-        let (object, image) = (self.object(node)?, self.state().image());
+        let object = self.object(node)?;
+        let image = self.state().image();
         let view = object
             .partition()
             .filter(|partition| partition.is_offline())

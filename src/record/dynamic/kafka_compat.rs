@@ -63,7 +63,8 @@ pub fn decode_as_kafka<'a>(
     }
     let api_key = read_frame_field(&mut cursor, FrameField::ApiKey)?;
     let version = read_frame_field(&mut cursor, FrameField::RecordVersion)?;
-    let (body, body_start) = (cursor.rest(), cursor.position());
+    let body = cursor.rest();
+    let body_start = cursor.position();
     let frame = Frame { api_key, version, body, body_start };
     let schema = schemas.metadata(api_key).filter(|_| api_key != ACCESS_CONTROL_RECORD_API_KEY);
     let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;

@@ -114,7 +114,8 @@ impl Reader {
         tag: u32,
         cursor: &mut Cursor<'a>,
     ) -> CursorResult<()> {
-        let (position, size) = (cursor.position(), cursor.remaining());
+        let position = cursor.position();
+        let size = cursor.remaining();
         match self.read_field(field, cursor) {
             Ok(_) if cursor.remaining() == 0 => Ok(()),
             result => {

@@ -217,7 +217,8 @@ mod tests {
                 .set("Endpoints", [fields().set("Name", "C").set("Host", "h").set("Port", 9093)])
                 .set("KRaftVersionFeature", fields().set("MaxSupportedVersion", 1))],
         );
-        let (key, value) = (voters.control_key().unwrap().unwrap(), voters.to_bytes().unwrap());
+        let key = voters.control_key().unwrap().unwrap();
+        let value = voters.to_bytes().unwrap();
         let control = decode_control(Schemas::builtin(), &key, &value).unwrap().unwrap();
         assert_eq!(
             struct_json(&control.data),

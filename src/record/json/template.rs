@@ -86,7 +86,8 @@ impl JsonTemplate {
         if let count @ 1.. = rest.uvarint().ok()? {
             let mut tagged: ValuesByTag<'_> = Default::default();
             for _ in 0..count {
-                let (tag, size) = (rest.uvarint().ok()?, rest.uvarint().ok()?);
+                let tag = rest.uvarint().ok()?;
+                let size = rest.uvarint().ok()?;
                 if tagged.get_mut(tag as usize)?.replace(rest.take(size as usize).ok()?).is_some() {
                     return None;
                 }
@@ -114,15 +115,16 @@ impl JsonTemplate {
         tagged: &mut Option<&mut ValuesByTag<'a>>,
         text: &mut [u8],
     ) -> Option<(usize, Cursor<'a>)> {
-        let (mut out, mut cursor) = (FixedBuffer { text, length: 0 }, Cursor::new(body));
+        let mut out = FixedBuffer { text, length: 0 };
+        let mut cursor = Cursor::new(body);
         for template in &self.field_templates {
             let Some((tag, default)) = &template.tag_and_default else {
                 template.write(&mut cursor, &mut out)?;
                 continue;
             };
             if let Some(value) = tagged.as_mut().and_then(|tagged| tagged.get_mut(*tag)?.take()) {
-                let (mut value, start) =
-                    (Cursor::new(value), out.length.saturating_add(template.padded_key_and_len.1));
+                let mut value = Cursor::new(value);
+                let start = out.length.saturating_add(template.padded_key_and_len.1);
                 template.write(&mut value, &mut out)?;
                 // Kafka never writes tagged defaults, and our two JSON forms treat them
                 // differently.

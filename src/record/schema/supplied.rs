@@ -184,7 +184,8 @@ impl Schemas {
             }
             _ => ranges.push((low, high, overrides)),
         };
-        let (low, high) = (supplied.versions.lowest(), supplied.versions.highest());
+        let low = supplied.versions.lowest();
+        let high = supplied.versions.highest();
         for version in low..=high.min(highest) {
             if !self.uses_builtin_layout(supplied.type_id, version) {
                 add(

@@ -242,7 +242,8 @@ impl LayoutBuilder<'_> {
             // For decoding purposes, embedded records are just length-prefixed bytes.
             "bytes" | "records" => Type::Bytes,
             name if name.starts_with(|c: char| c.is_ascii_uppercase()) => {
-                let (common, position) = (self.common_structs, token.position);
+                let common = self.common_structs;
+                let position = token.position;
                 let shared = common.iter().find(|common| common.name.text == name);
                 let fields = match (shared, fields) {
                     (Some(_), [_, ..]) => {

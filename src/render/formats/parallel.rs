@@ -26,10 +26,12 @@ pub(crate) fn format_chunks_in_parallel<T: Send>(
     let max_pending = (rayon::current_num_threads() * 4).min(MAX_PENDING_CHUNKS);
     let mut size = rows.len().div_ceil(max_pending).clamp(1, MAX_CHUNK_ROWS);
     rayon::in_place_scope(|scope| {
-        let (mut pending, mut next) = (VecDeque::new(), rows.start);
+        let mut pending = VecDeque::new();
+        let mut next = rows.start;
         loop {
             while pending.len() < max_pending && next < rows.end {
-                let (from, end) = (next, rows.end.min(next + size));
+                let from = next;
+                let end = rows.end.min(next + size);
                 let (sender, receiver) = mpsc::sync_channel(1);
                 scope.spawn(move |_| drop(sender.send(format(from..end))));
                 pending.push_back((from, end, receiver));

@@ -64,7 +64,8 @@ impl RowBuffer<'_> {
         let Some(Column(name, kind)) = columns.get(self.column) else {
             return;
         };
-        let (is_first, is_last) = (self.column == 0, self.column + 1 == columns.len());
+        let is_first = self.column == 0;
+        let is_last = self.column + 1 == columns.len();
         let from = self.text.len();
         if format == RowFormat::Csv {
             write(&mut ValueWriter::new(&mut self.text, ValueFormat::MachineReadable, reveal));
@@ -169,7 +170,9 @@ impl TableWriter<'_> {
             let end = buffer.remaining_rows.start;
             (buffer, end)
         };
-        let (mut buffers, mut from, mut bytes) = (Vec::new(), 0, 0);
+        let mut buffers = Vec::new();
+        let mut from = 0;
+        let mut bytes = 0;
         format_chunks_in_parallel(0..row_count, &make, &mut |mut buffer: RowBuffer<'_>, end| {
             if self.format != RowFormat::Text {
                 if self.format == RowFormat::Json && end == row_count {

@@ -139,7 +139,8 @@ impl Page {
             let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
             let leader =
                 event.quorum_leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
-            let (record, byte) = (event.record_type.unwrap_or("record"), origin.position);
+            let record = event.record_type.unwrap_or("record");
+            let byte = origin.position;
             let text =
                 format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
             rows.push(Row::new("record", text).with_tone(Tone::Dim));

@@ -9,7 +9,8 @@ use itertools::Itertools as _;
 
 /// How the logs of a cluster relate, if there is no problem between them.
 pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
-    let (count, best) = (cluster.nodes.len(), cluster.best_node());
+    let count = cluster.nodes.len();
+    let best = cluster.best_node();
     let is_one_node =
         best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
     if count == 1 {
@@ -122,8 +123,10 @@ impl Page {
 }
 
 fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
-    let (node, history) = (&cluster.nodes[index], cluster.lineage_of(index));
-    let ((epoch, end), is_damaged) = (node.log_end(), cluster.is_damaged(index));
+    let node = &cluster.nodes[index];
+    let history = cluster.lineage_of(index);
+    let (epoch, end) = node.log_end();
+    let is_damaged = cluster.is_damaged(index);
     let mut parts =
         vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
             Some(offset) => format!("damaged at offset {offset}"),

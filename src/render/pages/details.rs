@@ -254,13 +254,16 @@ impl<'a> DetailsBuilder<'_, 'a> {
 
     fn add_acls(&mut self, topic: &Topic) {
         let ids = self.derived.topic_acl_ids(topic.name());
-        let (count, mut rows) = (ids.len(), Vec::new());
+        let count = ids.len();
+        let mut rows = Vec::new();
         for acl in
             ids.into_iter().take(self.row_limit).filter_map(|id| self.derived.object(Id::Acl(id)))
         {
             let text = |field| acl.get(field).map(|value| value.to_line()).unwrap_or_default();
-            let (principal, operation, name, host) =
-                (text("principal"), text("operation"), text("resourceName"), text("host"));
+            let principal = text("principal");
+            let operation = text("operation");
+            let name = text("resourceName");
+            let host = text("host");
             let is_denied = text("permissionType") == "DENY";
             let mut rule =
                 format!("{} {operation}", if is_denied { "is denied" } else { "is allowed" });

@@ -168,7 +168,8 @@ pub(crate) fn describe_id_collisions(
             .then(|| join_and(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
     };
     let replaced = with(ClusterRelation::Replaced).map(|pair| {
-        let (newer, older) = (nodes(pair.newer), nodes(pair.older));
+        let newer = nodes(pair.newer);
+        let older = nodes(pair.older);
         format!(
             "{newer}: the current cluster. {older}: an older one with the same cluster.id. Do \
              not start it beside the others."
@@ -278,7 +279,8 @@ pub(crate) fn bootstrap_metadata_version(state: &State) -> Option<i16> {
 /// At most `max_rows` rows about the cluster. The least important go first.
 pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> Vec<Row> {
     let Assessment { cluster, diagnosis, .. } = assessment;
-    let (best, image) = (cluster.best_node(), cluster.best_node().state().image());
+    let best = cluster.best_node();
+    let image = cluster.best_node().state().image();
     let id = match cluster.id() {
         Some("") => "with an empty id",
         id => id.unwrap_or("id unknown"),
@@ -352,7 +354,8 @@ fn describe_node(node: &Node, image: &Image) -> String {
         (None, _) => "unknown node (no readable meta.properties)".to_owned(),
     };
     let name = if node.log.is_masked() { format!("{name}, masked") } else { name };
-    let (offset, last) = (node.state().image().provenance().offset, node.log_end().1.plus(-1));
+    let offset = node.state().image().provenance().offset;
+    let last = node.log_end().1.plus(-1);
     match node.log.cutoff_offset() {
         _ if !node.has_records() => format!("{name}, no records"),
         Some(until) if until < last => {
@@ -364,10 +367,8 @@ fn describe_node(node: &Node, image: &Image) -> String {
 }
 
 fn describe_quorum(image: &Image) -> String {
-    let (voters, leader) = (
-        image.quorum().voter_ids(),
-        image.quorum().leader_history().last().map(|last| last.leader),
-    );
+    let voters = image.quorum().voter_ids();
+    let leader = image.quorum().leader_history().last().map(|last| last.leader);
     let named: Vec<String> = voters
         .iter()
         .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() })
@@ -414,7 +415,8 @@ fn describe_brokers(image: &Image, situation: &Situation) -> String {
 }
 
 fn describe_topics(image: &Image, situation: &Situation) -> String {
-    let (topics, offline) = (image.topics(), image.topics().partition_counts().offline as u64);
+    let topics = image.topics();
+    let offline = image.topics().partition_counts().offline as u64;
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     match Thousands(topics.len() as u64) {
         Thousands(0) => "none".to_owned(),

@@ -72,7 +72,8 @@ fn since_suffix(log: &Log, record: RecordRef) -> String {
 }
 
 fn node_rows(node: &Node) -> Vec<Row> {
-    let (log, state) = (&node.log, node.state());
+    let log = &node.log;
+    let state = node.state();
     let Provenance { offset, epoch, time } = state.image().provenance();
     let mut rows: Vec<Row> =
         node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
@@ -99,11 +100,13 @@ fn node_rows(node: &Node) -> Vec<Row> {
     if let Some((first, end)) = first.zip(log.segments_end()) {
         let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
         let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
-        let (first, last) = (first.header.base_offset, end.plus(-1));
+        let first = first.header.base_offset;
+        let last = end.plus(-1);
         rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for
         // anyone.
-        let (from, last) = (log.first_applied_offset(), log.cutoff_offset().unwrap_or(last));
+        let from = log.first_applied_offset();
+        let last = log.cutoff_offset().unwrap_or(last);
         if from <= last && node.voter_ids().len() != 1 {
             let text = format!(
                 "offsets {from} to {last}: may be uncommitted (the high watermark is not stored)"
@@ -165,8 +168,9 @@ fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
     };
     let records =
         counted(Thousands(header.record_count.unsigned_abs().into()), "record", "records");
-    let (first, last, size) =
-        (header.base_offset, header.last_offset(), ByteSize(header.length.into()));
+    let first = header.base_offset;
+    let last = header.last_offset();
+    let size = ByteSize(header.length.into());
     Some(format!(
         "batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}",
         batch.position()
@@ -177,7 +181,9 @@ fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
 fn quorum_rows(image: &Image) -> Vec<Row> {
     /// More than any real cluster has.
     const MAX_NODES: usize = 100;
-    let (log, quorum, controllers) = (image.log(), image.quorum(), image.cluster().controllers());
+    let log = image.log();
+    let quorum = image.quorum();
+    let controllers = image.cluster().controllers();
     let kind = match (image.quorum_kind(), image.kraft_version_level()) {
         (QuorumKind::Dynamic, Some(level)) => {
             format!("dynamic (kraft.version {level}): the voters are in the log")
@@ -259,7 +265,8 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let range =
             record.and_then(|record| record.features.iter().find(|f| f.name == *METADATA_VERSION));
         let range = range.map_or_else(String::new, |range| {
-            let (min, max) = (range.min_supported_version, range.max_supported_version);
+            let min = range.min_supported_version;
+            let max = range.max_supported_version;
             format!(
                 ", metadata.version {} to {} ({min}-{max})",
                 metadata_version_name(min),
@@ -305,7 +312,8 @@ fn describe_features(state: &State) -> String {
 
 /// What the state holds, counted. Partitions are counted as they were before a shutdown.
 fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
-    let (image, mut rows) = (state.image(), vec![Row::new("features", describe_features(state))]);
+    let image = state.image();
+    let mut rows = vec![Row::new("features", describe_features(state))];
     let ids = |predicate: &dyn Fn(&Broker) -> bool| {
         image
             .cluster()
@@ -380,8 +388,8 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         )
     }));
     rows.extend(image.zk_migration().map(|(code, record)| {
-        let (name, since) =
-            (ZkMigrationState(code).display_name(), since_suffix(image.log(), record));
+        let name = ZkMigrationState(code).display_name();
+        let since = since_suffix(image.log(), record);
         Row::new("ZooKeeper", format!("migration state {name} ({code}){since}"))
     }));
     rows

@@ -153,7 +153,8 @@ impl PreflightPageBuilder<'_> {
 
     fn blocked_headline(&self) -> String {
         let blockers = &self.main_verdict.blockers;
-        let (nodes, target) = (format_blockers(blockers), self.describe_target());
+        let nodes = format_blockers(blockers);
+        let target = self.describe_target();
         let release = |action: &RemedyAction| {
             if let RemedyAction::RunRelease { release, .. } = action {
                 Some(*release)
@@ -181,7 +182,8 @@ impl PreflightPageBuilder<'_> {
     }
 
     fn accepted_headline(&self) -> String {
-        let (retirements, verdicts) = (&self.preflight.retirements, &self.main_verdict.verdicts);
+        let retirements = &self.preflight.retirements;
+        let verdicts = &self.main_verdict.verdicts;
         let retire = |kind: RetirementKind| {
             let ids: Vec<_> = retirements
                 .iter()
@@ -395,8 +397,8 @@ impl PreflightPageBuilder<'_> {
             RangeSource::Brokers => "like the newest broker",
             RangeSource::NewestRelease => "the newest known release",
         };
-        let (leader, release) =
-            (leader.as_deref().unwrap_or("an unknown controller"), release.as_deref());
+        let leader = leader.as_deref().unwrap_or("an unknown controller");
+        let release = release.as_deref();
         let voters = match cluster.voters_that_must_register() {
             [] => "none has to be registered".to_owned(),
             ids if cluster.checks_dynamic_voters() => {

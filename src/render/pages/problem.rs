@@ -33,7 +33,8 @@ impl Page {
     /// Like [`Page::add_cause`], with all the evidence and the first few symptoms.
     pub(crate) fn add_verbose_cause(&mut self, assessment: &Assessment, index: usize) {
         const MAX_SYMPTOMS: usize = 10;
-        let (cluster, cause) = (&assessment.cluster, &assessment.diagnosis.causes[index]);
+        let cluster = &assessment.cluster;
+        let cause = &assessment.diagnosis.causes[index];
         let dir = cause
             .nodes
             .first()

@@ -166,7 +166,8 @@ fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
             others => format!("broker {leader} leads; what only {} had is lost", join_or(others)),
         },
         Some(leader) => {
-            let (count, min) = (outcome.isr.len(), affected.min_isr.0);
+            let count = outcome.isr.len();
+            let min = affected.min_isr.0;
             format!("broker {leader} leads, with {count} in sync; min.insync.replicas is {min}")
         }
         None => {
@@ -202,7 +203,8 @@ fn join_or(all: &[i32]) -> String {
 }
 
 fn quorum_row(voters: &QuorumOutcome) -> Row {
-    let (left, all) = (voters.remaining.len(), counted(voters.all.len(), "voter", "voters"));
+    let left = voters.remaining.len();
+    let all = counted(voters.all.len(), "voter", "voters");
     let counts = format!("{left} of {all} left, {} needed", voters.majority);
     match voters.has_majority {
         None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),

@@ -23,7 +23,8 @@ pub(crate) enum RecordContent<'l> {
 impl<'l> RecordContent<'l> {
     pub(crate) fn decode(batch: &Batch<'l>, record: &Record<'l>) -> Self {
         if batch.header.is_control() {
-            let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
+            let key = record.key.unwrap_or_default();
+            let value = record.value.unwrap_or_default();
             Self::Control(record::read_control_with_spans(key, value, &mut ()))
         } else {
             Self::Metadata(DecodedRecord::decode(batch.log, record))
@@ -125,7 +126,8 @@ pub(crate) fn with_record<'l, T>(
     topic_names: &TopicNames<'l>,
     visit: impl FnOnce(&RecordContext<'_, 'l>) -> T,
 ) -> Option<T> {
-    let (batch, record) = (log.batch_of_record(handle)?, log.record(handle)?);
+    let batch = log.batch_of_record(handle)?;
+    let record = log.record(handle)?;
     let content = RecordContent::decode(&batch, &record);
     Some(visit(&RecordContext {
         batch: &batch,

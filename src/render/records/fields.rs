@@ -84,7 +84,8 @@ fn write_struct(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> 
     if let (Some(Value::Text(name)), Some(Value::Text(host)), Some(Value::Uint16(port))) =
         (get("Name"), get("Host"), get("Port"))
     {
-        let (name, host) = (name.to_str(), host.to_str());
+        let name = name.to_str();
+        let host = host.to_str();
         return write!(f, "{}://{}:{port}", Escaped(&name), Escaped(&host));
     }
     if let (Some(Value::Text(name)), Some(Value::Int(min)), Some(Value::Int(max))) =

@@ -19,7 +19,8 @@ pub(super) fn to_html(
     // The files by directory, each with the log that it belongs to.
     let mut dirs: BTreeMap<&Path, BTreeMap<&Path, &Log>> = BTreeMap::new();
     for node in &cluster.nodes {
-        let (log, side) = (&*node.log, node.log.side_files());
+        let log = &*node.log;
+        let side = node.log.side_files();
         let others = [
             side.meta_properties.as_ref().map(|file| &*file.path),
             side.quorum_state.as_ref().map(|file| &*file.path),

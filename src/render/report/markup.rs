@@ -76,8 +76,8 @@ pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
 /// row.
 pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
     let objects = Table::from_derived(derived, kind, false);
-    let (mut cursor, mut fields): (_, Vec<&Field>) =
-        (objects.cursor(), kind.fields().filter(|field| field.is_default_column).collect());
+    let mut cursor = objects.cursor();
+    let mut fields: Vec<&Field> = kind.fields().filter(|field| field.is_default_column).collect();
     let values = |row| {
         let object = cursor.seek(row)?;
         Some(

@@ -149,10 +149,10 @@ impl ClusterReport<'_> {
 
     fn article(&self, cluster_number: usize, report: &Report<'_>) -> Markup {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let (state, caveats) = (cluster.best_node().state(), self.verdict_caveats(report));
-        let (end, derived) = (state.image().provenance(), || {
-            DerivedState::with_server_properties(state, &self.server_properties)
-        });
+        let state = cluster.best_node().state();
+        let caveats = self.verdict_caveats(report);
+        let end = state.image().provenance();
+        let derived = || DerivedState::with_server_properties(state, &self.server_properties);
         let objects = |kind| object_table(derived().with_full_replay(), kind);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
@@ -315,7 +315,8 @@ impl ClusterReport<'_> {
             };
             if let Some((first, _)) = history.replayed_range.filter(|(first, _)| first.offset.0 > 0)
             {
-                let (time, offset) = (Utc(first.time), first.offset);
+                let time = Utc(first.time);
+                let offset = first.offset;
                 gaps.push(to_sentence(&format!(
                     "{on}what happened before {time} (offset {offset}) is unknown"
                 )));

@@ -176,7 +176,8 @@ impl Timeline {
         let is_used = |severity: &BarSeverity| {
             lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity))
         };
-        let (from, to) = (UtcNoSuffix(Timestamp(self.from_ms)), UtcNoSuffix(Timestamp(self.to_ms)));
+        let from = UtcNoSuffix(Timestamp(self.from_ms));
+        let to = UtcNoSuffix(Timestamp(self.to_ms));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
@@ -249,7 +250,8 @@ impl Timeline {
         let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.left, bar.right)).collect();
         let mut labels = Vec::new();
         for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
-            let (label, is_up) = (bar.label(), bar.longest.severity == BarSeverity::Up);
+            let label = bar.label();
+            let is_up = bar.longest.severity == BarSeverity::Up;
             let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
             let is_free = |x: &i64| {
                 (LANE_LABEL_WIDTH..=WIDTH - width).contains(x)
@@ -272,7 +274,8 @@ impl Timeline {
             Lane::AccessChanges => "Access changes".to_owned(),
             Lane::Broker(id) => format!("Broker {id}"),
         };
-        let (margin, baseline) = (height / 9, top + height / 2 + 4);
+        let margin = height / 9;
+        let baseline = top + height / 2 + 4;
         html! { g {
             text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
             @for bar in bars.values().flatten() {

@@ -100,7 +100,8 @@ impl<R: BufRead> TarInput for Decompressor<R> {
     fn finish(&mut self, _: u64) -> io::Result<()> {
         /// An upper bound on trailing padding.
         const MAX_PADDING: u64 = 1 << 20;
-        let (mut rest, mut block) = (self.take(MAX_PADDING), [0; _]);
+        let mut rest = self.take(MAX_PADDING);
+        let mut block = [0; _];
         while fill(&mut rest, &mut block)? == block.len() {
             if is_header(&block) {
                 return Err(io::Error::other(

@@ -183,7 +183,8 @@ impl Archive {
                 let found = resolve_member_path(dir.unwrap_or(Path::new("")), &target);
                 let member = found.and_then(|found| self.members.get(&found));
                 if let Some(member) = member {
-                    let (size, data) = (member.size, member.data.clone());
+                    let size = member.size;
+                    let data = member.data.clone();
                     self.try_add_member(name, size, data, None);
                 } else if round == MAX_LINK_DEPTH {
                     let message = format!(

@@ -69,8 +69,10 @@ impl Archive {
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
         let buffer =
             GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
-        let (mut decision, mut next_check) = (RetainDecision::Undecided, FIRST_CLASSIFY_BYTES);
-        let (mut rejection, mut charged_bytes) = (None, 0u64);
+        let mut decision = RetainDecision::Undecided;
+        let mut next_check = FIRST_CLASSIFY_BYTES;
+        let mut rejection = None;
+        let mut charged_bytes = 0u64;
         let damage = read(&mut |chunk| {
             self.grow_budgets_capped(chunk.archive_position);
             // The mapping is zero-filled, and untouched pages use no memory.

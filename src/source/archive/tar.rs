@@ -224,7 +224,8 @@ impl<S: TarInput> TarReader<S> {
 
     fn read_pax_attributes(&mut self, size: u64, extended: &mut ExtendedHeader) -> io::Result<()> {
         let bytes = self.read_extended_header(size)?.unwrap_or_default();
-        let (mut major, mut minor) = (None, 0);
+        let mut major = None;
+        let mut minor = 0;
         for attribute in PaxExtensions::new(&bytes).filter_map(Result::ok) {
             let value = attribute.value_bytes();
             let number = || std::str::from_utf8(value).ok()?.trim().parse().ok();
@@ -420,7 +421,8 @@ impl<S: TarInput> TarReader<S> {
         let single_region = [(0, entry.size)];
         let mut buffer = vec![0; CHUNK_SIZE.min(usize::try_from(entry.size).unwrap_or(CHUNK_SIZE))];
         for &(offset, length) in entry.sparse_regions.as_deref().unwrap_or(&single_region) {
-            let (mut position, end) = (offset, offset.saturating_add(length));
+            let mut position = offset;
+            let end = offset.saturating_add(length);
             while position < end {
                 let left = usize::try_from(end.saturating_sub(position)).unwrap_or(CHUNK_SIZE);
                 let wanted = left.min(buffer.len());

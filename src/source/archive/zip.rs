@@ -138,7 +138,8 @@ impl DataLocation {
     pub(super) fn describe_crc_mismatch(&self, bytes: &[u8]) -> Option<String> {
         let mut crc = Crc::new();
         crc.update(bytes);
-        let (stored, computed) = (self.expected_crc, crc.sum());
+        let stored = self.expected_crc;
+        let computed = crc.sum();
         (computed != stored)
             .then(|| format!("its CRC in the zip is {stored}, but the computed CRC is {computed}"))
     }

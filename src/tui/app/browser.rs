@@ -186,7 +186,8 @@ impl Browser {
                 None
             }
             StateUpdate::Changed { loaded, .. } => {
-                let (is_marked, message) = (loaded.mark.is_some(), loaded.message);
+                let is_marked = loaded.mark.is_some();
+                let message = loaded.message;
                 self.set_context(self.ctx.at_moment(*loaded));
                 if is_marked {
                     self.show_main_screen(ScreenId::Changes);
@@ -502,7 +503,8 @@ impl Browser {
 
     /// The commands available now, most useful first, except movement.
     pub(crate) fn available_commands(&self) -> Vec<Command> {
-        let (screen, view) = (self.screen(), self.active_view());
+        let screen = self.screen();
+        let view = self.active_view();
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.origin_record.is_some());
         let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {

@@ -296,7 +296,8 @@ impl Model {
 
     fn load_requested_log_copy(&mut self) -> Option<Effect> {
         let browser = self.browser.as_mut()?;
-        let (copy, paths) = (browser.requested_log_copy.take()?, browser.ctx.input.paths.clone());
+        let copy = browser.requested_log_copy.take()?;
+        let paths = browser.ctx.input.paths.clone();
         self.request_load(paths, Some(copy))
     }
 
@@ -414,7 +415,8 @@ impl Model {
             }
             Command::Back => _ = browser.try_go_back(),
             Command::Reload | Command::NextLogCopy => {
-                let (input, is_next) = (browser.ctx.input.clone(), command == Command::NextLogCopy);
+                let input = browser.ctx.input.clone();
+                let is_next = command == Command::NextLogCopy;
                 let index =
                     browser.ctx.current_copy_index().map(|index| index + usize::from(is_next));
                 let copy =
@@ -540,7 +542,8 @@ impl Model {
     }
 
     fn scroll_at(&mut self, position: Position, by: isize) -> Option<()> {
-        let (layout, browser) = (self.layout()?, self.browser.as_mut()?);
+        let layout = self.layout()?;
+        let browser = self.browser.as_mut()?;
         if let Mode::Help { top, .. } = &mut self.mode {
             *top = top.saturating_add_signed(by);
         } else if layout.detail.contains(position) {

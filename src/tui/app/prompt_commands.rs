@@ -114,7 +114,8 @@ impl Browser {
         // A pattern can match millions of nodes, which takes long, and which the tree cannot show
         // at once.
         if command == "find" || tree_paths::has_pattern(path) {
-            let (title, path) = (format!("{command} {path}"), path.to_owned());
+            let title = format!("{command} {path}");
+            let path = path.to_owned();
             let hint = |reason| reason + "; to search by name, type only the name after `:`";
             let find = move |tree: &Tree<'_>| tree_paths::find(tree, &base, &path).map_err(hint);
             return self.open_view(find_results::open(&title, command == "find", find));
@@ -149,7 +150,8 @@ impl Browser {
 
     /// Completes a line as far as it is unambiguous. None if nothing matches.
     pub(crate) fn complete_prompt_line(&self, line: &str) -> Option<Completion> {
-        let (tree, base) = (self.ctx.tree(), self.working_directory());
+        let tree = self.ctx.tree();
+        let base = self.working_directory();
         let exact = |text: String| Completion { text, candidates_hint: None };
         let line = line.trim_start();
         match line.split_once(' ') {

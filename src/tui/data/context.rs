@@ -144,8 +144,8 @@ impl Context {
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
         let LoadedState { state, log_position, step_changes, mark, diagnosis, .. } = loaded;
-        let (mark, derived) =
-            (mark.or_else(|| self.mark.clone()), DerivedCache::build(&state, &self.input));
+        let mark = mark.or_else(|| self.mark.clone());
+        let derived = DerivedCache::build(&state, &self.input);
         Self {
             state,
             log_position,

@@ -76,7 +76,8 @@ impl DiagnosisSummary {
 
 fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
-    let (problem, title) = (&cause.problem, cause.title(cluster));
+    let problem = &cause.problem;
+    let title = cause.title(cluster);
     let mut details = Page::default();
     details
         .line(to_sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));

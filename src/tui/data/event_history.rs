@@ -87,8 +87,10 @@ impl EventHistory {
 }
 
 fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
-    let (index, start, end, object_kind) =
-        (rows.len(), event.start, event.end, subject_kind(event));
+    let index = rows.len();
+    let start = event.start;
+    let end = event.end;
+    let object_kind = subject_kind(event);
     let status = event.severity().map_or(Status::Plain, Status::from);
     let plain_row = |depth, subtree_end, folded_text| EventRow {
         depth,
@@ -101,7 +103,8 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         object_selector: None,
         object_kind,
     };
-    let (event_title, object_selector) = (Some(event.title()), event.selector_text());
+    let event_title = Some(event.title());
+    let object_selector = event.selector_text();
     rows.push(EventRow {
         status,
         event_title,

@@ -105,9 +105,10 @@ impl Inputs {
         server_properties.extend(
             found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)),
         );
-        let (timeline, preloaded_cluster) =
-            (Some(Arc::new(Mutex::new(timeline))), Mutex::new(cluster));
-        let (paths, options) = (paths.to_vec(), options.clone());
+        let timeline = Some(Arc::new(Mutex::new(timeline)));
+        let preloaded_cluster = Mutex::new(cluster);
+        let paths = paths.to_vec();
+        let options = options.clone();
         Ok((
             Self {
                 paths,

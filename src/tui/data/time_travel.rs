@@ -94,7 +94,8 @@ impl TimeTravel {
         // Moving stops following.
         self.following = None;
         self.pending_moves.push(to);
-        let (moves, from) = (self.pending_moves.clone(), self.log_position.clone());
+        let moves = self.pending_moves.clone();
+        let from = self.log_position.clone();
         self.travel_task = None;
         self.travel_task = Some(executor.spawn(move |progress| {
             // The task that holds the lock was canceled, and will release it soon.
@@ -177,7 +178,8 @@ impl TimeTravel {
         let (Some(timeline), Some(following)) = (self.timeline.clone(), &mut self.following) else {
             return;
         };
-        let (sleeper, at_end) = (executor.clone(), self.log_position.is_end);
+        let sleeper = executor.clone();
+        let at_end = self.log_position.is_end;
         let was_readable = following.was_readable;
         following.task = Some(executor.spawn(move |progress| {
             loop {
@@ -271,8 +273,10 @@ fn apply_moves(
     moves: &[Destination],
     progress: &TaskProgress,
 ) -> Result<Option<LoadedState>, String> {
-    let (mut target, mut last) = (from.offset, StepSize::Record);
-    let (mut blocked, mut marked) = (None, None);
+    let mut target = from.offset;
+    let mut last = StepSize::Record;
+    let mut blocked = None;
+    let mut marked = None;
     let mut message = None;
     for to in moves {
         match to {

@@ -70,7 +70,8 @@ impl HexView {
     /// Those of the record at a handle; none when it cannot be read.
     pub(super) fn load(state: &State, record_ref: RecordRef, secrets: Secrets) -> Option<Self> {
         let log = state.image().log();
-        let (batch, found) = (log.batch_of_record(record_ref)?, log.record(record_ref)?);
+        let batch = log.batch_of_record(record_ref)?;
+        let found = log.record(record_ref)?;
         if found.length > MAX_DECODED_RECORD_SIZE {
             return None;
         }
@@ -185,10 +186,8 @@ impl HexView {
         self.draw_fields(canvas);
         let span =
             self.fields.get(self.field_cursor.cursor()).map_or(0..0, |field| field.span.clone());
-        let (length, from) = (
-            counted(span.len() as u64, "byte", "bytes"),
-            self.record_position.saturating_add(span.start as u64),
-        );
+        let length = counted(span.len() as u64, "byte", "bytes");
+        let from = self.record_position.saturating_add(span.start as u64);
         let mut writer = canvas.line_writer(field_lines + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
         writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);

@@ -20,7 +20,8 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
     let own_log = ctx.state.image().log();
     let longest = own_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
     let log = Arc::new(longest.unwrap_or_else(|_| own_log.with_cutoff(None)));
-    let (mut events, mut omitted) = (VecDeque::new(), 0);
+    let mut events = VecDeque::new();
+    let mut omitted = 0;
     let history =
         ObjectHistory::new(&log, query, HistoryBounds::default(), |event: &ObjectEvent<'_>| {
             if event.kind == ObjectEventKind::SnapshotTaken {

@@ -172,7 +172,8 @@ impl DetailPane {
                 (&self.selection, section)
                 && ctx.state.image().log().may_have_unread_history()
             {
-                let (node, all) = (node.clone(), section == Section::AllFields);
+                let node = node.clone();
+                let all = section == Section::AllFields;
                 self.pre_snapshot_lookup_task = ctx.spawn(move |ctx, progress| {
                     summary::describe_with_exact_times(&node, all, ctx, progress)
                 });
@@ -198,7 +199,8 @@ impl DetailPane {
     fn load(&mut self, section: Section, ctx: &Context) {
         let missing = match (section, self.origin_record) {
             (Section::Summary | Section::AllFields, _) => {
-                let (selection, all) = (self.selection.clone(), section == Section::AllFields);
+                let selection = self.selection.clone();
+                let all = section == Section::AllFields;
                 return self.page_task =
                     ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
             }

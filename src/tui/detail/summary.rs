@@ -61,7 +61,8 @@ fn describe_node(
     derived: &DerivedState<'_>,
     ctx: &Context,
 ) -> Page {
-    let (tree, mut page) = (Tree::new(derived.state(), ctx.secrets), Page::default());
+    let tree = Tree::new(derived.state(), ctx.secrets);
+    let mut page = Page::default();
     if node.object_id().is_none() && node.is_directory() {
         let found = tree.complete(node, "", MAX_LISTED_CHILDREN);
         let children = found

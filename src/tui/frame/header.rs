@@ -62,7 +62,8 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
         for (severity, one, many) in
             [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
-            let (count, status) = (diagnosis.count(severity), Status::from(severity));
+            let count = diagnosis.count(severity);
+            let status = Status::from(severity);
             if count > 0 {
                 parts.push((
                     format!("{} {}", status.symbol(), counted(count, one, many)),

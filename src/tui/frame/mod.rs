@@ -81,7 +81,8 @@ fn draw_browser(
             .map_or("", |detail| &detail.path);
         draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area, focus });
     }
-    let (area, focused) = (layout.detail, browser.focus == Focus::Detail);
+    let area = layout.detail;
+    let focused = browser.focus == Focus::Detail;
     match &browser.detail {
         Some(detail) if !area.is_empty() => {
             draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
@@ -130,7 +131,8 @@ fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canva
         _ => {}
     }
     draw_border((title, &summary), path, focus == PaneFocus::Focused, area, buffer);
-    let (content, list) = (content_area(area), view.list_cursor());
+    let content = content_area(area);
+    let list = view.list_cursor();
     if !content.is_empty() {
         view.draw(ctx, &mut Canvas { buffer, area: content, focus });
         draw_scrollbar(

@@ -114,11 +114,12 @@ fn render_track(
 ) -> String {
     let inside = width.saturating_sub(3);
     let column_of = |offset: Offset| {
-        let (elapsed, length) =
-            (offset.0.saturating_sub(span.0.0), span.1.0.saturating_sub(span.0.0).max(1));
+        let elapsed = offset.0.saturating_sub(span.0.0);
+        let length = span.1.0.saturating_sub(span.0.0).max(1);
         (i128::from(elapsed.clamp(0, length)) * inside as i128 / i128::from(length)) as usize
     };
-    let (current, mark) = (column_of(current), mark.map(column_of));
+    let current = column_of(current);
+    let mark = mark.map(column_of);
     let line = (0..=inside).map(|column| match column {
         _ if column == current => '●',
         _ if Some(column) == mark => '┼',

@@ -244,7 +244,8 @@ fn convert_mouse(
     mouse: MouseEvent,
     last_click: &mut Option<(Instant, u16, u16)>,
 ) -> Option<Action> {
-    let (column, row) = (mouse.column, mouse.row);
+    let column = mouse.column;
+    let row = mouse.row;
     match mouse.kind {
         MouseEventKind::Down(MouseButton::Left) => {
             let double = last_click.is_some_and(|(time, x, y)| {

@@ -51,8 +51,10 @@ fn hex([r, g, b]: [u8; 3]) -> String {
 }
 
 fn svg(buffer: &Buffer) -> String {
-    let (columns, rows) = (buffer.area.width.into(), usize::from(buffer.area.height));
-    let (width, height) = (columns * CELL_WIDTH + 2 * MARGIN, rows * CELL_HEIGHT + 2 * MARGIN);
+    let columns = buffer.area.width.into();
+    let rows = usize::from(buffer.area.height);
+    let width = columns * CELL_WIDTH + 2 * MARGIN;
+    let height = rows * CELL_HEIGHT + 2 * MARGIN;
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
          font-family=\"ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', \
@@ -74,7 +76,8 @@ fn svg(buffer: &Buffer) -> String {
 
 /// Cells of one style. Their width is explicit, because fonts differ.
 fn write_run(out: &mut String, run: &[Cell], column: usize, row: usize) {
-    let (x, y) = (MARGIN + column * CELL_WIDTH, MARGIN + row * CELL_HEIGHT);
+    let x = MARGIN + column * CELL_WIDTH;
+    let y = MARGIN + row * CELL_HEIGHT;
     let style = &run[0];
     let [color, fill] = colors(style);
     if fill != hex(BACKGROUND) {

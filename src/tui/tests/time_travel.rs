@@ -201,7 +201,8 @@ fn time_bar_names_record_of_shown_change() {
 #[test]
 fn following_resumes_after_log_returns() {
     let (dir, _) = copy_sample();
-    let (path, away) = (dir.path().join("log"), dir.path().join("away"));
+    let path = dir.path().join("log");
+    let away = dir.path().join("away");
     std::fs::create_dir(&path).unwrap();
     for file in std::fs::read_dir(dir.path()).unwrap() {
         let file = file.unwrap();

@@ -73,8 +73,8 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
         } else {
             Id::Voter(lifecycle.id)
         });
-        let (title, details) =
-            (format!("Controller {}", lifecycle.id), lifecycle_page(lifecycle, &node, ctx));
+        let title = format!("Controller {}", lifecycle.id);
+        let details = lifecycle_page(lifecycle, &node, ctx);
         let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
         if is_overview_panel { row.with_target(Target::Node(node)) } else { row }
     });
@@ -87,7 +87,8 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
 /// How far a controller's copy is behind the newest, if both were found.
 fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
     let copies = &ctx.input.copies_if_several;
-    let (newest, own) = (copies.first()?, copies.iter().find(|copy| copy.node_id == Some(id))?);
+    let newest = copies.first()?;
+    let own = copies.iter().find(|copy| copy.node_id == Some(id))?;
     let records =
         newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
     let is_behind = records > 0 && ctx.log_position.is_end && own.cluster_id == newest.cluster_id;

@@ -106,7 +106,8 @@ impl DiffSource {
             Ok(states) => states?,
             Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
         };
-        let (selection, reveal) = (Selection::default(), ctx.tree().reveals_secrets());
+        let selection = Selection::default();
+        let reveal = ctx.tree().reveals_secrets();
         let comparison = Comparison::new(&before, &after, &selection);
         // With `all`, and so for a filter, no object hides in a group.
         let (lines, totals) = if shows_all {

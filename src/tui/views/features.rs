@@ -42,8 +42,8 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
             continue;
         };
         let request = Request::for_release(known, UpgradeType::Upgrade);
-        let (files, variants) =
-            (&ctx.input.server_properties, [KafkaVariant::Stock, KafkaVariant::Patched]);
+        let files = &ctx.input.server_properties;
+        let variants = [KafkaVariant::Stock, KafkaVariant::Patched];
         let result =
             preflight(tree.state(), &request, &ClusterOverrides::default(), &variants, files);
         let (status, verdict) = summarize_verdicts(&result.variant_verdicts);

@@ -240,7 +240,8 @@ impl View for ListView {
         self.width = if width > 0 { width } else { self.width };
         if self.requested_revision.replace(ctx.results_revision) != Some(ctx.results_revision) {
             // A filter also searches the rows that are usually hidden.
-            let (load, all) = (self.load.clone(), self.show_all || !self.matcher.is_empty());
+            let load = self.load.clone();
+            let all = self.show_all || !self.matcher.is_empty();
             self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
         }
         if let Some(listing) = take_if_finished(&mut self.task) {

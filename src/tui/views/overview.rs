@@ -110,7 +110,8 @@ fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listi
         ListRow::new(status, cells)
             .with_cell_style(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
     };
-    let (mut rows, mut racks) = (Vec::new(), BTreeMap::<_, Vec<&Broker>>::new());
+    let mut rows = Vec::new();
+    let mut racks = BTreeMap::<_, Vec<&Broker>>::new();
     for broker in brokers.values() {
         let rack = image
             .broker_view(broker)
@@ -168,7 +169,8 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
         _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
         BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
         BrokerState::Fenced | BrokerState::Unregistered => {
-            let (log, offset) = (ctx.state.image().log(), ctx.log_position.offset);
+            let log = ctx.state.image().log();
+            let offset = ctx.log_position.offset;
             // The history may reach back before the snapshot that the state is built on.
             let mut intervals =
                 ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());

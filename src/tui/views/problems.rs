@@ -27,10 +27,8 @@ fn load(ctx: &Context, shows_codes_and_notes: bool, expands_notes: bool) -> List
     let Some(diagnosis) = &ctx.diagnosis else {
         return Listing::new(Vec::new(), "checking …").with_summary("");
     };
-    let (notes, serious) = (
-        diagnosis.count(Severity::Info),
-        diagnosis.count(Severity::Error) + diagnosis.count(Severity::Warning),
-    );
+    let notes = diagnosis.count(Severity::Info);
+    let serious = diagnosis.count(Severity::Error) + diagnosis.count(Severity::Warning);
     let expands_notes = expands_notes
         || shows_codes_and_notes && (serious == 0 || serious + notes <= MAX_ROWS_TO_SHOW_NOTES);
     let shown = diagnosis

@@ -141,10 +141,8 @@ impl Grid {
             .enumerate()
             .filter(|(index, _)| *index == 0 || *index > self.scrolled_out_columns)
         {
-            let (room, title) = (
-                remaining.saturating_sub(COLUMN_GAP),
-                display_width(&self.title_with_sort_arrow(index, column)),
-            );
+            let room = remaining.saturating_sub(COLUMN_GAP);
+            let title = display_width(&self.title_with_sort_arrow(index, column));
             let wanted = column
                 .max_cell_width
                 .min(if column.kind == ColumnKind::Text { SOFT_MAX_TEXT_WIDTH } else { usize::MAX })

@@ -120,7 +120,8 @@ pub(crate) fn wrap_line(line: &render::StyledLine, width: usize) -> Vec<Line<'st
         .filter(|_| line.spans.len() > 1)
         .map_or(0, |(_, label)| display_width(label));
     let indent = if label > width / 2 { 0 } else { label };
-    let (mut lines, mut current) = (Vec::new(), Line::default());
+    let mut lines = Vec::new();
+    let mut current = Line::default();
     for (tone, text) in &line.spans {
         let room = width.saturating_sub(current.width());
         let parts = if display_width(text) <= room {

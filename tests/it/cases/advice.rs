@@ -8,7 +8,8 @@ use std::path::Path;
 
 /// The plan of a case, one step per line, each followed by its command.
 fn steps(case: &str, properties: Option<&str>) -> String {
-    let (path, file) = (input(case), properties.map(input));
+    let path = input(case);
+    let file = properties.map(input);
     let mut args = vec!["audit", arg(&path)];
     args.extend(file.iter().flat_map(|file| ["--server-properties", arg(file)]));
     let line = |step: &Value| {

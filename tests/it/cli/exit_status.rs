@@ -43,7 +43,8 @@ fn exit_status_and_stderr() {
     let unknown = path_of("unknown");
     write_raw_segment(&unknown, &[level(), vec![1, 99, 0]]);
     let marked = samples().join("marked-controllers/marked-live-voter");
-    let (kafka_4_4, text) = (samples().join("kafka-4.4.0-dynamic"), samples().join("README.md"));
+    let kafka_4_4 = samples().join("kafka-4.4.0-dynamic");
+    let text = samples().join("README.md");
     let empty = path_of("empty");
     fs::create_dir(&empty).unwrap();
 

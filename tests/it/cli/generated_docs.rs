@@ -33,11 +33,15 @@ fn rule_reference_is_current() {
          |---|---|---|\n",
     );
     for rule in RULES {
-        let (id, severity, title) = (rule.code.id, rule.code.severity, rule.title);
+        let id = rule.code.id;
+        let severity = rule.code.severity;
+        let title = rule.title;
         let _ = writeln!(page, "| [`{id}`](#{id}) | {severity} | {title} |");
     }
     for rule in RULES {
-        let (id, severity, title) = (rule.code.id, rule.code.severity, rule.title);
+        let id = rule.code.id;
+        let severity = rule.code.severity;
+        let title = rule.title;
         let _ = write!(
             page,
             "\n## {id}\n\n**{title}** ({severity})\n\n{}\n\nWhat to do: {}\n\nKafka: {}\n",

@@ -189,7 +189,8 @@ fn histories_fit_their_schema() {
 
 #[test]
 fn answers_fit_their_schemas() {
-    let (nodes, audit) = (Schema::read("nodes.json"), Schema::read("audit.json"));
+    let nodes = Schema::read("nodes.json");
+    let audit = Schema::read("audit.json");
     let growth = Schema::read("growth.json");
     let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
     dirs.push(samples().join("every-record"));
@@ -313,7 +314,8 @@ fn tables_fit_their_schema() {
 #[test]
 fn lines_of_records_fit_their_schema() {
     let schema = Schema::read("records.json");
-    let (mut lines, mut shapes) = (BTreeMap::new(), BTreeMap::new());
+    let mut lines = BTreeMap::new();
+    let mut shapes = BTreeMap::new();
     for dir in [samples(), project().join("tests/dump-log")] {
         let files = walk(&dir).into_iter().filter(|file| {
             let name = file.to_str().unwrap();
@@ -385,11 +387,13 @@ fn schema_violations_are_detected() {
 fn differences_fit_their_schema() {
     let schema = Schema::read("diff.json");
     let sample = |name: &str| samples().join(name);
-    let (dynamic, every) = (sample("kafka-4.4.0-dynamic/controller-3001"), sample("every-record"));
+    let dynamic = sample("kafka-4.4.0-dynamic/controller-3001");
+    let every = sample("every-record");
     let static_configs = sample("static-configs");
     let mut kinds = std::collections::BTreeSet::new();
     let marked = sample("marked-controllers");
-    let (unmarked, marked) = (marked.join("option-g"), marked.join("option-a-and-g"));
+    let unmarked = marked.join("option-g");
+    let marked = marked.join("option-a-and-g");
     for (before, after) in [(&dynamic, &every), (&every, &static_configs), (&unmarked, &marked)] {
         for more in [&[][..], &["--exact"], &["--only", "image"]] {
             let diff = |format: &str| {

@@ -192,7 +192,8 @@ fn no_output_has_secrets_without_reveal() {
     let temp = tempfile::tempdir().unwrap();
     write_secrets(temp.path());
     let path = arg(temp.path());
-    let (mut masked, mut revealed) = (String::new(), String::new());
+    let mut masked = String::new();
+    let mut revealed = String::new();
     let other = tempfile::tempdir().unwrap();
     let feature =
         record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
@@ -277,7 +278,8 @@ fn diff_masks_secrets_of_new_topic() {
 fn damaged_control_record_leftovers_are_masked() {
     const CRC: usize = 17;
     let shows = |is_damaged: bool, flag| {
-        let (temp, mut bytes) = (tempfile::tempdir().unwrap(), Vec::new());
+        let temp = tempfile::tempdir().unwrap();
+        let mut bytes = Vec::new();
         // A KRaftVersionRecord, and six more bytes.
         let batch = BatchWriter::new(Offset(0), Epoch(1), Timestamp(0)).control();
         batch.record(Some(&control_key(5)), Some(b"\0\0\0\x01\0canary")).write(&mut bytes);

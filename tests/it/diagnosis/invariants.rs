@@ -331,7 +331,8 @@ fn advice_is_not_contradictory() {
 fn records_after_damage_prevent_start() {
     let damaged =
         |node: &str| assess_changed(&case(EMPTY_AND_LAGGING), |all| damage(&all.join(node), 2000));
-    let (only, lagging) = (damaged("controller-1"), damaged("controller-2"));
+    let only = damaged("controller-1");
+    let lagging = damaged("controller-2");
     assert!(
         only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only),
         "{}",
@@ -436,7 +437,8 @@ fn missing_meta_properties_is_reported_unless_only_metadata_dirs_were_copied() {
     );
 
     let dir = tempfile::tempdir().unwrap();
-    let (node, file) = (dir.path().join("node"), dir.path().join("server.properties"));
+    let node = dir.path().join("node");
+    let file = dir.path().join("server.properties");
     copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
     remove(&node);
     for (configured, status) in [(arg(&node), 1), ("/var/lib/kafka", 0)] {
@@ -578,7 +580,8 @@ fn damaged_voters_are_not_started_as_majority() {
 #[test]
 fn problem_between_copies_can_be_selected() {
     let dir = tempfile::tempdir().unwrap();
-    let (nodes, baseline) = (dir.path().join("nodes"), dir.path().join("accepted.json"));
+    let nodes = dir.path().join("nodes");
+    let baseline = dir.path().join("accepted.json");
     copy_dir(&case(EMPTY_AND_LAGGING), &nodes);
     let assert_reported = |more: &[&str], expected: bool| {
         for (format, mark) in [

@@ -21,7 +21,8 @@ fn codes_also_in_bundle(path: &Path) -> Vec<String> {
     let temp = tempfile::tempdir().unwrap();
     let bundle = temp.path().join("b.tgz");
     assert_eq!(kraftlens(["bundle", arg(path), "--out", arg(&bundle)]).status, 0);
-    let (answer, packed) = (audit(path), audit(&bundle));
+    let answer = audit(path);
+    let packed = audit(&bundle);
     assert_eq!(codes(&answer), codes(&packed));
     codes(&answer).into_iter().map(str::to_owned).collect()
 }
@@ -31,7 +32,8 @@ fn settings_are_refused_exactly_if_kafka_refuses_them() {
     let drill = Drill::new("topic-deleted");
     for row in fs::read_to_string(project().join("tests/drills/settings.tsv")).unwrap().lines() {
         let [node, verdict, lines] = row.split('\t').collect::<Vec<_>>().try_into().unwrap();
-        let (dir, config) = (drill.path(node), drill.path(node).join("server.properties"));
+        let dir = drill.path(node);
+        let config = drill.path(node).join("server.properties");
         let original = fs::read_to_string(&config).unwrap();
         fs::write(&config, format!("{original}\n{}\n", lines.replace(" | ", "\n"))).unwrap();
         let is_refused = codes(&audit(&dir)).contains(&"server-properties");
@@ -154,7 +156,8 @@ fn duplicate_partition_keeps_the_copy_with_the_messages() {
 #[test]
 fn each_duplicate_is_a_problem_also_if_root_owns_it() {
     let drill = Drill::new("several-disks");
-    let (broker, tar_file) = (drill.path("broker-6"), drill.path("node.tar"));
+    let broker = drill.path("broker-6");
+    let tar_file = drill.path("node.tar");
     let is_in_use = |dir: &std::path::PathBuf| {
         dir.join("partition.metadata").exists() && !arg(dir).contains("-delete")
     };
@@ -184,7 +187,8 @@ fn each_duplicate_is_a_problem_also_if_root_owns_it() {
 #[test]
 fn blank_meta_properties_has_the_same_cause_in_a_bundle() {
     let drill = Drill::healthy();
-    let (broker, bundle) = (drill.path("broker-4"), drill.path("b.tgz"));
+    let broker = drill.path("broker-4");
+    let bundle = drill.path("b.tgz");
     fs::write(broker.join("data/meta.properties"), "").unwrap();
     assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
     assert!(
@@ -228,7 +232,8 @@ fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u
 #[test]
 fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     let drill = Drill::healthy();
-    let (broker, tar_file) = (drill.path("broker-4"), drill.path("node.tar"));
+    let broker = drill.path("broker-4");
+    let tar_file = drill.path("node.tar");
     fs::write(broker.join("data/.kafka_cleanshutdown"), "").unwrap();
     for (path, access, is_error) in [
         ("data", (0, 0o755), true),

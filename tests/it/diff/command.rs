@@ -26,7 +26,9 @@ fn exit_status_follows_diff_convention() {
     let mut bytes = std::fs::read(&file).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&file, bytes).unwrap();
-    let (path, intact, damaged) = (sample(), arg(&intact), arg(&damaged));
+    let path = sample();
+    let intact = arg(&intact);
+    let damaged = arg(&damaged);
     for (args, status, expected) in [
         (vec![intact, intact], 0, ""),
         (vec![intact, damaged], 2, "unreadable"),
@@ -106,7 +108,8 @@ fn changed_secrets_are_masked() {
             args.extend(more);
             kraftlens(&args).out
         };
-        let (masked, revealed) = (diff(&[]), diff(&["--reveal"]));
+        let masked = diff(&[]);
+        let revealed = diff(&["--reveal"]);
         assert!(masked.contains("[redacted]"), "{format}");
         assert!(!revealed.contains("[redacted]"), "{format}");
     }
@@ -181,13 +184,15 @@ fn risks_have_levels_and_reasons() {
 #[test]
 fn script_for_two_clusters_is_guarded() {
     let other = samples().join("kafka-4.3.1-dynamic/controller-3001");
-    let (path, other) = (sample(), arg(&other).to_owned());
+    let path = sample();
+    let other = arg(&other).to_owned();
     let ids = [&other, &path].map(|path| run_json(&["info", path])["clusters"][0]["id"].take());
     let ids = ids.each_ref().map(|id| id.as_str().unwrap());
     let ran = kraftlens(["diff", &other, &path, "--format", "commands"]);
     assert!(has_facts(&ran.err, &ids), "{}", ran.err);
     let guard = r#"if [ "${OTHER_CLUSTER:-}" != yes ]"#;
-    let (guard_index, first) = (ran.out.find(guard), ran.out.find("\nkafka-"));
+    let guard_index = ran.out.find(guard);
+    let first = ran.out.find("\nkafka-");
     assert!(guard_index.is_some() && guard_index < first, "{}", ran.out);
     let ran = kraftlens(["diff", &path, &path, "--from", "0", "--format", "commands"]);
     assert!(!ran.err.contains(ids[1]) && !ran.out.contains(guard));
@@ -243,11 +248,10 @@ fn fail_on_sets_minimum_risk() {
 /// `doomed` is deleted at 104 and created again at 140. The log ends at 06:05:09.
 #[test]
 fn gate_does_not_pass_by_mistake() {
-    let (path, static_quorum) = (sample(), samples().join("kafka-3.9.2-static/controller-3001"));
-    let (snapshot, other) = (
-        format!("{path}/{:020}-0000000001.checkpoint", 158),
-        samples().join("demo/controller-3001"),
-    );
+    let path = sample();
+    let static_quorum = samples().join("kafka-3.9.2-static/controller-3001");
+    let snapshot = format!("{path}/{:020}-0000000001.checkpoint", 158);
+    let other = samples().join("demo/controller-3001");
     let paths = [
         ("LOG", &*path),
         ("STATIC", arg(&static_quorum)),
@@ -300,7 +304,8 @@ fn gate_does_not_pass_by_mistake() {
 fn truncated_snapshot_is_damage_not_deletion() {
     let temp = tempfile::tempdir().unwrap();
     let snapshot = |end: i64| format!("{}/{end:020}-0000000001.checkpoint", sample());
-    let (old, truncated) = (snapshot(80), temp.path().join("tuesday.checkpoint"));
+    let old = snapshot(80);
+    let truncated = temp.path().join("tuesday.checkpoint");
     std::fs::write(&truncated, &std::fs::read(snapshot(158)).unwrap()[..3000]).unwrap();
     for (first, second, side) in
         [(&*old, arg(&truncated), "after"), (arg(&truncated), &*old, "before")]
@@ -410,7 +415,9 @@ fn two_clusters_are_compared_by_name() {
         write(dir.path(), &records);
         dir
     };
-    let (one, other, longer) = (build(T, D1, "1000"), build(U, D2, "1000"), build(U, D2, "2000"));
+    let one = build(T, D1, "1000");
+    let other = build(U, D2, "1000");
+    let longer = build(U, D2, "2000");
     let diff = |a: &tempfile::TempDir, b: &tempfile::TempDir, more: &[&str]| {
         let mut args = vec!["diff", arg(a.path()), arg(b.path()), "--format", "json"];
         args.extend(more);
@@ -478,7 +485,8 @@ fn last_healthy_precedes_warnings_too() {
 fn first_report_of_static_configs_is_one_row() {
     let demo = samples().join("demo");
     let text = |from| kraftlens(["diff", arg(&demo), "--from", from, "--only", "static-configs"]);
-    let (since_morning, since_noon) = (text("09:00"), text("12:00"));
+    let since_morning = text("09:00");
+    let since_noon = text("12:00");
     assert_eq!((since_morning.status, since_noon.status), (1, 1));
     assert_eq!(
         since_morning.out.lines().filter(|line| line.starts_with('+')).count(),

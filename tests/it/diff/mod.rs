@@ -43,7 +43,8 @@ fn sample_diffs_match_kafka_trees() {
 #[test]
 fn random_history_diffs_match_trees() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut nodes, mut same) = (0, 0);
+    let mut nodes = 0;
+    let mut same = 0;
     for seed in 0..LEVELS.count() as u64 {
         let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
@@ -67,7 +68,8 @@ fn random_history_diffs_match_trees() {
         let mut pairs: Vec<(usize, usize)> = (1..states.len()).map(|n| (n - 1, n)).collect();
         pairs.extend([(0, states.len() - 1), (states.len() - 1, 0)]);
         for (one, other) in pairs {
-            let (a, b) = (&states[one], &states[other]);
+            let a = &states[one];
+            let b = &states[other];
             let what = format!("seed {seed}, {} to {}", offsets[one], offsets[other]);
             match assert_diff_matches_trees((&a.0, &b.0), (&a.1, &b.1), &what) {
                 0 => same += 1,
@@ -83,7 +85,8 @@ fn state_equals_itself() {
     let everything = Selection { include_volatile: true, ..Selection::default() };
     let mut seen = 0;
     for golden in trees() {
-        let (one, other) = (open(&golden.sample, None), open(&golden.sample, None));
+        let one = open(&golden.sample, None);
+        let other = open(&golden.sample, None);
         let all = differences(&one, &other, &everything);
         assert!(all.is_empty(), "{}: {all:?}", golden.name());
         seen += 1;
@@ -98,7 +101,8 @@ fn kafka_4_4(offset: i64) -> State {
 
 #[test]
 fn recreated_topic_is_reported_as_recreated() {
-    let (before, after) = (kafka_4_4(100), kafka_4_4(200));
+    let before = kafka_4_4(100);
+    let after = kafka_4_4(200);
     let all = differences(&before, &after, &Selection::default());
     let topics = all.iter().filter(|d| d.kind() == Kind::Topic);
     let topics: Vec<_> = topics.map(|d| (d.topic_name.as_deref().unwrap(), d.action)).collect();
@@ -124,13 +128,15 @@ fn recreated_topic_is_reported_as_recreated() {
 #[test]
 fn decommissioning_is_controller_field() {
     let marked = |name: &str| open(&samples().join("marked-controllers").join(name), None);
-    let (without, with) = (marked("option-g"), marked("option-a-and-g"));
+    let without = marked("option-g");
+    let with = marked("option-a-and-g");
     for (before, after, now) in [(&without, &with, true), (&with, &without, false)] {
         let all = differences(before, after, &only(&["decommissioned"]));
         let all: Vec<_> = all.iter().map(|d| (&d.id, d.action, &d.fields[0].after)).collect();
         assert_eq!(all, [(&Id::Controller(3000), Action::Changed, &Some(Value::Bool(now)))]);
     }
-    let (before, after) = (kafka_4_4(100), kafka_4_4(200));
+    let before = kafka_4_4(100);
+    let after = kafka_4_4(200);
     let all = differences(&before, &after, &only(&["controllers"]));
     let all: Vec<_> = all.into_iter().map(|d| (d.id, d.action)).collect();
     assert_eq!(all, [(Id::Controller(3003), Action::Removed), (Id::Voter(3003), Action::Removed)]);
@@ -138,7 +144,8 @@ fn decommissioning_is_controller_field() {
 
 #[test]
 fn volatile_fields_are_hidden_by_default() {
-    let (before, after) = (kafka_4_4(100), kafka_4_4(235));
+    let before = kafka_4_4(100);
+    let after = kafka_4_4(235);
     let names = |selection: &Selection| -> BTreeSet<String> {
         let all = differences(&before, &after, selection);
         let fields = all.iter().flat_map(|d| &d.fields);
@@ -165,7 +172,8 @@ fn volatile_fields_are_hidden_by_default() {
 
 #[test]
 fn terms_select_kinds_objects_paths_and_fields() {
-    let (before, after) = (kafka_4_4(100), kafka_4_4(235));
+    let before = kafka_4_4(100);
+    let after = kafka_4_4(235);
     let paths = |terms: &[&str]| -> Vec<String> {
         let all = differences(&before, &after, &only(terms));
         all.iter().map(|d| d.path()).collect()

@@ -17,7 +17,8 @@ use std::path::Path;
 fn for_each_history(mut check: impl FnMut(&Path, Vec<i64>)) {
     let directory = tempfile::tempdir().unwrap();
     for seed in 0..LEVELS.count() as u64 {
-        let (path, history) = (directory.path().join(seed.to_string()), History::new(seed));
+        let path = directory.path().join(seed.to_string());
+        let history = History::new(seed);
         history.write(&path);
         check(&path, history.ends.iter().map(|end| end - 1).collect());
     }
@@ -64,7 +65,8 @@ fn only_and_ignore_partition_changes_and_set_status() {
                 .contains(&kind),
         }),
     ];
-    let (mut statuses, mut turn) = (BTreeSet::new(), 0);
+    let mut statuses = BTreeSet::new();
+    let mut turn = 0;
     for_each_history(|path, ends| {
         for from in [ends[ends.len() / 3], ends[ends.len().saturating_sub(3)]] {
             let diff = |more: &[&str]| {
@@ -209,7 +211,8 @@ fn snapshot_and_log_give_equal_lines() {
 fn summary_has_every_high_risk() {
     let mut seen = BTreeSet::new();
     for_each_history(|path, ends| {
-        let (before, after) = (open(path, Some(ends[ends.len() / 2])), open(path, None));
+        let before = open(path, Some(ends[ends.len() / 2]));
+        let after = open(path, None);
         let selection = Selection::default();
         for comparison in [
             Comparison::new(&before, &after, &selection),
@@ -218,7 +221,8 @@ fn summary_has_every_high_risk() {
             let (rows, totals) = comparison.summary(false, &|| true).unwrap();
             let Ok(_) = comparison.run(&mut |change| {
                 if change.worst_risk_level() == Some(RiskLevel::High) {
-                    let (id, risk) = (&change.difference.id, change.risks[0].code);
+                    let id = &change.difference.id;
+                    let risk = change.risks[0].code;
                     let mut named = rows
                         .iter()
                         .filter(|row| row.risk == Some(risk))
@@ -250,7 +254,8 @@ fn summary_has_every_high_risk() {
 fn partitions_share_risk_of_their_topic() {
     let mut lost = 0;
     for_each_history(|path, ends| {
-        let (before, after) = (open(path, Some(ends[ends.len() / 2])), open(path, None));
+        let before = open(path, Some(ends[ends.len() / 2]));
+        let after = open(path, None);
         let topics = before.image().topics().iter().filter(|topic| !topic.partitions().is_empty());
         for topic in topics.filter(|topic| after.image().topics().by_id(topic.id()).is_none()) {
             let term = format!("partition:{}-{}", topic.id(), topic.partitions()[0].id());

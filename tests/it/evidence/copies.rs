@@ -301,7 +301,8 @@ fn order_of_records_in_a_snapshot_does_not_matter() {
         std::fs::write(path, writer.finish()).unwrap();
         node
     };
-    let (group, transaction) = ("group.version", "transaction.version");
+    let group = "group.version";
+    let transaction = "transaction.version";
     for (third, mismatch_count) in [([transaction, group], 0), ([group, "share.version"], 1)] {
         let nodes = [node(1, [group, transaction]), node(2, [group, transaction]), node(3, third)];
         assert_eq!(
@@ -682,7 +683,8 @@ fn static_voter_lists_may_differ() {
 #[test]
 fn copy_without_identity_may_be_any_voter() {
     let copies = ["n1", "n2"].map(|node| {
-        let (bare, segment) = (tempfile::tempdir().unwrap(), segment_name(Offset(0)));
+        let bare = tempfile::tempdir().unwrap();
+        let segment = segment_name(Offset(0));
         let from = case(STOPPED_IN_TURN).join(node).join("__cluster_metadata-0").join(&segment);
         std::fs::copy(from, bare.path().join(&segment)).unwrap();
         bare

@@ -464,7 +464,8 @@ fn foreign_metadata_is_reported_once() {
 /// The node.id of a config file must match that of all disks.
 #[test]
 fn config_supplies_node_id() {
-    let (disks, elsewhere) = (TestBroker::new(&[]), tempfile::tempdir().unwrap());
+    let disks = TestBroker::new(&[]);
+    let elsewhere = tempfile::tempdir().unwrap();
     let with = |id: i32| {
         let file = elsewhere.path().join("server.properties");
         fs::write(&file, format!("node.id={id}\n")).unwrap();

@@ -11,7 +11,8 @@ const BATCH_BYTES: usize = 5070;
 /// Writes batches of one message each, with an index entry for all but the first, as Kafka does at
 /// this size. A batch has the epoch `offset / 10` and the producer id `1000 + offset`.
 pub(crate) fn write_segment(dir: &Path, offsets: std::ops::Range<i64>) -> PathBuf {
-    let (mut log, mut index) = (Vec::new(), Vec::new());
+    let mut log = Vec::new();
+    let mut index = Vec::new();
     for offset in offsets.clone() {
         let start = log.len();
         if start > 0 {

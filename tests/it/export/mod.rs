@@ -121,7 +121,8 @@ fn write_hostile_cluster() -> TempDir {
     let dir = tempdir().unwrap();
     let mut all = vec![builder::feature("metadata.version", 29)];
     for (id, name) in (1u8..).zip(HOSTILE_NAMES) {
-        let (uuid, broker) = (Uuid([id; 16]), i32::from(id));
+        let uuid = Uuid([id; 16]);
+        let broker = i32::from(id);
         all.extend([
             builder::broker(
                 broker,

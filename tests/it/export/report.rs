@@ -43,7 +43,8 @@ fn verdict(page: &str) -> String {
 /// This also shows that the same input gives the same bytes.
 #[test]
 fn demo_report_is_current() {
-    let (path, page) = (project().join("docs/demo-report.html"), report(&[DEMO]));
+    let path = project().join("docs/demo-report.html");
+    let page = report(&[DEMO]);
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         fs::write(&path, &page).unwrap();
     }
@@ -55,7 +56,8 @@ fn demo_report_is_current() {
 
 #[test]
 fn page_agrees_with_audit_and_history() {
-    let (page, history) = (report(&[DEMO]), run_json(&["history", DEMO]));
+    let page = report(&[DEMO]);
+    let history = run_json(&["history", DEMO]);
     let audit = crate::cli::only_cluster(&["audit", DEMO]);
     assert_eq!(captures(r"<code>([a-z-]+)</code></h4>", &page), crate::cli::codes(&audit));
     let is_access = |kind: &str| ["acl", "scram", "token", "quota"].contains(&kind);
@@ -210,7 +212,8 @@ fn hostile_names_stay_text() {
 #[test]
 fn file_is_complete_or_absent_and_replaces_nothing() {
     let dir = tempdir().unwrap();
-    let (out, node) = (dir.path().join("report.html"), dir.path().join("node"));
+    let out = dir.path().join("report.html");
+    let node = dir.path().join("node");
     copy_dir(&samples().join("demo/controller-3001"), &node);
     let args = ["report", arg(&node), "--out", arg(&out)];
     for is_killed in [false, true] {

@@ -224,10 +224,12 @@ fn rows_equal_kafka_tree() {
 
 #[test]
 fn parquet_and_jsonl_have_the_rows_of_list() {
-    let (secrets, hostile) = (write_secret_cluster(), write_hostile_cluster());
+    let secrets = write_secret_cluster();
+    let hostile = write_hostile_cluster();
     let mut filled = Vec::new();
     for path in [&demo(), &samples().join("transactions"), secrets.path(), hostile.path()] {
-        let (parquet, jsonl) = (export(path, &[]), export(path, &["-o", "jsonl"]));
+        let parquet = export(path, &[]);
+        let jsonl = export(path, &["-o", "jsonl"]);
         assert_eq!(table_names(&parquet).len(), Kind::ALL.len() + 3);
         for table in table_names(&parquet).into_iter().filter(|table| table != "events") {
             let exported = rows(&parquet, &table);
@@ -249,7 +251,8 @@ fn parquet_and_jsonl_have_the_rows_of_list() {
 #[test]
 fn events_and_intervals_are_those_of_history() {
     let history = run_json(&["history", arg(&demo())]);
-    let (parquet, jsonl) = (export(&demo(), &[]), export(&demo(), &["-o", "jsonl"]));
+    let parquet = export(&demo(), &[]);
+    let jsonl = export(&demo(), &["-o", "jsonl"]);
     let without_nulls = |rows: &[Value]| {
         let mut rows = rows.to_vec();
         rows.iter_mut()
@@ -303,7 +306,8 @@ fn rows_stay_in_order_across_row_groups() {
 
 #[test]
 fn clusters_and_moments_share_a_directory() {
-    let (out, other) = (tempdir().unwrap(), case("brokers/cluster-stopped/one-broker-down"));
+    let out = tempdir().unwrap();
+    let other = case("brokers/cluster-stopped/one-broker-down");
     let start = |args: &[&str]| {
         command().args(["export", "-q", "--out", arg(out.path())]).args(args).spawn().unwrap()
     };
@@ -346,7 +350,8 @@ fn clusters_are_never_mixed_up() {
 fn nothing_is_replaced_without_force() {
     let out = export(&demo(), &[]);
     let file = walk(&out.path().join("topics")).remove(0);
-    let (all, content) = (walk(out.path()), fs::read(&file).unwrap());
+    let all = walk(out.path());
+    let content = fs::read(&file).unwrap();
     fs::write(&file, "mine").unwrap();
     assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c"]).status, 2);
     // An incomplete export is not replaced either.
@@ -429,7 +434,8 @@ fn no_table_has_secrets_without_reveal() {
 
 #[test]
 fn hostile_names_stay_data() {
-    let (dir, out) = (write_hostile_cluster(), tempdir().unwrap());
+    let dir = write_hostile_cluster();
+    let out = tempdir().unwrap();
     let ran = run(dir.path(), out.path(), &["-o", "csv"]);
     assert!(!ran.out.contains('\x1b') && ran.status == 0, "{}", ran.err);
     let files = walk(&out.path().join("topics"));
@@ -450,7 +456,8 @@ fn hostile_names_stay_data() {
 
 #[test]
 fn single_thread_pool_does_not_deadlock() {
-    let (dir, out) = (write_hostile_cluster(), tempdir().unwrap());
+    let dir = write_hostile_cluster();
+    let out = tempdir().unwrap();
     let args = ["export", arg(dir.path()), "--out", arg(out.path())];
     let export = || kraftlens(args).status == 0;
     assert!(rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap().install(export));

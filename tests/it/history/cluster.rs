@@ -210,7 +210,8 @@ fn rolling_restart_folds_into_one_event() {
 
 #[test]
 fn node_events_keep_order_within_one_second() {
-    let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
+    let down = |id| flag(id, "Fenced", 1);
+    let up = |id| flag(id, "Fenced", -1);
     let flapping = LogScript::new().batch_at(10, &[down(2), up(2), down(2)]);
     assert_eq!(
         lines(flapping),
@@ -374,7 +375,8 @@ fn silence_and_missing_records_are_unknown_intervals() {
 
 #[test]
 fn last_healthy_precedes_final_problems() {
-    let (down, up) = (|id| flag(id, "Fenced", 1), |id| flag(id, "Fenced", -1));
+    let down = |id| flag(id, "Fenced", 1);
+    let up = |id| flag(id, "Fenced", -1);
     assert_eq!(last_healthy(LogScript::new().batch_at(10, &[down(1), up(1)])), Some(8));
     let later_outage = LogScript::new()
         .batch_at(10, &[down(1), up(1), no_op()])
@@ -397,11 +399,13 @@ fn last_healthy_precedes_final_problems() {
 
 #[test]
 fn ongoing_intervals_match_final_state() {
-    let (directory, mut checked) = (tempfile::tempdir().unwrap(), 0);
+    let directory = tempfile::tempdir().unwrap();
+    let mut checked = 0;
     for seed in 0..LEVELS.count() as u64 {
         let path = directory.path().join(seed.to_string());
         History::new(seed).write(&path);
-        let (log, history) = (open(&path), read(&path));
+        let log = open(&path);
+        let history = read(&path);
         let image = State::read(Arc::clone(&log)).image().clone();
         assert_eq!(
             history.offline_counts.last().map_or(0, |(_, count)| *count),

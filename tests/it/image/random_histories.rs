@@ -56,7 +56,8 @@ fn history_lines(log: &Arc<Log>, query: &Selector, selected_only: bool) -> (Vec<
 #[test]
 fn filtered_history_matches_full_history() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut partition_events, mut skipped_partitions) = (0, 0);
+    let mut partition_events = 0;
+    let mut skipped_partitions = 0;
     for seed in 0..27 {
         let path = dir.path().join(seed.to_string());
         History::new(seed).write(&path);
@@ -64,7 +65,8 @@ fn filtered_history_matches_full_history() {
         let state = State::read(log.clone());
         let topics = state.image().topics().iter().take(4);
         let selectors = topics.flat_map(|topic| {
-            let (name, id) = (topic.name().to_string(), topic.id().to_string());
+            let name = topic.name().to_string();
+            let id = topic.id().to_string();
             [
                 Selector::Partition(name.clone().into(), 0),
                 Selector::Partition(id.into(), 1),
@@ -91,7 +93,8 @@ fn filtered_history_matches_full_history() {
 #[test]
 fn bulk_replay_matches_record_by_record_replay() {
     let dump = |state: &State| {
-        let (image, problems) = (state.image(), state.defects());
+        let image = state.image();
+        let problems = state.defects();
         let topics: Vec<_> = image.topics().sorted_by_name().collect();
         let types: Vec<_> =
             state.log_tally().metadata().chain(state.snapshot_tally().metadata()).collect();
@@ -113,8 +116,8 @@ fn bulk_replay_matches_record_by_record_replay() {
         );
         // A partition's cached summary of its lists matches its records.
         for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
-            let (records, view) =
-                (state.image().records(), state.image().partition_view(partition));
+            let records = state.image().records();
+            let view = state.image().partition_view(partition);
             assert_eq!(
                 partition.has_preferred_leader(),
                 view.replicas.first().unwrap_or(-1) == partition.leader().0
@@ -164,7 +167,8 @@ fn history_stops_at_batch_where_output_fails() {
     );
     let log = Arc::new(Log::open(dir.path(), &LogOptions::default()).unwrap());
     let events = |fails: bool| {
-        let (failed, mut count) = (std::cell::OnceCell::<std::io::Error>::new(), 0);
+        let failed = std::cell::OnceCell::<std::io::Error>::new();
+        let mut count = 0;
         let sink = |_: &ObjectEvent<'_>| {
             count += 1;
             fails.then(|| failed.set(std::io::ErrorKind::BrokenPipe.into()));

@@ -65,7 +65,8 @@ fn earliest_snapshot_gives_same_state() {
             let options = LogOptions { base, ..LogOptions::default() };
             Log::open(&samples().join(sample), &options).unwrap()
         };
-        let (newest, earliest) = (open(BaseSnapshot::Newest), open(BaseSnapshot::Earliest));
+        let newest = open(BaseSnapshot::Newest);
+        let earliest = open(BaseSnapshot::Earliest);
         assert_eq!(earliest.first_applied_offset(), Offset(0), "{sample}");
         assert!(earliest.snapshot().is_none(), "{sample}");
         assert_eq!(lines(newest), lines(earliest), "{sample}");
@@ -79,7 +80,9 @@ fn changes_include_control_records() {
     let options = LogOptions { base: BaseSnapshot::Earliest, ..LogOptions::default() };
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let log = Arc::new(Log::open(&dir, &options).unwrap());
-    let (mut leaders, mut voters, mut levels) = (0, 0, 0);
+    let mut leaders = 0;
+    let mut voters = 0;
+    let mut levels = 0;
     let state = State::read_with_changes(log, &mut |_, change| match change {
         Change::QuorumLeader { .. } => leaders += 1,
         Change::Voters { .. } => voters += 1,

@@ -78,7 +78,8 @@ fn record_steps_visit_every_change_in_both_directions() {
         current = after;
     }
     assert_eq!(backward, forward);
-    let (mut changes, mut total) = (0, 0);
+    let mut changes = 0;
+    let mut total = 0;
     let options = LogOptions {
         base: kraftlens::internal::log::BaseSnapshot::Earliest,
         ..LogOptions::default()
@@ -150,7 +151,8 @@ fn followed_log_reports_new_changes() {
     let initial = timeline.reopen_following().unwrap();
     assert!(initial.is_end && timeline.is_following());
     assert!(timeline.poll(&()).unwrap().is_none());
-    let (mut current, mut reported) = (initial.offset, 0);
+    let mut current = initial.offset;
+    let mut reported = 0;
     for end in [9000, 9001, bytes.len()] {
         std::fs::write(&path, &bytes[..end]).unwrap();
         if let Some((point, other)) = timeline.poll(&()).unwrap() {
@@ -159,7 +161,8 @@ fn followed_log_reports_new_changes() {
         }
     }
     assert_eq!(current, Offset(235));
-    let (mut all, mut appended) = (0, 0);
+    let mut all = 0;
+    let mut appended = 0;
     let mut next = Some(current);
     while let Some(offset) = next {
         let changes = visit(&mut timeline, offset.0).last_step_changes.total;

@@ -13,7 +13,8 @@ fn batches_and_record_offsets_match_kafka() {
     let mut batches = 0;
     for file in files("records.jsonl") {
         let log = Log::open(&file.sample, &LogOptions::default()).unwrap();
-        let (mut found, mut defects) = (Vec::new(), Defects::default());
+        let mut found = Vec::new();
+        let mut defects = Defects::default();
         for batch in log.batches() {
             assert!(batch.is_trusted());
             batch.check_frames(&mut defects);

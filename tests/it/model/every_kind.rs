@@ -54,7 +54,8 @@ fn records() -> Vec<RecordBuilder> {
 
 #[test]
 fn every_kind_appears_in_tree_and_diff() {
-    let (before, after) = (state(&[feature("metadata.version", 34)]), state(&records()));
+    let before = state(&[feature("metadata.version", 34)]);
+    let after = state(&records());
     let tree = Tree::new(&after, Secrets::Revealed);
     let compared: BTreeSet<Kind> =
         Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();

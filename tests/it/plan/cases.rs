@@ -249,7 +249,8 @@ fn wiped_broker_differs_from_partial_copy() {
 fn records_that_only_a_snapshot_has_are_at_risk() {
     let temp = healthy_cluster();
     let dir = temp.path().join("broker-1/__cluster_metadata-0");
-    let (end, time) = (assess_dir(temp.path()).cluster.best_node().log_end(), Timestamp(0));
+    let end = assess_dir(temp.path()).cluster.best_node().log_end();
+    let time = Timestamp(0);
     let mut snapshot = SnapshotWriter::new(end.0, time, time, &[]);
     snapshot.push(&crate::support::builder::feature("metadata.version", 25).to_bytes().unwrap());
     fs::write(dir.join(snapshot_name(end.1.plus(40), end.0)), snapshot.finish()).unwrap();
@@ -364,11 +365,12 @@ fn verify_fails_on_a_config_that_stops_every_start() {
 /// again.
 #[test]
 fn predictions_warn_of_an_error_that_audit_finds() {
-    let (locked_out, healthy) =
-        (Drill::new("config-lockout"), case("brokers/cluster-stopped/three-nodes-stopped"));
+    let locked_out = Drill::new("config-lockout");
+    let healthy = case("brokers/cluster-stopped/three-nodes-stopped");
     for (root, warns) in [(arg(locked_out.root()), true), (arg(&healthy), false)] {
         for command in [&["whatif", root][..], &["preflight", root, "4.4"]] {
-            let (text, json) = (kraftlens(command), kraftlens([command, &["-o", "json"]].concat()));
+            let text = kraftlens(command);
+            let json = kraftlens([command, &["-o", "json"]].concat());
             let audit = format!("kraftlens audit {root}");
             let first_line = text.out.lines().next().unwrap();
             assert_eq!(
@@ -410,7 +412,8 @@ fn predictions_need_a_state_and_whatif_also_a_controller() {
 #[test]
 fn suggested_commands_keep_the_server_properties() {
     let drill = Drill::healthy();
-    let (dir, file) = (drill.path("broker-5/data"), drill.path("broker-4/server.properties"));
+    let dir = drill.path("broker-5/data");
+    let file = drill.path("broker-4/server.properties");
     let flag = format!("--server-properties {}", arg(&file));
     for (command, count) in [("whatif", 1), ("info", 2)] {
         let ran = kraftlens([command, arg(&dir), "--server-properties", arg(&file)]);
@@ -422,7 +425,8 @@ fn suggested_commands_keep_the_server_properties() {
 #[test]
 fn suggested_command_in_the_shell_keeps_the_server_properties() {
     let drill = Drill::healthy();
-    let (dir, file) = (drill.path("broker-5/data"), drill.path("broker-5/server.properties"));
+    let dir = drill.path("broker-5/data");
+    let file = drill.path("broker-5/server.properties");
     let flag = format!("--server-properties {}", arg(&file));
     let ran = run_with_stdin(&["shell", arg(&dir)], format!("whatif {flag}\nwhatif\n").as_bytes());
     let hints = ran.out.lines().filter(|line| line.contains("kraftlens whatif"));

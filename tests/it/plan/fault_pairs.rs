@@ -18,7 +18,8 @@ const SEGMENT: &str = "00000000000000000000.log";
 /// The batches of a node's segment, each with whether its CRC is right.
 fn batches(node: &Path) -> Vec<(Vec<u8>, bool)> {
     let bytes = fs::read(metadata_dir(node).join(SEGMENT)).unwrap_or_default();
-    let (mut rest, mut all) = (bytes.as_slice(), Vec::new());
+    let mut rest = bytes.as_slice();
+    let mut all = Vec::new();
     let number = |bytes: &[u8], position: usize| {
         u32::from_be_bytes(bytes[position..position + 4].try_into().unwrap())
     };
@@ -76,7 +77,8 @@ fn can_vote(scenario: Scenario, node: &Path, id: i32) -> Result<bool, String> {
 
 fn check(scenario: Scenario) -> Result<(), String> {
     let temp = tempfile::tempdir().unwrap();
-    let (root, node) = (temp.path(), |id: i32| temp.path().join(id.to_string()));
+    let root = temp.path();
+    let node = |id: i32| temp.path().join(id.to_string());
     scenario.write(root, PORT);
     let assessment = assess_dir(root);
     let plan = &assessment.plan;
@@ -161,7 +163,8 @@ fn plans_match_real_node_outcomes() {
     let rows = real_outcomes();
     assert!(!rows.is_empty());
     for (scenario, real) in rows {
-        let (temp, name) = (tempfile::tempdir().unwrap(), scenario.name());
+        let temp = tempfile::tempdir().unwrap();
+        let name = scenario.name();
         scenario.write(temp.path(), PORT);
         let assessment = assess_dir(temp.path());
         let mut promised = promised_topics(scenario, temp.path(), &assessment);

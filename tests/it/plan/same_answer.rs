@@ -56,7 +56,8 @@ fn conclusions(document: &Value) -> Vec<(Vec<Value>, Value)> {
 fn differences(input: &Path) -> Vec<&'static str> {
     // Use a copy, so that the directory has no sibling files, just like the archive.
     let temp = tempfile::tempdir().unwrap();
-    let (dir, tar) = (temp.path().join("in/copy"), temp.path().join("copy.tar"));
+    let dir = temp.path().join("in/copy");
+    let tar = temp.path().join("copy.tar");
     copy_dir(input, &dir);
     write_tar(&dir, fs::File::create(&tar).unwrap());
     let ask = |command: &str, paths: &[PathBuf]| {

@@ -33,13 +33,15 @@ fn simulate<'a>(state: &'a State, parts: &[&str]) -> Outage<'a> {
 /// broker had left.
 #[test]
 fn predicted_leaders_match_kafka() {
-    let (dynamic, old) =
-        ("kafka-4.4.0-dynamic/controller-3001", "kafka-3.9.2-static/controller-3001");
-    let (mut led, mut offline) = (0, 0);
+    let dynamic = "kafka-4.4.0-dynamic/controller-3001";
+    let old = "kafka-3.9.2-static/controller-3001";
+    let mut led = 0;
+    let mut offline = 0;
     for (sample, broker, before, after) in
         [(dynamic, 3, 158, 177), (dynamic, 1, 196, 212), (old, 1, 115, 133), (old, 2, 223, 246)]
     {
-        let (before, after) = (state_at(sample, before), state_at(sample, after));
+        let before = state_at(sample, before);
+        let after = state_at(sample, after);
         let simulate = simulate(&before, &[&format!("broker:{broker}")]);
         for topic in before.image().topics().iter() {
             let later = after.image().topics().by_id(topic.id()).unwrap();
@@ -234,8 +236,8 @@ fn unclean_elections_lose_records() {
             outcome.isr,
         )
     };
-    let (loss, waits) =
-        ((Impact::UncleanElection, Some(1), vec![1]), (Impact::NoLeader, None, vec![]));
+    let loss = (Impact::UncleanElection, Some(1), vec![1]);
+    let waits = (Impact::NoLeader, None, vec![]);
     assert_eq!(hit(&[]), waits);
     assert_eq!(hit(&[config(2, "t", ENABLE, Some("true"))]), loss);
     let default = config(4, "", ENABLE, Some("true"));

@@ -134,7 +134,8 @@ fn nodes_come_up_as_predicted() {
 fn diagnosis_agrees_with_kafka() {
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {
-        let (diagnosis, is_up) = (&answer.diagnosis, start.kafka["start"] == "up");
+        let diagnosis = &answer.diagnosis;
+        let is_up = start.kafka["start"] == "up";
         // For the real start, a meta.properties was added to directories without one.
         let refuses = |cause: &Cause| {
             cause.problem.startup_effect == Some(StartupEffect::Refuses)

@@ -561,10 +561,8 @@ fn files_are_checked_where_brokers_report_nothing() {
 /// The expected results are those of `KafkaConfig` in 4.1.1 and 4.2.0.
 #[test]
 fn empty_list_entries_are_refused_from_4_2() {
-    let (dir, file) = (
-        static_quorum(25, vec![old_node("Broker", 2, 25)]),
-        tempfile::NamedTempFile::new().unwrap(),
-    );
+    let dir = static_quorum(25, vec![old_node("Broker", 2, 25)]);
+    let file = tempfile::NamedTempFile::new().unwrap();
     for (line, expected) in [
         ("log.dirs=/a,", [false, true]),
         ("listeners=PLAINTEXT://:9104,,SASL_PLAINTEXT://:9204", [false, true]),
@@ -588,7 +586,8 @@ fn empty_list_entries_are_refused_from_4_2() {
 /// The expected results are those of `KafkaConfig` in 3.9.2 and 4.0.0.
 #[test]
 fn listeners_are_checked_against_target_release() {
-    let (dir, file) = (static_quorum(21, Vec::new()), tempfile::NamedTempFile::new().unwrap());
+    let dir = static_quorum(21, Vec::new());
+    let file = tempfile::NamedTempFile::new().unwrap();
     let controller = "node.id=1\nprocess.roles=controller\nlisteners=CONTROLLER://:9093\n\
                       controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@a:9093";
     for (key, value, expected) in [
@@ -608,7 +607,8 @@ fn listeners_are_checked_against_target_release() {
 #[test]
 fn retirement_follows_stock_and_patched_rules() {
     let marked = samples().join("marked-controllers");
-    let (demo, static_log) = (samples().join("demo"), marked.join("static-quorum-log"));
+    let demo = samples().join("demo");
+    let static_log = marked.join("static-quorum-log");
     let before_registration = case("brokers/gone-but-registered");
     for (path, request, outcome, accepted, safe) in [
         // Below level 33.

@@ -25,7 +25,8 @@ fn pages() -> Vec<(PathBuf, String)> {
 /// Asserts `exists` for the first group of each match in any page. It gets the page's directory.
 fn assert_all_exist(pattern: &str, exists: impl Fn(&Path, &str) -> bool) {
     let pattern = Regex::new(pattern).unwrap();
-    let (mut checked, mut missing) = (0, Vec::new());
+    let mut checked = 0;
+    let mut missing = Vec::new();
     for (path, text) in pages() {
         for found in pattern.captures_iter(&text) {
             checked += 1;

@@ -145,7 +145,8 @@ fn imports(text: &str, depth: usize) -> Vec<(usize, String)> {
     let mut found = Vec::new();
     // The brace depth at which each open inline module began. Each of them adds one `super` to
     // reach the root.
-    let (mut braces, mut inline) = (0usize, Vec::new());
+    let mut braces = 0usize;
+    let mut inline = Vec::new();
     let mut index = 0;
     while let Some(token) = word(index) {
         match token {
@@ -209,7 +210,8 @@ pub(super) fn tokens(text: &str) -> Vec<(usize, String)> {
     let chars: Vec<char> = text.chars().collect();
     let index = |i: usize| chars.get(i).copied().unwrap_or('\0');
     let mut out = Vec::new();
-    let (mut i, mut line) = (0, 1);
+    let mut i = 0;
+    let mut line = 1;
     // Returns the end of the string literal whose content starts at `i`, and adds its newlines to
     // `line`.
     let quoted = |mut i: usize, hashes: usize, raw: bool, line: &mut usize| {

@@ -11,7 +11,8 @@ fn every_test_file_is_declared_as_module() {
         .filter(|file| file.extension().is_some_and(|extension| extension == "rs"))
     {
         let module = if file.ends_with("mod.rs") { file.parent().unwrap() } else { file };
-        let (dir, name) = (module.parent().unwrap(), module.file_stem().unwrap().to_str().unwrap());
+        let dir = module.parent().unwrap();
+        let name = module.file_stem().unwrap().to_str().unwrap();
         let parent = dir.join(if dir == root { "main.rs" } else { "mod.rs" });
         let is_declared = fs::read_to_string(&parent).unwrap().contains(&format!("mod {name};"));
         assert!(

@@ -83,7 +83,8 @@ fn messages_use_plain_terms() {
     let mut files = Vec::new();
     sources(&project().join("src"), &mut files);
     files.sort();
-    let (mut page, mut wrong) = (String::new(), Vec::new());
+    let mut page = String::new();
+    let mut wrong = Vec::new();
     for file in files {
         let name = file.strip_prefix(project()).unwrap().to_str().unwrap().to_owned();
         let literals = literals(&std::fs::read_to_string(&file).unwrap());

@@ -44,7 +44,8 @@ fn check(file: &str, text: &str) {
     let bare = |text: &str| -> String {
         text.chars().filter(|c| !c.is_whitespace() && !matches!(c, ',' | '{' | '}')).collect()
     };
-    let (found, expected) = (bare(&found), bare(text));
+    let found = bare(&found);
+    let expected = bare(text);
     let same = found.chars().zip(expected.chars()).take_while(|(a, b)| a == b).count();
     assert!(
         found == expected,
@@ -98,7 +99,9 @@ fn structs(out: &mut String, records: &[Arc<RecordSchema>], key_name: &str, key_
     let mut declarations = Vec::new();
     let mut written = HashSet::new();
     for record in records {
-        let (name, key, versions) = (record.name(), record.type_id, &record.versions);
+        let name = record.name();
+        let key = record.type_id;
+        let versions = &record.versions;
         let generator = RecordGenerator { record };
         let doc = format!("`{name}`: {key_name} {key}, versions {versions}.");
         let mut options = format!(", {key_option} {key}");

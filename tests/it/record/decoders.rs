@@ -56,7 +56,8 @@ fn dump_text(offset: &str, control: bool, key: &[u8], value: &[u8]) -> String {
 
 #[test]
 fn sample_records_match_dump_log() {
-    let (mut same, mut newer) = (0, 0);
+    let mut same = 0;
+    let mut newer = 0;
     for Golden { sample, golden } in files("dump.txt") {
         let text = std::fs::read_to_string(&golden).unwrap();
         let lines: Vec<_> = text.lines().filter_map(|l| l.strip_prefix("| offset: ")).collect();
@@ -202,7 +203,8 @@ fn decoders_agree_and_samples_round_trip() {
     assert!(values.len() > 1_000, "{} values", values.len());
     for value in values {
         let fields = decode_with_both(&value).unwrap();
-        let (api_key, version) = (i16::from(value[1]), i16::from(value[2]));
+        let api_key = i16::from(value[1]);
+        let version = i16::from(value[2]);
         let mut bytes = Vec::new();
         put_frame(&mut bytes, api_key, version);
         bytes.extend(

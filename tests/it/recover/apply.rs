@@ -38,8 +38,8 @@ fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
 
 #[test]
 fn every_interruption_can_be_finished_or_undone() {
-    let (recreated, disks) =
-        (Drill::new("recreated-and-majority-lost"), Drill::new("several-disks"));
+    let recreated = Drill::new("recreated-and-majority-lost");
+    let disks = Drill::new("several-disks");
     // This directory gets both a new file and a new name.
     let deleted = subdirs(&recreated.path("broker-4/data"))
         .into_iter()
@@ -51,7 +51,8 @@ fn every_interruption_can_be_finished_or_undone() {
         let plan = drill.recover(&options).plan;
         for node in drill.nodes().iter().filter(|(id, _)| ids.contains(id)) {
             let root = node.1[0].parent().unwrap();
-            let (original, count) = (contents(root), take_steps(&plan, node, false, usize::MAX));
+            let original = contents(root);
+            let count = take_steps(&plan, node, false, usize::MAX);
             let applied = contents(root);
             assert_eq!(take_steps(&plan, node, false, usize::MAX), 0);
             let is_kept = |bytes: &Vec<u8>| applied.values().any(|own| own.3 == *bytes);
@@ -76,7 +77,8 @@ fn every_interruption_can_be_finished_or_undone() {
 #[test]
 fn half_repaired_node_can_neither_start_nor_be_planned_again() {
     let drill = Drill::healthy();
-    let (plan, node) = (drill.recover(&none()).plan, &drill.nodes()[0]);
+    let plan = drill.recover(&none()).plan;
+    let node = &drill.nodes()[0];
     for limit in 2..take_steps(&plan, node, false, 0) {
         take_steps(&plan, node, true, usize::MAX);
         take_steps(&plan, node, false, limit);
@@ -149,7 +151,8 @@ fn wrong_directories_are_refused() {
 #[test]
 fn empty_disk_must_have_its_name_in_the_plan() {
     let drill = Drill::new("several-disks");
-    let (plan, mount) = (drill.recover(&none()).plan, drill.path("controller-3/mount"));
+    let plan = drill.recover(&none()).plan;
+    let mount = drill.path("controller-3/mount");
     fs::rename(drill.path("controller-3/data"), &mount).unwrap();
     assert_eq!(
         NodeRepair::lock_and_check(&plan, 3, std::slice::from_ref(&mount)).unwrap_err().reason,
@@ -161,7 +164,8 @@ fn empty_disk_must_have_its_name_in_the_plan() {
 
 #[test]
 fn unpacked_bundle_and_damaged_snapshot_are_refused() {
-    let (drill, temp) = (Drill::healthy(), tempfile::tempdir().unwrap());
+    let drill = Drill::healthy();
+    let temp = tempfile::tempdir().unwrap();
     let plan = drill.recover(&none()).plan;
     let packed = flate2::read::GzDecoder::new(fs::File::open(bundle(&drill, temp.path())).unwrap());
     tar::Archive::new(packed).unpack(temp.path()).unwrap();
@@ -208,8 +212,10 @@ fn undo_is_refused_once_kafka_has_started() {
 #[test]
 fn locked_directory_and_missing_consent_change_nothing() {
     let drill = Drill::healthy();
-    let (plan, dir) = (saved_plan(&drill, &none()), drill.path("broker-4/data"));
-    let (before, args) = (contents(&dir), ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"]);
+    let plan = saved_plan(&drill, &none());
+    let dir = drill.path("broker-4/data");
+    let before = contents(&dir);
+    let args = ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"];
     let lock = fs::OpenOptions::new().write(true).open(dir.join(".lock")).unwrap();
     rustix::fs::fcntl_lock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).unwrap();
     assert_eq!(kraftlens(args).status, 2);
@@ -223,8 +229,10 @@ fn locked_directory_and_missing_consent_change_nothing() {
 #[test]
 fn failed_write_loses_nothing() {
     let drill = Drill::healthy();
-    let (plan, dir) = (saved_plan(&drill, &none()), drill.path("broker-4/data"));
-    let (before, args) = (contents(&dir), ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"]);
+    let plan = saved_plan(&drill, &none());
+    let dir = drill.path("broker-4/data");
+    let before = contents(&dir);
+    let args = ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"];
     // The snapshot is larger than this limit.
     let script =
         ["-c", "trap '' XFSZ; ulimit -f 2; exec \"$@\"", "sh", env!("CARGO_BIN_EXE_kraftlens")];
@@ -239,7 +247,8 @@ fn failed_write_loses_nothing() {
 #[test]
 fn new_files_get_the_owners_and_modes_of_the_old() {
     let drill = Drill::healthy();
-    let (plan, dir) = (drill.recover(&none()).plan, drill.path("broker-4/data"));
+    let plan = drill.recover(&none()).plan;
+    let dir = drill.path("broker-4/data");
     for (name, mode) in [(METADATA, 0o2770), ("meta.properties", 0o640)] {
         // Only root can change the owner.
         let _ = std::os::unix::fs::chown(dir.join(name), Some(1001), Some(1002));
@@ -254,14 +263,15 @@ fn new_files_get_the_owners_and_modes_of_the_old() {
             .iter()
             .all(|name| before[*name] == after[*name])
     );
-    let (old, snapshot) =
-        (&before[Path::new(METADATA)], &after[&Path::new(METADATA).join(plan.snapshot_name())]);
+    let old = &before[Path::new(METADATA)];
+    let snapshot = &after[&Path::new(METADATA).join(plan.snapshot_name())];
     assert_eq!((snapshot.0, snapshot.1, snapshot.2 & 0o7777), (old.0, old.1, 0o660));
 }
 
 #[test]
 fn plan_file_is_private_and_checked() {
-    let (drill, out) = (Drill::new("truncated-snapshot"), tempfile::tempdir().unwrap());
+    let drill = Drill::new("truncated-snapshot");
+    let out = tempfile::tempdir().unwrap();
     let file = out.path().join("plan");
     let args = ["recover", arg(drill.root()), "--out", arg(&file)];
     assert_eq!([kraftlens(args).status, kraftlens(args).status], [0, 2]);

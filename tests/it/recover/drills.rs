@@ -25,9 +25,11 @@ fn announces(plan: &Value, codes: &[&str], subject: Option<&str>) -> bool {
 
 fn check_row(row: &Value) {
     let name = row["drill"].as_str().unwrap();
-    let (drill, out) = (Drill::new(name), tempfile::tempdir().unwrap());
-    let (before, file, bundles) =
-        (contents(drill.root()), out.path().join("plan"), out.path().join("bundles"));
+    let drill = Drill::new(name);
+    let out = tempfile::tempdir().unwrap();
+    let before = contents(drill.root());
+    let file = out.path().join("plan");
+    let bundles = out.path().join("bundles");
     let mut input = drill.root();
     if row["bundles"] == true {
         fs::create_dir(&bundles).unwrap();

@@ -20,7 +20,8 @@ fn intact_cluster_keeps_every_object() {
     let drill = Drill::healthy();
     let recovery = drill.recover(&none());
     assert!(!recovery.may_have_losses());
-    let (evidence, after) = (drill.evidence(), repaired(&recovery));
+    let evidence = drill.evidence();
+    let after = repaired(&recovery);
     let before = evidence.clusters[0].best_node().state();
     for kind in [
         Kind::Feature,
@@ -75,7 +76,8 @@ fn outdated_retention_deletes_nothing() {
     let retention = |drill: &Drill, options| {
         topic_config(&repaired(&drill.recover(&options)), "clicks", "retention.ms").unwrap()
     };
-    let (outdated, current) = (Drill::new("backup-only"), Drill::healthy());
+    let outdated = Drill::new("backup-only");
+    let current = Drill::healthy();
     outdated.append("", &short);
     current.append("", &short);
     assert_eq!(retention(&outdated, none()), "-1");
@@ -122,8 +124,8 @@ fn diverged_replica_is_announced_and_kept() {
 
     drill.append_message("broker-5/data/refunds-0", 10, 1);
     drill.edit("broker-5/data/refunds-0/leader-epoch-checkpoint", |_| "0\n2\n0 0\n1 10\n".into());
-    let (recovery, messages) =
-        (drill.recover(&none()), contents(&drill.path("broker-4/data/refunds-0")));
+    let recovery = drill.recover(&none());
+    let messages = contents(&drill.path("broker-4/data/refunds-0"));
     assert_eq!(subjects(&recovery, NoteCode::DivergedMessages), ["partition:refunds-0"]);
     let (replicas, isr) = assignment(&repaired(&recovery), "refunds", 0);
     assert_eq!((replicas.len(), isr), (3, vec![5]));
@@ -196,7 +198,8 @@ fn undeleted_topic_does_not_get_the_log_start_of_its_successor() {
 
 #[test]
 fn backup_supplies_what_the_nodes_have_lost() {
-    let (drill, backup) = (Drill::healthy(), tempfile::tempdir().unwrap());
+    let drill = Drill::healthy();
+    let backup = tempfile::tempdir().unwrap();
     copy_dir(&drill.path("controller-1"), backup.path());
     drill.nodes().iter().for_each(|(_, dirs)| fs::remove_dir_all(dirs[0].join(METADATA)).unwrap());
     let backups = collect(&[backup.path().into()], &[], &LogOptions::default());
@@ -223,8 +226,8 @@ fn producer_ids_rise_above_those_in_the_partitions() {
 #[test]
 fn epoch_list_that_a_failed_start_has_cut_is_replaced() {
     assert_eq!(subjects(&Drill::new("backup-only").recover(&none()), NoteCode::EpochList), [""; 0]);
-    let (drill, file) =
-        (Drill::new("backup-started-once"), "node-2/data/orders-2/leader-epoch-checkpoint");
+    let drill = Drill::new("backup-started-once");
+    let file = "node-2/data/orders-2/leader-epoch-checkpoint";
     assert_eq!(fs::read_to_string(drill.path(file)).unwrap(), "0\n2\n0 0\n3 70\n");
     let recovery = drill.recover(&none());
     assert_ne!(assignment(&repaired(&recovery), "orders", 2).1[0], 2);

@@ -44,7 +44,8 @@ impl Drill {
             });
             entries.collect()
         });
-        let (temp, prefix) = (tempfile::tempdir().unwrap(), format!("{name}/"));
+        let temp = tempfile::tempdir().unwrap();
+        let prefix = format!("{name}/");
         for (path, bytes) in &*ENTRIES {
             if let Some(path) =
                 path.to_str().unwrap().strip_prefix(&prefix).map(|path| temp.path().join(path))
@@ -90,7 +91,8 @@ impl Drill {
         {
             let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
             let last = log.batches().next_back().unwrap();
-            let (end, header) = (log.end_offset().unwrap(), &last.header);
+            let end = log.end_offset().unwrap();
+            let header = &last.header;
             let batch = crate::support::builder::batch_bytes(
                 end,
                 header.epoch,
@@ -164,13 +166,15 @@ impl Drill {
 
 /// The owner, mode and bytes of everything below a directory.
 fn contents(root: &Path) -> BTreeMap<PathBuf, (u32, u32, u32, Vec<u8>)> {
-    let (mut paths, mut dirs) = (walk(root), subdirs(root));
+    let mut paths = walk(root);
+    let mut dirs = subdirs(root);
     while let Some(dir) = dirs.pop() {
         dirs.extend(subdirs(&dir));
         paths.push(dir);
     }
     let entry = |path: PathBuf| {
-        let (file, bytes) = (path.metadata().unwrap(), fs::read(&path).unwrap_or_default());
+        let file = path.metadata().unwrap();
+        let bytes = fs::read(&path).unwrap_or_default();
         (path.strip_prefix(root).unwrap().to_owned(), (file.uid(), file.gid(), file.mode(), bytes))
     };
     paths.into_iter().map(entry).collect()

@@ -9,7 +9,8 @@ use kraftlens::internal::record::record;
 #[test]
 fn every_node_is_given_or_declared_lost() {
     for (node, id) in [("broker-6", 6), ("controller-3", 3)] {
-        let (drill, lost) = (Drill::healthy(), RecoverOptions { lost_nodes: vec![id], ..none() });
+        let drill = Drill::healthy();
+        let lost = RecoverOptions { lost_nodes: vec![id], ..none() };
         assert_eq!(drill.refusal(&lost), Reason::InvalidOption);
         drill.remove(node);
         assert_eq!(drill.refusal(&none()), Reason::MissingNodeOrDisk);
@@ -38,8 +39,8 @@ fn node_is_given_once() {
 
 #[test]
 fn static_quorum_needs_one_voter_list_and_a_majority() {
-    let (drill, lost) =
-        (Drill::new("majority-lost-static"), RecoverOptions { lost_nodes: vec![2, 3], ..none() });
+    let drill = Drill::new("majority-lost-static");
+    let lost = RecoverOptions { lost_nodes: vec![2, 3], ..none() };
     ["controller-2", "controller-3"].into_iter().for_each(|node| drill.remove(node));
     assert_eq!(drill.refusal(&lost), Reason::WouldNotStart);
     let others = ",2@controller-2.example:9302,3@controller-3.example:9303";
@@ -73,8 +74,10 @@ fn unknown_records_and_unproven_features_are_refused() {
 
 #[test]
 fn masked_bundles_and_plain_archives_are_refused() {
-    let (drill, out) = (Drill::new("corrupt-batch-single"), tempfile::tempdir().unwrap());
-    let (masked, plain) = (out.path().join("masked.tar.gz"), out.path().join("plain.tar.zst"));
+    let drill = Drill::new("corrupt-batch-single");
+    let out = tempfile::tempdir().unwrap();
+    let masked = out.path().join("masked.tar.gz");
+    let plain = out.path().join("plain.tar.zst");
     assert_eq!(kraftlens(["bundle", arg(drill.root()), "--out", arg(&masked)]).status, 0);
     let mut archive = tar::Builder::new(
         zstd::Encoder::new(fs::File::create(&plain).unwrap(), 1).unwrap().auto_finish(),
@@ -132,8 +135,8 @@ fn messages_need_a_topic_id() {
 fn topic_name_that_kafka_rejects_is_refused() {
     for (name, is_legal) in [("..", false), ("...", true)] {
         let drill = Drill::new("metadata-lost");
-        let (from, to) =
-            (drill.path("node-1/data/orders-1"), drill.path(&format!("node-1/data/{name}-0")));
+        let from = drill.path("node-1/data/orders-1");
+        let to = drill.path(&format!("node-1/data/{name}-0"));
         copy_dir(&from, &to);
         fs::write(to.join("partition.metadata"), "version: 0\ntopic_id: BwcHBwcHBwcHBwcHBwcHBw")
             .unwrap();

@@ -32,8 +32,10 @@ fn lacks_log_dirs(answer: &Value) -> bool {
 /// Kafka 4.4.0 refuses to start: "No `meta.properties` found in" the directory that does not exist.
 #[test]
 fn unmounted_disk_is_an_error_also_in_a_bundle() {
-    let (drill, out) = (two_mounts(), tempfile::tempdir().unwrap());
-    let (broker, bundle) = (drill.path("broker-6"), out.path().join("b.tgz"));
+    let drill = two_mounts();
+    let out = tempfile::tempdir().unwrap();
+    let broker = drill.path("broker-6");
+    let bundle = out.path().join("b.tgz");
     let audit = |path: &Path| only_cluster(&["audit", arg(path)]);
     assert!(!codes(&audit(&broker)).contains(&"no-identity"));
     drill.remove("mnt");
@@ -54,7 +56,8 @@ fn unmounted_disk_is_an_error_also_in_a_bundle() {
 #[test]
 fn file_or_link_loop_in_place_of_a_disk_is_an_error() {
     let drill = two_mounts();
-    let (broker, disk) = (drill.path("broker-6"), drill.path("mnt/data2"));
+    let broker = drill.path("broker-6");
+    let disk = drill.path("mnt/data2");
     drill.remove("mnt/data2");
     fs::write(&disk, "").unwrap();
     assert!(codes(&only_cluster(&["audit", arg(&broker)])).contains(&"no-identity"));
@@ -66,7 +69,8 @@ fn file_or_link_loop_in_place_of_a_disk_is_an_error() {
 #[test]
 fn given_config_leads_from_one_disk_to_the_others() {
     let drill = two_mounts();
-    let (config, copy) = (drill.path("broker-6/server.properties"), drill.path("copy/data"));
+    let config = drill.path("broker-6/server.properties");
+    let copy = drill.path("copy/data");
     let audit =
         |dir: &Path| only_cluster(&["audit", arg(dir), "--server-properties", arg(&config)]);
     for dir in ["broker-6/data", "mnt/data2"] {
@@ -113,7 +117,8 @@ fn disks_are_counted_also_if_their_paths_are_unknown() {
     // With one of its two disks taken out of log.dirs, its replicas there are known to be lost.
     let only_first = "\nlog.dirs=/my disk/data\nmetadata.log.dir=/my disk/data\n";
     drill.edit("broker-6/server.properties", |text| text + only_first);
-    let (broker, bundle) = (drill.path("broker-6"), drill.path("b.tgz"));
+    let broker = drill.path("broker-6");
+    let bundle = drill.path("b.tgz");
     assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
     assert_eq!(
         codes(&only_cluster(&["audit", arg(&broker)])),

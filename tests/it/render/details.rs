@@ -18,14 +18,16 @@ fn fields(path: &Path, object: &str) -> Value {
 
 #[test]
 fn topic_links_to_configs_partitions_and_acls() {
-    let (everything, other) = (Uuid([0x43; 16]), Uuid([0x44; 16]));
+    let everything = Uuid([0x43; 16]);
+    let other = Uuid([0x44; 16]);
     let acls = [
         acl(U, ("t", 4), ("User:carol", "*"), 3, 3),
         acl(everything, ("*", 3), ("User:dave", "*"), 3, 3),
         acl(other, ("tt", 4), ("User:erin", "*"), 3, 3),
     ];
     let state = state(&[cluster(), acls.to_vec()].concat());
-    let (tree, derived) = (Tree::new(&state, Secrets::Masked), DerivedState::new(&state));
+    let tree = Tree::new(&state, Secrets::Masked);
+    let derived = DerivedState::new(&state);
     let lines = |id: Id, all| {
         details_page(&tree, &tree.node_for_object(id), &derived, all).pane_lines(None)
     };
@@ -88,7 +90,8 @@ fn snapshot_alone_gives_only_upper_bound_on_time() {
             .starts_with("2026-11-30T06:39:48")
     );
     let alone = copy_of_retained_log(|name| name.ends_with("9012-0000000002.checkpoint"));
-    let (hidden, broker) = (fields(alone.path(), partition), fields(alone.path(), "broker:3"));
+    let hidden = fields(alone.path(), partition);
+    let broker = fields(alone.path(), "broker:3");
     assert_eq!(
         json!([
             hidden["leaderSince"],

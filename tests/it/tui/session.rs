@@ -260,7 +260,8 @@ pub(super) fn signal(name: &str, pid: u32) {
 }
 
 fn terminal(columns: u16, rows: u16) -> Parser<Clipboard> {
-    let (rows, columns) = (rows.try_into().unwrap(), columns.try_into().unwrap());
+    let rows = rows.try_into().unwrap();
+    let columns = columns.try_into().unwrap();
     Parser::new_with_callbacks(rows, columns, 0, Clipboard::default())
 }
 

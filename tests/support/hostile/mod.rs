@@ -104,7 +104,8 @@ fn run(path: &Path, args: &[&str]) -> RunResult {
         .unwrap();
     let mut stderr = child.stderr.take().unwrap();
     let stderr_text = std::thread::spawn(move || std::io::read_to_string(&mut stderr).unwrap());
-    let (mut peak, mut time) = (None, None);
+    let mut peak = None;
+    let mut time = None;
     let status = loop {
         peak = peak.max(memory_kib(child.id()));
         time = time.max(cpu_time(child.id()));
@@ -151,7 +152,8 @@ fn read(
     // The file is mapped. VmHWM already includes it, but RssAnon does not.
     let mapped = if IS_OPTIMIZED { 0 } else { bytes.len() as u64 >> 10 };
     let mut failures = Vec::new();
-    let (mut max_memory, mut longest) = (0, (Duration::ZERO, String::new()));
+    let mut max_memory = 0;
+    let mut longest = (Duration::ZERO, String::new());
     for args in commands {
         let result = run(&path, args);
         let what = format!("{} of {}", args.join(" "), hostile.name);

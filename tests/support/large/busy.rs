@@ -80,7 +80,8 @@ impl BusyCluster {
     /// Applies `change` to the partitions on a broker, and returns the records for those that it
     /// changed.
     fn change(&mut self, broker: i32, change: impl Fn(&mut Partition)) -> Vec<Vec<u8>> {
-        let (mut values, mut encoded) = (Vec::new(), HashMap::new());
+        let mut values = Vec::new();
+        let mut encoded = HashMap::new();
         for (index, partition) in
             (0..).zip(&mut self.partitions).filter(|(_, p)| p.replicas.contains(&broker))
         {
@@ -120,8 +121,8 @@ impl BusyCluster {
         let in_sync = self.change(broker, |partition| partition.isr.push(broker));
         let elected = self.change(broker, |partition| partition.leader = partition.replicas[0]);
         let registered = vec![bytes(registration(broker, 2))];
-        let (fenced, unfenced) =
-            (registration_change(broker, "Fenced", 1), registration_change(broker, "Fenced", -1));
+        let fenced = registration_change(broker, "Fenced", 1);
+        let unfenced = registration_change(broker, "Fenced", -1);
         for (values, seconds) in
             [(left, 5), (fenced, 60), (registered, 5), (unfenced, 30), (in_sync, 200), (elected, 0)]
         {

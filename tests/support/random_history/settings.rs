@@ -148,7 +148,8 @@ impl Cluster {
             return;
         }
         let mut name = || (!step.random.percent(30)).then(|| step.random.odd_text());
-        let (one, two) = (name(), name());
+        let one = name();
+        let two = name();
         let (entity, keys): (Vec<_>, &[&'static str]) = match step.random.below(4) {
             0 => (
                 vec![("user", one)],

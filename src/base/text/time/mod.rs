@@ -27,8 +27,8 @@ impl CivilTime {
         const DAYS_PER_CYCLE: i64 = 146_097;
         // Days from 0000-03-01 to 1970-01-01.
         let days = timestamp.0.div_euclid(DAY_MS) + 719_468;
-        let (cycle, day_of_cycle) =
-            (days.div_euclid(DAYS_PER_CYCLE), days.rem_euclid(DAYS_PER_CYCLE));
+        let cycle = days.div_euclid(DAYS_PER_CYCLE);
+        let day_of_cycle = days.rem_euclid(DAYS_PER_CYCLE);
         let year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524
             - day_of_cycle / 146_096)
             / 365;
@@ -80,7 +80,8 @@ impl Rfc3339 {
             return None;
         }
         *text = *b"0000-00-00T00:00:00.000Z";
-        let (ms, second) = (millis_of_day % 1000, millis_of_day / 1000);
+        let ms = millis_of_day % 1000;
+        let second = millis_of_day / 1000;
         for (index, number) in [
             (0, year / 100),
             (2, year % 100),
@@ -136,7 +137,9 @@ pub(crate) struct JavaTime(pub Timestamp);
 impl fmt::Display for JavaTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let CivilTime { year, month, day, millis_of_day: time } = CivilTime::from_timestamp(self.0);
-        let (hour, minute, second) = (time / 3_600_000, time / 60_000 % 60, time / 1000 % 60);
+        let hour = time / 3_600_000;
+        let minute = time / 60_000 % 60;
+        let second = time / 1000 % 60;
         let sign = match year {
             ..0 => "-",
             0..=9999 => "",

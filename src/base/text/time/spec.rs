@@ -114,7 +114,8 @@ mod tests {
     #[test]
     fn relative_and_partial_times_resolve() {
         let time = |text: &str| parse_time(text).unwrap();
-        let (current, last) = (time("2026-03-02T09:00:00Z"), time("2026-03-02T12:30:00Z"));
+        let current = time("2026-03-02T09:00:00Z");
+        let last = time("2026-03-02T12:30:00Z");
         for (text, expected) in [
             ("2026-01-01T00:00:00+01:00", "2025-12-31T23:00:00Z"),
             ("2026-01-01", "2026-01-01T00:00:00Z"),

@@ -154,8 +154,9 @@ impl<'a> ClusterEntry<'a> {
 
 impl<'a> NodeEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeIndex) -> Self {
-        let (node, disks, startup) =
-            (&cluster.nodes[index], &diagnosis.inventories[index], &diagnosis.startups[index]);
+        let node = &cluster.nodes[index];
+        let disks = &diagnosis.inventories[index];
+        let startup = &diagnosis.startups[index];
         let log_dirs =
             node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
                 let partitions = dir.partitions.iter().zip(classifications).map(

@@ -26,7 +26,8 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
         let problems = causes.iter().flat_map(|cause| cause.problems());
         let codes: BTreeSet<Code> =
             problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
-        let (mut cases, mut failures) = (String::new(), 0);
+        let mut cases = String::new();
+        let mut failures = 0;
         for &code in &codes {
             let matching: Vec<&Problem> =
                 problems.clone().filter(|problem| problem.code == code).collect();
@@ -36,7 +37,8 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
             failures += usize::from(failed);
             write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
         }
-        let (name, tests) = (cluster_label(assessment, &report.clusters), codes.len());
+        let name = cluster_label(assessment, &report.clusters);
+        let tests = codes.len();
         writeln!(
             out,
             r#"  <testsuite name="{}" tests="{tests}" failures="{failures}">"#,

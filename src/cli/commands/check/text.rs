@@ -95,7 +95,8 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
 
 /// The first line of a command that found none of the problems that it looks for.
 fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> String {
-    let (filter, situation) = (&report.request.filter, assessment.diagnosis.situation.describe());
+    let filter = &report.request.filter;
+    let situation = assessment.diagnosis.situation.describe();
     let is_empty = !assessment.diagnosis.situation.has_cluster_state();
     match report.request.command {
         _ if !report.read_errors.is_empty() => {
@@ -124,7 +125,8 @@ fn add_check_page(
     global: &GlobalArgs,
     page: &mut Page,
 ) {
-    let (command, verbose) = (report.request.command, report.request.check_args.verbose);
+    let command = report.request.command;
+    let verbose = report.request.check_args.verbose;
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
     let offline = assessment.diagnosis.offline_partition_count();

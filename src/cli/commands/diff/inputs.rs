@@ -104,7 +104,8 @@ impl<'a> DiffInputs<'a> {
                 global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?),
             )
         };
-        let (from, to) = (resolve(args.from, first)?, resolve(args.to, second)?.with_own_queues());
+        let from = resolve(args.from, first)?;
+        let to = resolve(args.to, second)?.with_own_queues();
         let (before, after) = std::thread::scope(|scope| {
             let after = scope.spawn(|| to.read_state(second));
             // The thread has already printed its panic.
@@ -130,8 +131,8 @@ impl<'a> DiffInputs<'a> {
             }
             (before, _) => before?,
         };
-        let (before, after) =
-            (DiffInput { path: first, state: before }, DiffInput { path: second, state: after? });
+        let before = DiffInput { path: first, state: before };
+        let after = DiffInput { path: second, state: after? };
         gaps.extend(before.describe_past_end("--from", from.at, 0));
         gaps.extend(after.describe_past_end("--to", to.at, MAX_TIME_PAST_END_MS));
         gaps.iter().for_each(|gap| global.queue_note(gap.clone()));

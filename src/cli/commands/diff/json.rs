@@ -112,8 +112,9 @@ impl<'a> Change<'a> {
         change: &'a diff::AssessedDifference,
         reveal: bool,
     ) -> Self {
-        let (difference, before, after) =
-            (&change.difference, inputs.before.state.image(), inputs.after.state.image());
+        let difference = &change.difference;
+        let before = inputs.before.state.image();
+        let after = inputs.after.state.image();
         let risk = |Risk { code, reason }: &'a Risk| ChangeRisk {
             level: code.level().name(),
             code: code.name(),
@@ -158,7 +159,8 @@ pub(super) fn write_csv(
     csv: &CsvWriter,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let (difference, risk) = (&change.difference, change.worst_risk());
+    let difference = &change.difference;
+    let risk = change.worst_risk();
     let key = ObjectKey::new(&difference.id, difference.topic_name.as_deref());
     let value = |value: &Option<Value>| {
         value.clone().map(|value| if reveal { value.revealed() } else { value })
@@ -215,8 +217,9 @@ struct RiskCount {
 
 impl Totals {
     pub(super) fn new(inputs: &DiffInputs<'_>, totals: &diff::Totals) -> Self {
-        let (total, counts, risks) =
-            (totals.changes, totals.by_kind.iter(), totals.by_risk_code.iter());
+        let total = totals.changes;
+        let counts = totals.by_kind.iter();
+        let risks = totals.by_risk_code.iter();
         Self {
             differs: (total > 0 || inputs.is_complete()).then_some(total > 0),
             total,

@@ -135,7 +135,8 @@ pub(crate) fn run(
     let selection = args.selection.parse()?;
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
     let inputs = global.leak_if_exiting(DiffInputs::load(args, is_exact, global)?);
-    let (before, after) = (&inputs.before.state, &inputs.after.state);
+    let before = &inputs.before.state;
+    let after = &inputs.after.state;
     let selection = Selection {
         include_volatile: args.exact,
         is_cross_cluster: inputs.compares_by_name,

@@ -68,7 +68,8 @@ impl<'a> ChangeTable<'a> {
         if !std::mem::replace(&mut self.has_printed_header, true) {
             console.show(&self.introduction())?;
         }
-        let (paint, (mark, tone)) = (console.paint, action_mark(row.action));
+        let paint = console.paint;
+        let (mark, tone) = action_mark(row.action);
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
         let indent = self.subject_width + 4;
         let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.colorize(tone, &subject));
@@ -193,8 +194,8 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
 
 /// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
 fn describe_span(inputs: &DiffInputs<'_>) -> String {
-    let (from, to) =
-        (inputs.before.state.image().provenance(), inputs.after.state.image().provenance());
+    let from = inputs.before.state.image().provenance();
+    let to = inputs.after.state.image().provenance();
     let offsets = to.offset.0.abs_diff(from.offset.0);
     if inputs.compares_by_name {
         return String::new();
@@ -203,7 +204,8 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     if offsets > 0 && from.offset.0.min(to.offset.0) >= 0 {
         span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
     }
-    let (from, to) = (from.time, to.time);
+    let from = from.time;
+    let to = to.time;
     if from.0.min(to.0) < 0 {
         span
     } else if from.0 / 1000 == to.0 / 1000 {

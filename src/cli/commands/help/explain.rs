@@ -97,7 +97,8 @@ impl ExplainDocument {
 
 /// Each message with its causes. It gives no advice, because what is safe depends on the files.
 fn causes_page(messages: &[ServerLogMatch], is_server_log: bool) -> Page {
-    let (mut page, mut explained) = (Page::default(), Vec::new());
+    let mut page = Page::default();
+    let mut explained = Vec::new();
     for message in messages {
         // A fault is often logged in several ways.
         if message.codes.iter().all(|code| explained.contains(code)) {

@@ -77,7 +77,8 @@ pub(super) fn follow(
     let mut writer =
         begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
-    let (mut days, mut next_id) = (DayHeadings::default(), 0);
+    let mut days = DayHeadings::default();
+    let mut next_id = 0;
     loop {
         recorder = following.live_state.apply_new_records(recorder);
         let events = recorder.take_new_events();
@@ -108,7 +109,8 @@ pub(super) fn follow(
 }
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
-    let (mut page, mut days) = (Page::default(), DayHeadings::default());
+    let mut page = Page::default();
+    let mut days = DayHeadings::default();
     if let (Some(_), Some((first, _)), None) =
         (log.snapshot(), history.replayed_range, args.bounds.from)
     {

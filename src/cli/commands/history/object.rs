@@ -110,7 +110,8 @@ pub(super) fn follow(
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     printer.begin(following.live_state.log(), console.out)?;
-    let (mut update, mut event_count) = (None, 0);
+    let mut update = None;
+    let mut event_count = 0;
     loop {
         // After a truncation the whole log is read again, and printed from there on.
         let mut from = Offset(i64::MIN);
@@ -125,8 +126,8 @@ pub(super) fn follow(
                 printer.print_if_selected(&event, console.out)?;
             }
         }
-        let (log, before) =
-            (Arc::clone(following.live_state.log()), following.live_state.image().clone());
+        let log = Arc::clone(following.live_state.log());
+        let before = following.live_state.image().clone();
         let mut written = Ok(());
         let history =
             ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
@@ -275,7 +276,8 @@ impl<'a> EventPrinter<'a> {
         self.selected_event_count += u64::from(event.kind.is_object_event());
         self.has_deleted_topic |=
             event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic);
-        let (reveal, mut page) = (self.options.reveals_secrets, Page::default());
+        let reveal = self.options.reveals_secrets;
+        let mut page = Page::default();
         if let Some(row_writer) = &mut self.row_writer {
             return row_writer.write(&ChangeRow::new(event, reveal), out);
         }
@@ -329,7 +331,8 @@ impl<'a> EventPrinter<'a> {
 
     fn flush_partition_events(&mut self, out: &mut dyn Write) -> io::Result<()> {
         let Some(run) = self.pending_partition_events.take() else { return Ok(()) };
-        let (mut page, kind) = (Page::default(), run.kind);
+        let mut page = Page::default();
+        let kind = run.kind;
         for (time, line, tone) in run.into_lines() {
             match kind {
                 ObjectEventKind::InSnapshot => page.line(line, tone),

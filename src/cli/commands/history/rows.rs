@@ -135,7 +135,8 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
     let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
     while let Some((event, mut parent)) = pending.pop() {
         if event.kind != ClusterEventKind::Group {
-            let (effects, update) = (&event.effects, event.object_update());
+            let effects = &event.effects;
+            let update = event.object_update();
             rows.push(EventRow {
                 event: event.kind_name(),
                 offset: event.start.offset,

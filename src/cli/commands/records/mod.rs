@@ -121,7 +121,9 @@ pub(crate) fn run(
     if args.format != RecordsFormat::DumpLog {
         transactions = transactions.scan_appended(log.batches());
     }
-    let (paint, terminal, reveal) = (console.paint, console.is_terminal, global.reveal);
+    let paint = console.paint;
+    let terminal = console.is_terminal;
+    let reveal = global.reveal;
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => {
             Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw))

@@ -169,8 +169,9 @@ pub(crate) fn run(
             ))?;
         }
         DocumentFormat::Json => {
-            let (source, cluster, notes) =
-                (&recovery.source, &recovery.repaired_cluster, &*recovery.notes);
+            let source = &recovery.source;
+            let cluster = &recovery.repaired_cluster;
+            let notes = &*recovery.notes;
             json::print(
                 &Document { plan_id: recovery.plan.id(), alternative, source, cluster, notes },
                 console.out,

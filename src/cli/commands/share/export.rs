@@ -148,7 +148,8 @@ fn export_cluster(
     assessment: &Assessment,
     global: &GlobalArgs,
 ) -> Result<String, Failure> {
-    let (id, node) = (cluster_id(args, all, assessment)?, assessment.cluster.best_node());
+    let id = cluster_id(args, all, assessment)?;
+    let node = assessment.cluster.best_node();
     let offset = node.state().image().provenance().offset;
     let file_name = match args.format {
         ExportFormat::Parquet => "data.parquet",
@@ -176,7 +177,8 @@ fn export_cluster(
     };
     // This fails at once if the export exists.
     let marker = create("clusters")?;
-    let (mut files, mut rows) = (Vec::new(), 0);
+    let mut files = Vec::new();
+    let mut rows = 0;
     let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
         let progress = TerminalProgress::for_table_rows(name, &global.interrupted);
         write_table(&table, args.format, global.reveal, &mut file, &progress)
@@ -216,7 +218,8 @@ fn export_cluster(
     let unread: Vec<String> = all.read_errors.iter().map(ToString::to_string).collect();
     write("clusters", marker, ExportTable::from_assessment(assessment, &unread))?;
 
-    let (tables, rows) = (files.len(), counted(Thousands(rows), "row", "rows"));
+    let tables = files.len();
+    let rows = counted(Thousands(rows), "row", "rows");
     OutputFile::commit_with_marker_last(files)?;
     Ok(format!(
         "cluster {id} up to offset {offset}: {rows} in {tables} tables. {}",
@@ -239,7 +242,8 @@ fn write_table(
         ExportFormat::Csv => RowFormat::Csv,
         ExportFormat::Jsonl => RowFormat::Jsonl,
     };
-    let (screen_width, paint) = (None, Colorizer::new(false));
+    let screen_width = None;
+    let paint = Colorizer::new(false);
     let writer = TableWriter {
         screen_width,
         paint,

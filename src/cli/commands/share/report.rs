@@ -73,7 +73,8 @@ pub(crate) fn run(
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
-        let (cluster, log) = (&assessment.cluster, &assessment.cluster.best_node().log);
+        let cluster = &assessment.cluster;
+        let log = &assessment.cluster.best_node().log;
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
         let options = HistoryOptions { bounds: history_bounds, ..HistoryOptions::default() };
         let server_properties =

@@ -76,7 +76,8 @@ impl<'a> KafkaShell<'a> {
         console: &mut Console<'_>,
     ) -> io::Result<LineStatus> {
         let default = [if name == "cd" { "/" } else { "." }.to_owned()];
-        let (mut status, mut listed) = (LineStatus::Done, Vec::new());
+        let mut status = LineStatus::Done;
+        let mut listed = Vec::new();
         for target in if args.is_empty() { &default } else { args } {
             let mut refuse = |reason: &str, console: &mut Console<'_>| {
                 status = LineStatus::Failed;

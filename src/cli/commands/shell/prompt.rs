@@ -30,7 +30,8 @@ pub(super) fn run(
     if io::stdin().is_terminal() {
         return run_interactive(shell, interrupted, console).map(|()| false);
     }
-    let (mut lines, mut failed) = (Vec::new(), false);
+    let mut lines = Vec::new();
+    let mut failed = false;
     for line in io::stdin().lock().split(b'\n') {
         let line = String::from_utf8_lossy(&line?).trim_end_matches('\r').to_owned();
         lines.push(line.clone());

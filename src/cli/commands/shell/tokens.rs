@@ -21,7 +21,8 @@ pub(crate) fn operands_and_pending_flag<'c>(
     let command = tokens.first().and_then(|name| program.find_subcommand(name));
     let own = command.into_iter().flat_map(Command::get_arguments);
     let flags: Vec<&Arg> = program.get_arguments().chain(own).collect();
-    let (mut operands, mut pending_flag) = (Vec::new(), None);
+    let mut operands = Vec::new();
+    let mut pending_flag = None;
     for (index, token) in tokens.iter().enumerate().skip(1) {
         if pending_flag.take().is_some() {
             continue;

@@ -129,7 +129,8 @@ impl<'a> WorkingDir<'a> {
         default: &str,
         console: &mut Console<'_>,
     ) -> (Vec<Node>, bool) {
-        let (mut found, mut is_missing) = (Vec::new(), false);
+        let mut found = Vec::new();
+        let mut is_missing = false;
         for argument in
             arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default))
         {

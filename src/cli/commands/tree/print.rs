@@ -109,7 +109,8 @@ pub(super) fn show(
 
 /// Damaged input is no answer: in git, whatever it lacks would look deleted.
 fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
-    let (selection, image) = (args.selection.parse()?, tree.state().image());
+    let selection = args.selection.parse()?;
+    let image = tree.state().image();
     let is_damaged = damage_defects(tree.state()).next().is_some();
     if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
         writeln!(
@@ -157,7 +158,8 @@ impl<'a> TextWriter<'a> {
         let make = |range: Range<usize>| {
             // Preallocate: a topic takes many lines, and growing the buffer costs more than filling
             // it.
-            let (mut text, mut end) = (String::with_capacity(2 * CHUNK_BYTES), range.start);
+            let mut text = String::with_capacity(2 * CHUNK_BYTES);
+            let mut end = range.start;
             for child in &children[range] {
                 end += 1;
                 if !is_small(&child.node) {
@@ -222,10 +224,8 @@ impl<'a> TextWriter<'a> {
         let mut object = None;
         for partition in partitions_in_text_order(topic) {
             let object = object.get_or_insert_with(|| {
-                let (id, part) = (
-                    Id::Partition(topic.id(), partition.id()),
-                    ObjectData::Partition(Some(topic), partition),
-                );
+                let id = Id::Partition(topic.id(), partition.id());
+                let part = ObjectData::Partition(Some(topic), partition);
                 Object::new(self.tree.state().image().log(), id, part)
             });
             object.reuse_for_partition(partition);
@@ -272,7 +272,8 @@ impl<'a> TextWriter<'a> {
         const WIDTH: usize = 100;
         let is_single = fields.len() < 2;
         let is_partition = object.partition().is_some();
-        let (reveal, mut is_first) = (self.tree.reveals_secrets(), true);
+        let reveal = self.tree.reveals_secrets();
+        let mut is_first = true;
         let mut value = String::with_capacity(WIDTH);
         for field in fields {
             value.clear();

@@ -11,7 +11,8 @@ pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
         let _ = match found.as_slice() {
             [one] => writeln!(err, "hint: did you mean {}", tree.path(one)),
             all => {
-                let (count, pattern) = (all.len(), shell_quote(&pattern));
+                let count = all.len();
+                let pattern = shell_quote(&pattern);
                 writeln!(err, "hint: {count} names contain it: {pattern}")
             }
         };

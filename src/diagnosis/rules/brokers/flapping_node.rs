@@ -57,7 +57,8 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
         1 => "once".to_owned(),
         many => format!("{many} times"),
     };
-    let (first, last) = (flapping.first.offset, flapping.last.offset);
+    let first = flapping.first.offset;
+    let last = flapping.last.offset;
     let mut description =
         format!("restarted {times} within {}, offsets {first} to {last}", HumanDuration(duration));
     if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {

@@ -93,7 +93,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for controller in
         image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id)))
     {
-        let (id, registration) = (controller.id, controller.registration);
+        let id = controller.id;
+        let registration = controller.registration;
         let addresses = image.records().listener_addresses(registration);
         if let Some((address, (other, since))) =
             owners.claim_and_find_conflict((id, registration), addresses)

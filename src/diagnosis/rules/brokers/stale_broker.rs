@@ -20,7 +20,8 @@ pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::St
 const MIN_DOWNTIME_MS: i64 = 86_400_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (mut with_replicas, mut is_any_down) = (Vec::new(), false);
+    let mut with_replicas = Vec::new();
+    let mut is_any_down = false;
     for broker in context.registered_brokers() {
         let placement = context.broker_partition_counts(broker.id);
         if is_stale_broker(context, broker, &placement) {

@@ -18,7 +18,8 @@ impl StalledReassignment {
         let action = if self.can_cancel {
             format!("cancel the move of {} with kafka-reassign-partitions.sh", self.partition_name)
         } else {
-            let (name, in_sync) = (&self.partition_name, join_and(&self.in_sync));
+            let name = &self.partition_name;
+            let in_sync = join_and(&self.in_sync);
             format!(
                 "move {name} to a new target that keeps broker {in_sync}: no old replica is in \
                  sync to go back to"
@@ -38,7 +39,8 @@ pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledRe
             .filter(|partition| partition.is_reassigning() && !partition.is_offline())
         {
             let view = context.image().partition_view(partition);
-            let (in_sync, adding) = (ReplicaSet::new(view.isr), ReplicaSet::new(view.adding));
+            let in_sync = ReplicaSet::new(view.isr);
+            let adding = ReplicaSet::new(view.adding);
             if view
                 .adding
                 .iter()

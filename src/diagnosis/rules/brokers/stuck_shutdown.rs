@@ -32,8 +32,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 format!("; in sync with {}", counted(Thousands(count), "partition", "partitions"))
             }
         };
-        let (since, leads) =
-            (context.format_since(broker.shutdown_change_record), describe_leaderships(&placement));
+        let since = context.format_since(broker.shutdown_change_record);
+        let leads = describe_leaderships(&placement);
         let detail = format!("{since}, for {}; {leads}{in_sync}", HumanDuration(duration));
         violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
     }

@@ -66,7 +66,10 @@ fn add_upgrade_fix(
 
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     add_upgrade_fix(context, kept, violations);
-    let (mut ids, mut offline, mut led, mut first) = (Vec::new(), 0u64, 0, None);
+    let mut ids = Vec::new();
+    let mut offline = 0u64;
+    let mut led = 0;
+    let mut first = None;
     for (&id, placement) in &context.partition_counts_by_broker {
         if id >= 0 && context.brokers.state(id) == BrokerState::Unregistered {
             violations.add(Id::Broker(id), None, describe(placement));

@@ -61,7 +61,8 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         {
             continue;
         }
-        let (low, high) = (requested.div_ceil(2), requested.saturating_mul(2));
+        let low = requested.div_ceil(2);
+        let high = requested.saturating_mul(2);
         let unless = if is_known {
             String::new()
         } else {

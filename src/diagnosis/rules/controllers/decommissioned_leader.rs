@@ -24,8 +24,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
     let offset = |record| log.origin(record).map(|origin| origin.offset);
     for (id, decommission) in context.decommissions.iter() {
-        let (from, to) =
-            (offset(decommission.first_record), decommission.ended_by.and_then(offset));
+        let from = offset(decommission.first_record);
+        let to = decommission.ended_by.and_then(offset);
         // The epochs in which this controller was elected while decommissioned.
         let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
             let began = offset(leader.record);

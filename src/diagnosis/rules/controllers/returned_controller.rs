@@ -21,8 +21,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         else {
             continue;
         };
-        let (began, cleared) =
-            (context.describe_decommission(decommission), context.format_at(end));
+        let began = context.describe_decommission(decommission);
+        let cleared = context.format_at(end);
         violations.add(
             Id::Controller(id),
             end,

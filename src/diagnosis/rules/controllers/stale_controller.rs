@@ -31,7 +31,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .chain(voter_nodes)
         .map(|node| node.supported_range(METADATA_VERSION).1)
         .min();
-    let (mut blocking, mut stale_ids) = (0, Vec::new());
+    let mut blocking = 0;
+    let mut stale_ids = Vec::new();
     for controller in context.image().cluster().controllers().values() {
         // Decommissioned controllers have their own rules.
         if voters.contains(&NodeId(controller.id)) || controller.decommission_record.is_some() {

@@ -138,7 +138,8 @@ impl<'a> PartitionContext<'a> {
 
     /// The replicas that are not in sync, without those that a reassignment adds.
     pub(crate) fn out_of_sync_replicas(&self) -> impl Iterator<Item = i32> {
-        let (in_sync, adding) = (ReplicaSet::new(self.view.isr), ReplicaSet::new(self.view.adding));
+        let in_sync = ReplicaSet::new(self.view.isr);
+        let adding = ReplicaSet::new(self.view.adding);
         self.view.replicas.iter().filter(move |id| !in_sync.contains(*id) && !adding.contains(*id))
     }
 

@@ -120,7 +120,8 @@ impl<'a> Violations<'a> {
         &mut self,
         describe: impl FnOnce() -> (Id, Option<RecordRef>, String),
     ) -> bool {
-        let (image, mut id) = (self.image, None);
+        let image = self.image;
+        let mut id = None;
         let is_counted = self.add_lazy_by_path(|| {
             let (object, record, detail) = describe();
             let topic = object.topic_name_unless_taken(image);
@@ -238,7 +239,8 @@ impl<'a> Violations<'a> {
         when: impl Into<Option<&'static str>>,
         fix: impl Fn(&Id) -> Option<(String, AdminCommand)>,
     ) {
-        let (when, before) = (when.into(), self.fixes.len());
+        let when = when.into();
+        let before = self.fixes.len();
         for (action, command) in self.first_ids.iter().filter_map(fix) {
             self.fixes.push(
                 Fix::new(action).when(when).command(command.command(&admin_endpoints(self.image))),
@@ -344,8 +346,10 @@ impl<'a> Violations<'a> {
 
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
     fn summary(&self) -> String {
-        let (count, is_one) = (Thousands(self.affected.count), self.affected.count == 1);
-        let (phrase, s) = (self.summary_template.phrase(is_one), if is_one { "" } else { "s" });
+        let count = Thousands(self.affected.count);
+        let is_one = self.affected.count == 1;
+        let phrase = self.summary_template.phrase(is_one);
+        let s = if is_one { "" } else { "s" };
         let SummaryTemplate::WithNames(noun, _) = self.summary_template else {
             return format!("{count} {phrase}");
         };

@@ -33,7 +33,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             && base >= since
             && log.is_within_cutoff(base)
     });
-    let (mut bytes, mut batches) = (0u64, 0u64);
+    let mut bytes = 0u64;
+    let mut batches = 0u64;
     // Find the longest time that one process ran. A restart resets the snapshot interval, and a
     // pause stops it.
     let activity = context.activity();
@@ -44,7 +45,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .filter(|node| context.node_and_directory_id.is_none_or(|(id, _)| id.0 == node.id));
     let restarts: HashSet<Offset> =
         own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
-    let (mut longest_run, mut current_run, mut before) = (0i64, 0i64, None);
+    let mut longest_run = 0i64;
+    let mut current_run = 0i64;
+    let mut before = None;
     for batch in after {
         let header = batch.header;
         bytes += u64::from(header.length);

@@ -31,7 +31,8 @@ fn describe_decrease(PartitionEvent { before, after, .. }: &PartitionEvent<'_>) 
     let describe = |name: &str, before: Epoch, after: Epoch| {
         (after < before).then(|| format!("{name} epoch {after} after {before}"))
     };
-    let (old, new) = (before.leader_epoch(), after.leader_epoch());
+    let old = before.leader_epoch();
+    let new = after.leader_epoch();
     let leader = describe("leader", old, new).or_else(|| {
         // From metadata.version 35 on, the record contains the epoch.
         let is_same_epoch = new == old && after.leader() != before.leader();

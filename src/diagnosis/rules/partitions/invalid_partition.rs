@@ -43,8 +43,10 @@ fn is_trivially_valid(PartitionContext { state, view, .. }: &PartitionContext<'_
 fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
     let view = &partition.view;
     let leader = partition.state.leader().0;
-    let (replicas, isr) = (view.replicas, view.isr);
-    let (among_replicas, in_sync) = (ReplicaSet::new(replicas), ReplicaSet::new(isr));
+    let replicas = view.replicas;
+    let isr = view.isr;
+    let among_replicas = ReplicaSet::new(replicas);
+    let in_sync = ReplicaSet::new(isr);
     [
         (replicas.is_empty(), "no replicas"),
         (replicas.iter().any(|id| id < 0), "a replica with a negative id"),

@@ -76,7 +76,8 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
     let LeaderCandidates { electable, last_known_leader, out_of_sync_active, .. } =
         partition.leader_candidates();
     let name = partition.name();
-    let (topic, id) = (partition.topic.name().to_string(), partition.state.id());
+    let topic = partition.topic.name().to_string();
+    let id = partition.state.id();
     let election =
         partition.context.admin_command(AdminCommand::ElectUnclean { topic, partition: id });
     let leader = match prediction {
@@ -122,8 +123,8 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     let complete = describe_ids(&awaited);
     let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
     if let Some(first) = electable.first() {
-        let (list, others) =
-            (membership(*first), unless_none(format!("; {complete} has all records too")));
+        let list = membership(*first);
+        let others = unless_none(format!("; {complete} has all records too"));
         return format!(
             "{first} is up and {list}: an active controller elects it without loss{others}"
         );
@@ -135,10 +136,8 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
         );
     }
     if partition.will_elect_unclean(&out_of_sync_active) {
-        let (first, lost) = (
-            out_of_sync_active[0],
-            unless_none(format!(": records that only {complete} has are lost")),
-        );
+        let first = out_of_sync_active[0];
+        let lost = unless_none(format!(": records that only {complete} has are lost"));
         return format!(
             "an active controller elects {first} although it lacks records, because \
              unclean.leader.election.enable is on{lost}"

@@ -21,7 +21,8 @@ const MAX_FAILED_START_MS: i64 = 300_000;
 
 /// The elections of the starts that this rule reports; empty if there are too few.
 pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
-    let (image, activity) = (context.image(), context.activity());
+    let image = context.image();
+    let activity = context.activity();
     let [voter] = image.quorum().voter_ids()[..] else { return &[] };
     let brokers = activity.registrations.iter().filter(|node| node.role == NodeRole::Broker);
     let registered =
@@ -59,7 +60,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     else {
         return;
     };
-    let (node, count) = (last.leader, failed_start_elections.len());
+    let node = last.leader;
+    let count = failed_start_elections.len();
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
     let detail = format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time));
     violations.add(Id::EpochLeader(last.epoch), record, detail);

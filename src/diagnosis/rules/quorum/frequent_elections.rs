@@ -53,7 +53,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         b.time.millis_since(a.time) <= MAX_ELECTION_GAP_MS
     };
     for run in elections.chunk_by(is_close).filter(|run| run.len() >= MIN_ELECTIONS) {
-        let (first, last, count) = (run[0], run[run.len() - 1], run.len());
+        let first = run[0];
+        let last = run[run.len() - 1];
+        let count = run.len();
         // The newest run decides. A single voter is elected each time it starts.
         let is_over = activity.uptime_ms(last.time, context.now) > 86_400_000;
         violations.set_severity(if is_over || voters.len() == 1 {
@@ -63,7 +65,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         });
         let leaders = run.iter().map(|election| election.leader.0).sorted().dedup().join(", ");
         let duration = HumanDuration(last.time.millis_since(first.time));
-        let (from, epoch) = (Utc(first.time), last.epoch);
+        let from = Utc(first.time);
+        let epoch = last.epoch;
         let detail = format!(
             "{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were \
              {leaders}"

@@ -34,9 +34,11 @@ pub(super) fn elections_without_followers<'a>(context: &'a Context<'_>) -> &'a [
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (quorum, elections) = (context.image().quorum(), elections_without_followers(context));
+    let quorum = context.image().quorum();
+    let elections = elections_without_followers(context);
     let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
-    let (leader, since) = (last.leader, Utc(first.time));
+    let leader = last.leader;
+    let since = Utc(first.time);
     let won = quorum
         .leader_history()
         .iter()

@@ -41,7 +41,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         && !down.contains(&own.0)
         && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled
     {
-        let (nodes, time) = (join_with_noun("node", &down), context.format_at(last));
+        let nodes = join_with_noun("node", &down);
+        let time = context.format_at(last);
         violations.set_summary_if_one(format!(
             "the quorum lost its majority {time}: node {own} kept running without {nodes}"
         ));

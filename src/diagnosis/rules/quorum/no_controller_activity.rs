@@ -18,8 +18,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
-        let (from, to, duration) =
-            (Utc(gap.from), Utc(gap.to), HumanDuration(gap.to.millis_since(gap.from)));
+        let from = Utc(gap.from);
+        let to = Utc(gap.to);
+        let duration = HumanDuration(gap.to.millis_since(gap.from));
         let detail =
             format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);
         violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);

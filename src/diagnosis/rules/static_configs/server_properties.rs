@@ -326,8 +326,10 @@ fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
 
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let (node, roles) = (node_id_unless_zk_broker(context, file)?, file.get_list("process.roles")?);
-    let (image, lacks) = (context.image(), |role| !roles.contains(&role));
+    let node = node_id_unless_zk_broker(context, file)?;
+    let roles = file.get_list("process.roles")?;
+    let image = context.image();
+    let lacks = |role| !roles.contains(&role);
     let (role, why) = if lacks("controller") && image.quorum().voter_ids().contains(&NodeId(node)) {
         ("controller", "is a voter")
     } else if lacks("broker") && assigned_dirs(image, node).next().is_some() {
@@ -408,8 +410,8 @@ fn check_voter_listener(
     context: &Context<'_>,
     file: &ServerProperties,
 ) -> Option<Misconfiguration> {
-    let (set, node) =
-        (context.image().quorum().voters().filter(|set| set.voters.len() > 1)?, file.node_id()?);
+    let set = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
+    let node = file.node_id()?;
     let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
     let own =
         [file.get_list("listeners")?, file.get_list("advertised.listeners").unwrap_or_default()]
@@ -437,7 +439,8 @@ fn check_quorum_addresses(
     context: &Context<'_>,
     file: &ServerProperties,
 ) -> Option<Misconfiguration> {
-    let (cluster, records) = (context.image().cluster(), context.image().records());
+    let cluster = context.image().cluster();
+    let records = context.image().records();
     let brokers = cluster.brokers().values().map(|node| (node.registration, "broker", node.id));
     let controllers =
         cluster.controllers().values().map(|node| (node.registration, "controller", node.id));
@@ -477,7 +480,8 @@ fn check_no_meta_properties(
     let dirs = ["metadata.log.dir", "log.dirs", "log.dir"]
         .into_iter()
         .find_map(|key| file.get_list(key))?;
-    let (log_dir, log) = (Path::new(dirs.first()?), context.log());
+    let log_dir = Path::new(dirs.first()?);
+    let log = context.log();
     let is_here = std::path::absolute(log.dir()?).ok()?.parent() == Some(log_dir);
     let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
     (is_here && !is_reported && !log.storage().is_file(&log_dir.join("meta.properties"))).then(

@@ -37,8 +37,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             else {
                 continue;
             };
-            let (value, effective_value) =
-                (configs.display_value(own), configs.display_value(&effective));
+            let value = configs.display_value(own);
+            let effective_value = configs.display_value(&effective);
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
             let is_default = definition(ConfigResourceType::BROKER, key)
                 .is_some_and(|known| known.is_default(text));

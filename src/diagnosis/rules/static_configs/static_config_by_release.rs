@@ -33,7 +33,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let values = known.iter().map(|(level, group)| {
                 format!("{} on brokers up to {}", group.value, MetadataVersionText(*level))
             });
-            let (broker, detail) = (newest.brokers[0], values.collect::<Vec<_>>().join(", "));
+            let broker = newest.brokers[0];
+            let detail = values.collect::<Vec<_>>().join(", ");
             violations.add(
                 Id::StaticConfig(broker, key),
                 context.broker_registration(broker),

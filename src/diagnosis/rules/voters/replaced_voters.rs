@@ -26,7 +26,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     for (before, after) in context.image().quorum().voter_history().iter().tuple_windows() {
-        let (gone, new) = (subtract_voters(before, after), subtract_voters(after, before));
+        let gone = subtract_voters(before, after);
+        let new = subtract_voters(after, before);
         if gone.len() <= 1 && new.len() <= 1 {
             continue;
         }

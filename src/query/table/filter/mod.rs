@@ -149,7 +149,8 @@ impl Substring {
     }
 
     fn occurs_in(&self, text: &str) -> bool {
-        let (text, wanted) = (text.as_bytes(), self.text.as_bytes());
+        let text = text.as_bytes();
+        let wanted = self.text.as_bytes();
         if wanted.is_empty() {
             return true;
         }

@@ -203,7 +203,8 @@ impl Parser {
             TokenKind::Word(word)
                 if word.eq_ignore_ascii_case("len") && self.peek_is_symbol("(") =>
             {
-                let (open, name) = (self.next().span, self.next());
+                let open = self.next().span;
+                let name = self.next();
                 let TokenKind::Word(word) = name.kind else {
                     return Err(FilterError::new(&name.span, "len() needs a list field"));
                 };
@@ -278,7 +279,8 @@ impl Parser {
     }
 
     fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
-        let (field, operator) = (self.expect_field(left)?, self.next());
+        let field = self.expect_field(left)?;
+        let operator = self.next();
         if !matches!(
             field.value_type.element_type().unwrap_or(type_in_filters(field)),
             FieldType::Text | FieldType::Uuid
@@ -329,8 +331,8 @@ impl Parser {
             .value_type()
             .or(right.value_type().filter(fits))
             .ok_or_else(|| self.not_a_field_error(left))?;
-        let (b, a) =
-            (self.type_check_term(&right, value_type)?, self.type_check_term(left, value_type)?);
+        let b = self.type_check_term(&right, value_type)?;
+        let a = self.type_check_term(left, value_type)?;
         check_order(value_type)?;
         let a = a.normalized_for(&b, &left.span)?;
         let b = b.normalized_for(&a, &right.span)?;
@@ -384,7 +386,8 @@ impl Parser {
 
     /// Parses `(value, ...)`.
     fn parse_values(&mut self, wanted: FieldType) -> Result<Vec<Value>> {
-        let (open, mut values) = (self.next().span, Vec::new());
+        let open = self.next().span;
+        let mut values = Vec::new();
         while !self.peek_is_symbol(")") {
             let Token { kind, span } = self.next();
             values.push(match kind {
@@ -422,7 +425,8 @@ impl Parser {
             )
             .with_hint("`contains` searches a list; `=` compares two lists"));
         }
-        let (span, operand) = (self.peek().span.clone(), self.type_check_term(left, value_type)?);
+        let span = self.peek().span.clone();
+        let operand = self.type_check_term(left, value_type)?;
         let values = self
             .parse_values(value_type)?
             .into_iter()

@@ -101,7 +101,8 @@ impl DumpLogFormatter {
     }
 
     fn write_control(&self, record: &Record<'_>, out: &mut String) {
-        let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
+        let key = record.key.unwrap_or_default();
+        let value = record.value.unwrap_or_default();
         let read = crate::record::read_control_with_spans(key, value, &mut ());
         let name = match read.map(|parsed| (parsed.type_id, parsed.record)) {
             Err(fault) => return self.report_bad_control_record(&fault, out),
@@ -237,7 +238,8 @@ impl RecordFormatter for DumpLogFormatter {
     }
 
     fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
-        let (batch, record) = (context.batch, context.record);
+        let batch = context.batch;
+        let record = context.record;
         out.add("| offset: ").add_number(record.offset.0).add(" ").add(timestamp_type_name(batch));
         out.add(": ")
             .add_number(record.timestamp.0)

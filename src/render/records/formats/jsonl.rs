@@ -112,7 +112,8 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn write_log_truncation(&mut self, divergence: &Divergence, out: &mut String) {
-        let (offset, begins) = (divergence.diverges_at, or_null(divergence.start_after_gap));
+        let offset = divergence.diverges_at;
+        let begins = or_null(divergence.start_after_gap);
         out.push_str(&format!("{{\"kind\":\"cut\",\"offset\":{offset},\"begins\":{begins}}}\n"));
     }
 }
@@ -239,7 +240,8 @@ impl RecordJson<'_, '_, '_> {
     /// Writes the keys from `epoch` to `version`.
     fn write_common_keys(&self, frame: Option<Frame<'_>>, out: &mut String) {
         let RecordContext { batch, record, content, .. } = self.context;
-        let (key, is_control) = (frame.map(|frame| frame.api_key), batch.header.is_control());
+        let key = frame.map(|frame| frame.api_key);
+        let is_control = batch.header.is_control();
         out.add(",\"epoch\":").add_number(batch.origin_epoch().0).add(",\"time\":");
         add_time(out, batch.origin_time(record));
         out.add(",\"timestamp\":").add_number(record.timestamp.0);

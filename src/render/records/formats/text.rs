@@ -55,7 +55,8 @@ impl TextFormatter {
         let Some(run) = self.noop_run.take() else {
             return;
         };
-        let ((first, begin), (last, end)) = (run.first, run.last);
+        let (first, begin) = run.first;
+        let (last, end) = run.last;
         let offsets = if first == last {
             format!("offset {first}")
         } else {
@@ -87,7 +88,8 @@ impl TextFormatter {
         // Writing into a String cannot fail.
         let mut add = |part: fmt::Arguments<'_>| _ = write!(line, "  {part}");
         let inside = if batch.in_snapshot() { "in file " } else { "" };
-        let (first, last) = (header.base_offset, header.last_offset());
+        let first = header.base_offset;
+        let last = header.last_offset();
         if first == last {
             add(format_args!("{inside}offset {first}"));
         } else {

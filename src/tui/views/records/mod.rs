@@ -91,7 +91,8 @@ impl RecordsView {
             (_, Some(above)) if cursor <= wanted => (above, false),
             _ => return false,
         };
-        let (filter, names) = (self.filter.clone(), self.topic_names.clone());
+        let filter = self.filter.clone();
+        let names = self.topic_names.clone();
         self.task = ctx.spawn(move |ctx, progress| {
             read_chunk(&ctx.state, &names, from, forward, &filter, 2 * wanted, progress)
         });

@@ -33,7 +33,8 @@ impl AllTopicNames {
     /// Searches the log for TopicRecords. None if canceled.
     pub(super) fn read(state: Arc<State>, progress: &TaskProgress) -> Option<Self> {
         let names = Self::try_new(state, |state| {
-            let (image, mut names) = (state.image(), TopicNames::from_image(state.image()));
+            let image = state.image();
+            let mut names = TopicNames::from_image(state.image());
             for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
                 progress.continue_unless_canceled().ok_or(())?;
                 let is_topic = |record: &Record<'_>| record.api_key() == Some(TopicRecord::API_KEY);

@@ -86,7 +86,8 @@ impl TableView {
     /// The partitions of a topic.
     pub(crate) fn open_topic(id: Uuid, ctx: &Context) -> Box<dyn View> {
         let name = ctx.state.image().topics().by_id(id).map_or("", |topic| topic.name());
-        let (title, condition) = (escape(&quote(name)).into_owned(), format!("topicId = {id}"));
+        let title = escape(&quote(name)).into_owned();
+        let condition = format!("topicId = {id}");
         Self::open_scope(
             Kind::Partition,
             Some(DrillDownScope { title, condition, topic: Some(id) }),
@@ -157,7 +158,8 @@ impl TableView {
     /// The cells of the rows on the screen.
     fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
         let Some(result) = &self.result else { return };
-        let (tree, image) = (ctx.tree(), ctx.state.image());
+        let tree = ctx.tree();
+        let image = ctx.state.image();
         let brokers = image.cluster().brokers();
         self.visible_rows = result.owned_table.with_dependent(|_, table| {
             let mut cursor = table.cursor();
@@ -271,10 +273,8 @@ impl View for TableView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let (shown, all) = (
-            Thousands(self.len() as u64),
-            Thousands(self.result.as_ref()?.unfiltered_count as u64),
-        );
+        let shown = Thousands(self.len() as u64);
+        let all = Thousands(self.result.as_ref()?.unfiltered_count as u64);
         Some(match &self.scope {
             _ if self.filter_input.is_active() => {
                 format!("{shown} of {all} {}", self.filter_input.describe())

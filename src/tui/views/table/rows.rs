@@ -48,7 +48,8 @@ impl TableView {
     }
 
     fn object_id_at_line(&self, index: usize) -> Option<Id> {
-        let (row, result) = (self.row_at_line(index)?, self.result.as_ref()?);
+        let row = self.row_at_line(index)?;
+        let result = self.result.as_ref()?;
         result.owned_table.with_dependent(|_, table| Some(table.cursor().seek(row)?.id().clone()))
     }
 
@@ -58,8 +59,9 @@ impl TableView {
 
     /// Recomputes the rows in the background, and cancels earlier work.
     pub(super) fn start_query(&mut self, ctx: &Context) {
-        let (kind, sorted, typed) =
-            (self.kind, self.sort_field_and_descending, self.filter_input.to_filter(self.kind));
+        let kind = self.kind;
+        let sorted = self.sort_field_and_descending;
+        let typed = self.filter_input.to_filter(self.kind);
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let scope = self.scope.iter().filter(|_| topic.is_none());
         let mut filters: Vec<Filter> =

@@ -67,7 +67,8 @@ impl TimeWindow {
 
     /// The last millisecond of a column, which may be outside the window.
     pub(super) fn column_end_time(self, column: isize) -> i64 {
-        let (next, columns) = (column as i128 + 1, self.column_count as i128);
+        let next = column as i128 + 1;
+        let columns = self.column_count as i128;
         let passed = (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns)
             - i128::from(next != columns);
         self.start_ms.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
@@ -147,7 +148,8 @@ pub(super) fn draw(
     let shown = |lanes: &[(Lane, usize)]| {
         lanes.iter().filter(|(_, from)| *from <= height).map(|(lane, _)| *lane).collect::<Vec<_>>()
     };
-    let (upper, lower) = (shown(&upper), shown(&lower));
+    let upper = shown(&upper);
+    let lower = shown(&lower);
     let brokers =
         broker_lanes(events, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
     let lanes = upper.into_iter().chain((0..brokers.len()).map(Lane::Brokers)).chain(lower);
@@ -189,8 +191,8 @@ pub(super) fn draw(
             }
             Lane::Cursor => {
                 let time = cursor_ms.unwrap_or_default();
-                let (column, clock) =
-                    (window.column_at(time), format!("{:#}", UtcNoSuffix(Timestamp(time))));
+                let column = window.column_at(time);
+                let clock = format!("{:#}", UtcNoSuffix(Timestamp(time)));
                 let mut writer = canvas.line_writer(line);
                 let fits_right = column + clock.len() + 2 <= window.column_count;
                 writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right {
@@ -308,10 +310,8 @@ fn draw_leaders(
     for (interval, columns) in visible {
         let IntervalKind::QuorumLeader { id: Some(id), .. } = interval.kind else { continue };
         // The id is drawn on the line, and hides neither a gap nor the next leader.
-        let (id, first) = (
-            id.to_string(),
-            columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up)),
-        );
+        let id = id.to_string();
+        let first = columns.clone().find(|column| cells.get(*column) == Some(&LaneCell::Up));
         if let Some(first) = first.filter(|first| first + id.len() < *columns.end()) {
             let mut writer = canvas.line_writer(line);
             writer.skip(LABEL_WIDTH + first);

@@ -77,10 +77,8 @@ fn empty_message(ctx: &Context) -> &'static str {
 
 /// The time of day, with as much of the date as differs from `reference_time`.
 pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
-    let (text, today) = (
-        UtcNoSuffix(time).to_string(),
-        reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default(),
-    );
+    let text = UtcNoSuffix(time).to_string();
+    let today = reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default();
     let shared = ["2026-03-02 ".len(), "2026-".len()]
         .into_iter()
         .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
@@ -129,7 +127,8 @@ impl TimelineView {
             |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
         self.listed_and_unfolded.clear();
         // Everything inside a matching event is shown when that is unfolded.
-        let (mut index, mut inside_match) = (0, 0);
+        let mut index = 0;
+        let mut inside_match = 0;
         while let Some(row) = history.rows.get(index) {
             let matches = index < inside_match || has_hit(index, index + 1);
             let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
@@ -166,7 +165,8 @@ impl TimelineView {
     }
 
     fn toggle_fold(&mut self, height: usize) -> Option<()> {
-        let (history, cursor) = (self.history.as_ref()?, self.list.cursor());
+        let history = self.history.as_ref()?;
+        let cursor = self.list.cursor();
         // On a row that has nothing inside, fold the event that it belongs to.
         let index = self.listed_and_unfolded.get(cursor)?.0;
         let mut above =
@@ -184,8 +184,9 @@ impl TimelineView {
     }
 
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
-        let (history, (index, is_unfolded), row) =
-            (self.history.as_ref()?, *self.listed_and_unfolded.get(line)?, self.row_at_line(line)?);
+        let history = self.history.as_ref()?;
+        let (index, is_unfolded) = *self.listed_and_unfolded.get(line)?;
+        let row = self.row_at_line(line)?;
         let time = row
             .event_title
             .as_ref()
@@ -213,7 +214,8 @@ impl TimelineView {
         let index =
             history.rows.get(..=index)?.iter().rposition(|row| row.event_title.is_some())?;
         let event = history.rows.get(index)?;
-        let (start, end) = (event.start, event.end);
+        let start = event.start;
+        let end = event.end;
         let tone = match event.status {
             Status::Error => Tone::Error,
             Status::Warning => Tone::Warning,
@@ -268,7 +270,8 @@ impl View for TimelineView {
     }
 
     fn summary(&self, _: &Context) -> Option<String> {
-        let (history, window) = (self.history.as_ref()?, self.window()?);
+        let history = self.history.as_ref()?;
+        let window = self.window()?;
         let (first, last) = history.log_range?;
         let events = counted(Thousands(history.event_times_ms.len() as u64), "event", "events");
         let zoom = if self.zoom_level > 0 {
@@ -406,7 +409,8 @@ impl View for TimelineView {
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
-        let (area, focus) = (canvas.area, canvas.focus);
+        let area = canvas.area;
+        let focus = canvas.focus;
         let upper = (self.lanes_height as u16).min(area.height);
         if let (Some(history), Some(window), 1..) = (&self.history, self.window(), upper) {
             let lanes = Rect { height: upper - 1, ..area };

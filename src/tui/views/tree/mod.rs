@@ -60,7 +60,8 @@ impl TreeView {
 
     /// Opens the selected directory. Returns whether that shows more.
     fn try_expand(&mut self) -> bool {
-        let (node, query) = (self.selected_node(), &mut self.query);
+        let node = self.selected_node();
+        let query = &mut self.query;
         let was_filtered = !query.filter.is_empty() && query.unfiltered_dirs.insert(node.clone());
         let shows_more =
             node.is_directory() && query.open_dirs.insert(node.clone()) || was_filtered;
@@ -143,7 +144,8 @@ impl View for TreeView {
     }
 
     fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
-        let (cursor, len) = (self.list.cursor(), self.list.len());
+        let cursor = self.list.cursor();
+        let len = self.list.len();
         let depth = self.listed.rows.get(cursor).map_or(0, |row| row.depth);
         match command {
             Command::Open | Command::Right if !self.selected_node().is_directory() => {
@@ -198,7 +200,8 @@ impl View for TreeView {
 
     fn update(&mut self, ctx: &Context, (_, height): (usize, usize)) {
         if let (Some(node), None) = (self.pending_selection.clone(), &self.task) {
-            let (query, seeks_match) = (self.query.clone(), self.should_select_next_match);
+            let query = self.query.clone();
+            let seeks_match = self.should_select_next_match;
             self.task = ctx
                 .spawn(move |ctx, progress| query.run(&ctx.tree(), &node, seeks_match, progress));
         }

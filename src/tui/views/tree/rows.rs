@@ -73,7 +73,8 @@ impl TreeQuery {
         show_all: bool,
         rows: &mut Vec<TreeRow>,
     ) -> bool {
-        let (index, is_open) = (rows.len(), self.open_dirs.contains(&node));
+        let index = rows.len();
+        let is_open = self.open_dirs.contains(&node);
         let is_match = !self.filter.is_empty() && self.filter.accepts_row([&name]);
         let children = if is_open { tree.children(&node) } else { Vec::new() };
         let show_children = show_all || self.unfiltered_dirs.contains(&node);

@@ -75,13 +75,15 @@ fn baseline_overwrites_only_baselines() {
 fn baseline_suppresses_accepted_problems() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
-    let (file, case) = (arg(&file), case());
+    let file = arg(&file);
+    let case = case();
     assert_eq!(
         audit(&["--write-baseline", file, "--ignore", "broker-down,recovering-partition"]).status,
         1
     );
     let accepting = || only_cluster(&["audit", arg(&case), "--baseline", file]);
-    let (before, after) = (only_cluster(&["audit", arg(&case)]), accepting());
+    let before = only_cluster(&["audit", arg(&case)]);
+    let after = accepting();
     assert_eq!(after["accepted"], 2);
     let mut remaining = codes(&before);
     remaining.retain(|code| *code != "offline-partition");
@@ -108,7 +110,8 @@ fn baseline_accepts_damage_by_location() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
     let damaged = project().join("tests/cases/records/broker-epoch-mismatch/b-fence-unfence");
-    let (file, damaged) = (arg(&file), arg(&damaged));
+    let file = arg(&file);
+    let damaged = arg(&damaged);
     assert_eq!(kraftlens(["audit", damaged, "--write-baseline", file]).status, 1);
     assert_eq!(kraftlens(["audit", damaged, "--baseline", file]).status, 0);
     // The other case has the same kind of problem in other places.

@@ -19,7 +19,8 @@ fn is_generic(fault: &Value) -> bool {
 /// reports.
 #[test]
 fn kafka_errors_map_to_audit_codes() {
-    let (mut wrong, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut wrong = Vec::new();
+    let mut seen = BTreeSet::new();
     for start in starts() {
         let fault = &start.kafka["fault"];
         if fault.is_null() || start.name.starts_with("damaged") && is_generic(fault) {

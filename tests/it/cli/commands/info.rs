@@ -48,8 +48,8 @@ fn copies_are_grouped_by_their_records() {
         ("copies/old-cluster-beside-its-successor/one-left-behind", &[("n1", 3, false)]),
         ("copies/two-histories", &[("controller-2", 2, true), ("one-log", 1, false)]),
     ] {
-        let (answer, text) =
-            (run_json(&["info", arg(&case(name))]), kraftlens(["info", arg(&case(name))]).out);
+        let answer = run_json(&["info", arg(&case(name))]);
+        let text = kraftlens(["info", arg(&case(name))]).out;
         let mut found = Vec::new();
         for cluster in items(&answer["clusters"]) {
             let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"]

@@ -75,7 +75,8 @@ fn topics_match_kafka() {
         path.starts_with("/topics/byId/") && (path.ends_with("/name") || path.ends_with("/id"))
     };
     let seen = compare("topics", wanted, |row| {
-        let (name, id) = (text(row, "name"), text(row, "id"));
+        let name = text(row, "name");
+        let id = text(row, "id");
         vec![
             (format!("/topics/byId/{id}/name"), name.to_owned()),
             (format!("/topics/byId/{id}/id"), id.to_owned()),
@@ -151,7 +152,8 @@ fn features(row: &Value) -> String {
 /// security protocol.
 fn listeners(row: &Value) -> String {
     let each = row["endpoints"].as_object().unwrap().iter().map(|(name, endpoint)| {
-        let (host, port) = (endpoint["host"].as_str().unwrap(), &endpoint["port"]);
+        let host = endpoint["host"].as_str().unwrap();
+        let port = &endpoint["port"];
         format!("Endpoint(listenerName='{name}', host='{host}', port={port})")
     });
     each.collect::<Vec<_>>().join(", ")
@@ -179,7 +181,8 @@ fn without_protocols(text: &str) -> String {
 
 #[test]
 fn brokers_and_controllers_match_kafka() {
-    let (mut brokers, mut controllers) = (0, 0);
+    let mut brokers = 0;
+    let mut controllers = 0;
     for golden in trees() {
         let set = |lines: Vec<(String, String)>| lines.into_iter().collect::<BTreeSet<_>>();
         let ours = set(rows(&golden, "brokers")
@@ -246,7 +249,9 @@ fn brokers_and_controllers_match_kafka() {
 fn settings_match_kafka() {
     let has_prefix = |dir: &'static str| move |path: &str| path.starts_with(dir);
     let seen = compare("configs", has_prefix("/configs/"), |row| {
-        let (kind, resource, key) = (text(row, "type"), text(row, "resource"), text(row, "name"));
+        let kind = text(row, "type");
+        let resource = text(row, "resource");
+        let key = text(row, "name");
         let colon = if resource.is_empty() { "" } else { ":" };
         let path = format!("/configs/{kind}{colon}{resource}/{key}");
         vec![(path, text(row, "value").to_owned())]

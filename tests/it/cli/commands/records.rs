@@ -42,14 +42,17 @@ fn is_exempt(kafka: &str, ours: &str) -> bool {
 
 #[test]
 fn dump_log_matches_kafka() {
-    let (mut compared, mut exempt) = (0, 0);
+    let mut compared = 0;
+    let mut exempt = 0;
     for golden in files("dump.txt") {
-        let (ours, kafka) = (dump(&golden), golden.text());
+        let ours = dump(&golden);
+        let kafka = golden.text();
         compared += 1;
         if ours == kafka {
             continue;
         }
-        let (mut left, mut right) = (ours.split('\n'), kafka.split('\n'));
+        let mut left = ours.split('\n');
+        let mut right = kafka.split('\n');
         loop {
             match (left.next(), right.next()) {
                 (None, None) => break,
@@ -281,7 +284,8 @@ fn secrets_are_shown_only_on_request() {
 #[test]
 fn deleted_topic_is_found_by_name() {
     let dir = tempfile::tempdir().unwrap();
-    let (id, time) = (Uuid([7; 16]), Timestamp(1_700_000_000_000));
+    let id = Uuid([7; 16]);
+    let time = Timestamp(1_700_000_000_000);
     let topic = record("TopicRecord", 0).set("Name", "orders").set("TopicId", id);
     for (end, topic) in [(100, Some(topic)), (101, None)] {
         let mut writer = SnapshotWriter::new(Epoch(1), time, time, &[]);

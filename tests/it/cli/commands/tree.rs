@@ -54,7 +54,8 @@ fn listings_match_metadata_shell() {
             let run: Value = serde_json::from_str(line).unwrap();
             let tokens: Vec<&str> =
                 run["args"].as_array().unwrap().iter().map(|w| w.as_str().unwrap()).collect();
-            let (command, nodes) = (tokens[0], &tokens[1..]);
+            let command = tokens[0];
+            let nodes = &tokens[1..];
             let listed = ["ls", "cat", "find", "tree"].contains(&command);
             let printed = run["stdout"].as_str().unwrap();
             let directory = printed.ends_with(": Is a directory\n");
@@ -97,7 +98,8 @@ fn ls_and_find_print_csv() {
     let path = "sample-snapshots/marked-controllers/option-a";
     let dir = "/image/cluster/controllers";
     let [ls, find] = ["ls", "find"].map(|command| kraftlens([command, path, dir, "-o", "csv"]).out);
-    let (ls, find): (Vec<_>, Vec<_>) = (ls.lines().collect(), find.lines().collect());
+    let ls: Vec<_> = ls.lines().collect();
+    let find: Vec<_> = find.lines().collect();
     assert_eq!(find[..2], ["path,kind,directory,note", "/image/cluster/controllers,,true,"]);
     // `ls` has the children without the directory itself.
     assert_eq!((ls[0], &ls[1..]), (find[0], &find[2..]));

@@ -63,8 +63,8 @@ fn batch_after_unreadable_bytes_is_listed() {
 #[test]
 fn state_problem_is_mentioned_but_is_not_damage() {
     let path = case("partitions/offline");
-    let (audit, verify) =
-        (only_cluster(&["audit", arg(&path)]), only_cluster(&["verify", arg(&path)]));
+    let audit = only_cluster(&["audit", arg(&path)]);
+    let verify = only_cluster(&["verify", arg(&path)]);
     assert!(
         audit["severity"] == "error"
             && problems(&audit).iter().all(|problem| problem["damage"] == false)

@@ -182,7 +182,9 @@ fn discarded_topic_data_leaves_room_for_the_metadata() {
     }
     data.resize(64 << 10, 0);
     // Gzip members may follow each other, so the data is compressed only once.
-    let (packed, mut archive, mut metadata) = (gzip(&data), Vec::new(), Vec::new());
+    let packed = gzip(&data);
+    let mut archive = Vec::new();
+    let mut metadata = Vec::new();
     for partition in 0..800 {
         let mut header = tar::Header::new_gnu();
         header.set_path(format!("orders-{partition}/00000000000000000000.log")).unwrap();

@@ -34,7 +34,8 @@ fn single_state_commands_read_newest_copy() {
             let more = more.split_whitespace();
             kraftlens(command.split(' ').chain([arg(path)]).chain(more))
         };
-        let (from_all, from_newest) = (run(&all), run(&newest));
+        let from_all = run(&all);
+        let from_newest = run(&newest);
         assert_eq!(
             (from_all.status, &from_all.out),
             (from_newest.status, &from_newest.out),
@@ -141,7 +142,8 @@ fn same_dir_under_two_names_counts_once() {
     let copies = items(&cluster["nodes"]);
     assert_eq!(copies.len(), 1, "{copies:?}");
     assert!(copies[0]["path"].as_str().unwrap().ends_with("kafka/__cluster_metadata-0"));
-    let (one, other) = (path.join("kafka"), path.join("current"));
+    let one = path.join("kafka");
+    let other = path.join("current");
     for twice in [[&one, &one], [&one, &other]] {
         assert_eq!(kraftlens(["compare", arg(twice[0]), arg(twice[1])]).status, 2);
     }
@@ -235,8 +237,8 @@ fn older_metadata_dir_is_moved_away() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("with space");
     copy_dir(&case("disks/two-metadata-dirs"), &path);
-    let (cluster, text) =
-        (only_cluster(&["compare", arg(&path)]), kraftlens(["compare", arg(&path)]).out);
+    let cluster = only_cluster(&["compare", arg(&path)]);
+    let text = kraftlens(["compare", arg(&path)]).out;
     let older = path.join("node-1/disk-a/__cluster_metadata-0");
     assert_eq!(
         steps(&cluster, "edit")[0]["action"]["edit"],

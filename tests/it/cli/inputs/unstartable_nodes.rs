@@ -51,8 +51,8 @@ fn startup_blocker_comes_first_with_repair() {
     ] {
         let path = case(&format!("disks/one-damaged-file/{name}"));
         for command in ["info", "verify"] {
-            let (cluster, text) =
-                (only_cluster(&[command, arg(&path)]), kraftlens([command, arg(&path)]).out);
+            let cluster = only_cluster(&[command, arg(&path)]);
+            let text = kraftlens([command, arg(&path)]).out;
             let (first, [event]) = (problems(&cluster)[0], items(&cluster["nodes"][0]["atStart"]))
             else {
                 panic!("{cluster}")
@@ -116,7 +116,8 @@ fn log_replaced_by_snapshot_is_readable() {
         "--at",
         "23",
     ]);
-    let (node, first) = (&cluster["nodes"][0], problems(&cluster)[0]);
+    let node = &cluster["nodes"][0];
+    let first = problems(&cluster)[0];
     assert!(node["offset"] == 23 && node["epoch"] == 1, "{node}");
     assert!(
         first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23,
@@ -134,10 +135,9 @@ fn lost_log_differs_from_unwritten_log() {
         // The first leader is elected, but has not written the bootstrap records yet.
         ("nothing-written-yet", "awaiting-leader", &[], &["from bootstrap.checkpoint"]),
     ] {
-        let (cluster, text) = (
-            only_cluster(&["info", arg(&case(&format!("disks/one-damaged-file/{name}")))]),
-            verbose_info(name),
-        );
+        let cluster =
+            only_cluster(&["info", arg(&case(&format!("disks/one-damaged-file/{name}")))]);
+        let text = verbose_info(name);
         assert!(cluster["situation"] == situation && codes(&cluster) == expected, "{cluster}");
         assert!(
             facts.iter().all(|fact| shows(&text, &(*fact).into())) && !text.contains("1970"),
@@ -157,8 +157,8 @@ fn nodes_without_log_are_listed() {
         )
         .unwrap();
     }
-    let (answer, text) =
-        (run_json(&["info", arg(dir.path())]), kraftlens(["info", "-v", arg(dir.path())]).out);
+    let answer = run_json(&["info", arg(dir.path())]);
+    let text = kraftlens(["info", "-v", arg(dir.path())]).out;
     assert!((1..=4).all(|id| text.contains(arg(&dir.path().join(format!("node-{id}"))))), "{text}");
     let found: Vec<&str> = items(&answer["clusters"]).iter().flat_map(codes).collect();
     assert!(found.contains(&"missing-end") && found.contains(&"bad-side-file"), "{found:?}");

@@ -23,7 +23,8 @@ fn assert_advises(more: &[RecordBuilder], expected: &str) {
 #[test]
 fn names_are_quoted() {
     let offline = |isr: &[i32]| partition(U, 0, &[1, 2]).set("Leader", -1).set("Isr", isr.to_vec());
-    let (down, later) = (broker(1, 3, 33, "a", &[]).set("Fenced", true), record("NoOpRecord", 0));
+    let down = broker(1, 3, 33, "a", &[]).set("Fenced", true);
+    let later = record("NoOpRecord", 0);
     assert_advises(&[topic("a;id", U), offline(&[1]), down, later], "--topic 'a;id' ");
     assert_advises(&[topic("a;id", U), offline(&[])], "--topic 'a;id' ");
     let own = config(4, "1;id", "min.insync.replicas", Some("2"));
@@ -75,7 +76,8 @@ fn quoted_names_round_trip_through_bash() {
 
 #[test]
 fn start_fix_lists_brokers() {
-    let (down, later) = (broker(2, 3, 33, "a", &[]).set("Fenced", true), record("NoOpRecord", 0));
+    let down = broker(2, 3, 33, "a", &[]).set("Fenced", true);
+    let later = record("NoOpRecord", 0);
     let records: Vec<_> =
         (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
     let problems = audit_records(&records, &AuditOptions::default()).rule_problems;

@@ -149,7 +149,8 @@ fn static_voters_are_compared_with_log() {
             &audit_records(&(0..).zip(records).collect::<Vec<_>>(), &parameters(ids)),
         )
     };
-    let (marked, voters_differ) = ("decommissioned-static-voter", "static-voters");
+    let marked = "decommissioned-static-voter";
+    let voters_differ = "static-voters";
     assert_eq!(
         find(marked, &[3000, 3001], &[]),
         ["controller 3001: decommissioned 2023-11-14 22:13:23 3000 1 static voter"]

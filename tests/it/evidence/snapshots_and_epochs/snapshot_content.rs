@@ -48,7 +48,8 @@ fn real_snapshots_match_their_logs() {
         let mut compared = 0;
         for end in &ends {
             let open = |base| Arc::new(log.reopen(Some(end.plus(-1)), base).unwrap());
-            let (earliest, newest) = (open(BaseSnapshot::Earliest), open(BaseSnapshot::Newest));
+            let earliest = open(BaseSnapshot::Earliest);
+            let newest = open(BaseSnapshot::Newest);
             assert_eq!(newest.first_applied_offset(), *end, "{node}");
             compared += usize::from(earliest.first_applied_offset() < *end);
             let problems = check_snapshot_content(&State::read(earliest), &State::read(newest));

@@ -35,7 +35,8 @@ fn log() -> MetadataDir {
 
 /// The batches of a snapshot.
 fn batches(bytes: &[u8]) -> Vec<Vec<u8>> {
-    let (mut all, mut position) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut position = 0;
     while position < bytes.len() {
         let size = i32::from_be_bytes(bytes[position + 8..position + 12].try_into().unwrap());
         let end = position + 12 + usize::try_from(size).unwrap();
@@ -50,7 +51,8 @@ const WARNING: Severity = Severity::Warning;
 
 #[test]
 fn snapshot_is_checked_against_name_and_log() {
-    let (log_time, late) = (TIME, Timestamp(TIME.0 + 60_001));
+    let log_time = TIME;
+    let late = Timestamp(TIME.0 + 60_001);
     for (file, bytes, expected) in [
         (snapshot_name(4, 1), snapshot_bytes(1, log_time, &state()), &[][..]),
         // A snapshot that ends at an earlier offset.

@@ -28,7 +28,8 @@ fn node(temp: &Path) -> PathBuf {
 #[test]
 fn exact_bundle_has_the_metadata_and_no_message() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, out) = (node(temp.path()), temp.path().join("n.tar.gz"));
+    let data = node(temp.path());
+    let out = temp.path().join("n.tar.gz");
     assert_eq!(kraftlens(["bundle", arg(&data), "--reveal", "--out", arg(&out)]).status, 0);
     assert_eq!(std::os::unix::fs::MetadataExt::mode(&out.metadata().unwrap()) & 0o777, 0o600);
     assert!(memchr::memmem::find(&decompress(&out), b"customer").is_none());
@@ -50,8 +51,9 @@ fn exact_bundle_has_the_metadata_and_no_message() {
 #[test]
 fn stream_has_only_the_archive_and_keeps_a_given_config() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, config, out) =
-        (node(temp.path()), temp.path().join("kafka.conf"), temp.path().join("out"));
+    let data = node(temp.path());
+    let config = temp.path().join("kafka.conf");
+    let out = temp.path().join("out");
     fs::write(&config, "node.id=77\nprocess.roles=broker\nlog.dirs=/elsewhere\n").unwrap();
     let given = ["--server-properties", arg(&config)];
     let output = command()
@@ -73,7 +75,8 @@ fn stream_has_only_the_archive_and_keeps_a_given_config() {
 #[test]
 fn names_that_mean_something_to_a_reader_are_not_misread() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, odd) = (node(temp.path()), temp.path().join("node/kraftlens-manifest.json"));
+    let data = node(temp.path());
+    let odd = temp.path().join("node/kraftlens-manifest.json");
     fs::rename(&data, &odd).unwrap();
     let expected = only_cluster(&["audit", arg(&odd)]);
     for name in ["lost+found", "meta.properties", "quorum-state", "plain"] {
@@ -215,8 +218,8 @@ fn summary_cannot_name_a_path_outside_its_log_directory() {
     let temp = tempfile::tempdir().unwrap();
     unpack(&pack(&node(temp.path()), &temp.path().join("b.tar.gz"), true), temp.path());
     super::remove_manifest(&temp.path().join("b"));
-    let (dir, file) =
-        (temp.path().join("b"), temp.path().join("b/data/kraftlens-partitions/summaries.jsonl"));
+    let dir = temp.path().join("b");
+    let file = temp.path().join("b/data/kraftlens-partitions/summaries.jsonl");
     let lines = fs::read_to_string(&file).unwrap();
     for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {
         fs::write(&file, lines.replace("orders-0", name)).unwrap();
@@ -268,10 +271,9 @@ fn failed_stream_has_no_gzip_trailer() {
         created_at: Timestamp(0),
         log_options: LogOptions::default(),
     };
-    let (contents, mut out) = (
-        BundleContents::find(std::slice::from_ref(&data), &[], &options.log_options).unwrap(),
-        Vec::new(),
-    );
+    let contents =
+        BundleContents::find(std::slice::from_ref(&data), &[], &options.log_options).unwrap();
+    let mut out = Vec::new();
     fs::remove_file(data.join("server.properties")).unwrap();
     assert!(write_bundle(&contents, &options, &mut out, &()).is_err());
     assert!(
@@ -283,7 +285,8 @@ fn failed_stream_has_no_gzip_trailer() {
 fn hostile_names_stay_inside_the_bundle() {
     use std::os::unix::ffi::OsStrExt as _;
     let temp = tempfile::tempdir().unwrap();
-    let (data, out) = (node(temp.path()), temp.path().join("..tar.gz"));
+    let data = node(temp.path());
+    let out = temp.path().join("..tar.gz");
     let names: [&[u8]; 4] = [b"\x1b[2J\n$(x)-0", b"..-1", b"\xff\xfe", &[b'x'; 250]];
     for name in names.map(std::ffi::OsStr::from_bytes) {
         fs::create_dir(data.join(name)).unwrap();
@@ -310,11 +313,11 @@ fn hostile_names_stay_inside_the_bundle() {
 #[test]
 fn link_is_copied_only_if_it_leads_to_metadata() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, private, moved) =
-        (node(temp.path()), temp.path().join("shadow"), temp.path().join("moved"));
-    let (dir, link) = (data.join("__cluster_metadata-0"), |to, from| {
-        std::os::unix::fs::symlink(to, from).unwrap()
-    });
+    let data = node(temp.path());
+    let private = temp.path().join("shadow");
+    let moved = temp.path().join("moved");
+    let dir = data.join("__cluster_metadata-0");
+    let link = |to, from| std::os::unix::fs::symlink(to, from).unwrap();
     fs::write(&private, "root:private-hash\n").unwrap();
     let names = [
         "99.index",
@@ -335,7 +338,8 @@ fn link_is_copied_only_if_it_leads_to_metadata() {
 #[test]
 fn files_may_vanish_while_a_node_is_packed() {
     let temp = tempfile::tempdir().unwrap();
-    let (dir, done) = (temp.path().join("data/__cluster_metadata-0"), AtomicBool::new(false));
+    let dir = temp.path().join("data/__cluster_metadata-0");
+    let done = AtomicBool::new(false);
     write(&dir, &cluster());
     std::thread::scope(|scope| {
         scope.spawn(|| {
@@ -400,13 +404,14 @@ fn summary_reads_only_the_end_of_a_large_log() {
 #[test]
 fn masked_config_without_a_log_makes_no_backup() {
     let temp = tempfile::tempdir().unwrap();
-    let (data, node) = (node(temp.path()), temp.path().join("node"));
+    let data = node(temp.path());
+    let node = temp.path().join("node");
     fs::remove_dir_all(data.join("__cluster_metadata-0")).unwrap();
     fs::write(node.join("server.properties"), "log.dirs=/data\nssl.key.password=hunter2\n")
         .unwrap();
     for (reveal, status) in [(false, 2), (true, 0)] {
-        let (first, second) =
-            (pack(&node, &temp.path().join("b.tgz"), reveal), temp.path().join("again.tgz"));
+        let first = pack(&node, &temp.path().join("b.tgz"), reveal);
+        let second = temp.path().join("again.tgz");
         assert_eq!(
             kraftlens(["bundle", arg(&first), "--reveal", "--out", arg(&second)]).status,
             status

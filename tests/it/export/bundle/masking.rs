@@ -19,7 +19,8 @@ fn contains(bytes: &[u8], word: &str) -> bool {
 
 /// Writes a node with a secret in each place, and returns the secrets.
 fn write_hiding_places(node: &Path) -> Vec<String> {
-    let (dir, mut planted) = (node.join(METADATA), Vec::new());
+    let dir = node.join(METADATA);
+    let mut planted = Vec::new();
     write_secrets(&dir);
     let mut plant = |place: &str| {
         planted.push(format!("canary-{place}-99"));
@@ -67,8 +68,10 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
             &[config(4, "1", "a.password", Some(&plant(place)))],
         )
     };
-    let (mut bad_crc, mut bad_frame, salvaged, truncated) =
-        (batch("crc"), batch("frame"), batch("salvaged"), batch("cut"));
+    let mut bad_crc = batch("crc");
+    let mut bad_frame = batch("frame");
+    let salvaged = batch("salvaged");
+    let truncated = batch("cut");
     bad_crc[70] ^= 1;
     bad_frame[61] = 0x7f;
     update_crc(&mut bad_frame);
@@ -144,9 +147,10 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
     let printed =
         kraftlens(["records", arg(&masked), "--reveal", "--untrusted", "-o", "jsonl"]).out;
     assert!(printed.contains("ssl.keystore.password"));
-    let (original, packed) = (assess_path(&node), assess_path(&masked));
-    let (masked, shared) =
-        (decompress(&masked), report_and_export(&node, &temp.path().join("tables")).concat());
+    let original = assess_path(&node);
+    let packed = assess_path(&masked);
+    let masked = decompress(&masked);
+    let shared = report_and_export(&node, &temp.path().join("tables")).concat();
     for word in &planted {
         // Files that Kafka did not write are never bundled.
         assert_eq!(contains(&exact, word), !word.contains("notes"), "{word}");
@@ -170,8 +174,8 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
 fn bundle_does_not_depend_on_the_secrets() {
     let bundles = [("hunter2", 1), ("letmein", 2)].map(|(password, key)| {
         let temp = tempfile::tempdir().unwrap();
-        let (dir, records) =
-            (temp.path().join(METADATA), [config(4, "", "ssl.key.password", Some(password))]);
+        let dir = temp.path().join(METADATA);
+        let records = [config(4, "", "ssl.key.password", Some(password))];
         write(&dir, &[&cluster()[..], &records, &[scram("carol", 1, key, 4096)]].concat());
         let mut damaged = batch_bytes(Offset(500), Epoch(1), WRITE_TIME, &records);
         damaged[66] ^= 1;

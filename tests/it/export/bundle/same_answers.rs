@@ -24,8 +24,8 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
             diagnosis.causes.iter().flat_map(|cause| cause.problems().map(move |own| (cause, own)))
         {
             let nodes: Vec<_> = cause.nodes.iter().map(|&node| cluster.nodes[node].id()).collect();
-            let (place, effect) =
-                ((problem.location.offset, problem.location.position), problem.startup_effect);
+            let place = (problem.location.offset, problem.location.position);
+            let effect = problem.startup_effect;
             facts.push(format!(
                 "{} {} {nodes:?} {place:?} {effect:?}",
                 problem.code, problem.severity
@@ -67,7 +67,8 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
         single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
     let inputs: Vec<_> = all_cases().into_iter().chain(samples).chain(single_files).collect();
     let compared = inputs.par_iter().filter(|path| {
-        let (temp, expected) = (tempfile::tempdir().unwrap(), assess(path));
+        let temp = tempfile::tempdir().unwrap();
+        let expected = assess(path);
         for reveal in [false, true].into_iter().filter(|_| !expected.is_empty()) {
             let found = assess(&pack(path, &temp.path().join("b.tar.gz"), reveal));
             assert_eq!(facts(&found), facts(&expected), "{path:?}, reveal: {reveal}");
@@ -80,11 +81,13 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
 
 #[test]
 fn masked_copy_agrees_with_an_original_of_another_node() {
-    let (temp, sample) = (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic"));
-    let (first, second) = (sample.join("controller-3001"), sample.join("broker-1"));
+    let temp = tempfile::tempdir().unwrap();
+    let sample = samples().join("kafka-4.4.0-dynamic");
+    let first = sample.join("controller-3001");
+    let second = sample.join("broker-1");
     let masked = pack(&first, &temp.path().join("b.tar.gz"), false);
-    let (mixed, expected) =
-        (assess_paths(&[masked, second.clone()]), assess_paths(&[first, second]));
+    let mixed = assess_paths(&[masked, second.clone()]);
+    let expected = assess_paths(&[first, second]);
     assert_eq!(mixed.cluster.nodes.iter().filter(|node| node.log.is_masked()).count(), 1);
     assert_eq!(codes(&mixed), codes(&expected));
     assert_eq!(mixed.diagnosis.evidence_gaps.len(), expected.diagnosis.evidence_gaps.len() + 1);
@@ -206,8 +209,8 @@ fn files_that_were_given_one_by_one_stay_apart() {
 
 #[test]
 fn file_that_is_given_with_its_directory_raises_no_alarm() {
-    let (temp, node) =
-        (tempfile::tempdir().unwrap(), samples().join("kafka-4.4.0-dynamic/broker-1"));
+    let temp = tempfile::tempdir().unwrap();
+    let node = samples().join("kafka-4.4.0-dynamic/broker-1");
     let segment = walk(&node)
         .into_iter()
         .find(|path| arg(path).contains("metadata-0") && arg(path).ends_with(".log"))
@@ -219,8 +222,8 @@ fn file_that_is_given_with_its_directory_raises_no_alarm() {
 
 #[test]
 fn file_that_is_given_beside_a_metadata_directory_is_kept() {
-    let (temp, segment) =
-        (tempfile::tempdir().unwrap(), samples().join("every-record/00000000000000000000.log"));
+    let temp = tempfile::tempdir().unwrap();
+    let segment = samples().join("every-record/00000000000000000000.log");
     let [data, file, bundle] =
         ["data", "data/monday.log", "b.tgz"].map(|name| temp.path().join(name));
     copy_dir(&case("disks/partition-without-topic-id/data"), &data);
@@ -238,8 +241,8 @@ fn single_file_shows_that_its_log_directory_has_no_identity() {
 
 #[test]
 fn disk_that_is_in_two_bundles_counts_once() {
-    let (temp, node) =
-        (tempfile::tempdir().unwrap(), samples().join("kafka-3.3.2-static/broker-1"));
+    let temp = tempfile::tempdir().unwrap();
+    let node = samples().join("kafka-3.3.2-static/broker-1");
     let bundles = ["d1", "d2"]
         .map(|disk| pack(&node.join(disk), &temp.path().join(format!("{disk}.tgz")), false));
     let found = assess_paths(&bundles);
@@ -251,10 +254,8 @@ fn disk_that_is_in_two_bundles_counts_once() {
 
 #[test]
 fn bootstrap_file_does_not_pass_for_a_node_that_never_ran() {
-    let (temp, file) = (
-        tempfile::tempdir().unwrap(),
-        samples().join("kafka-3.3.2-static/broker-1/d1/bootstrap.checkpoint"),
-    );
+    let temp = tempfile::tempdir().unwrap();
+    let file = samples().join("kafka-3.3.2-static/broker-1/d1/bootstrap.checkpoint");
     let packed = assess_path(&pack(&file, &temp.path().join("b.tgz"), true));
     assert_eq!(packed.diagnosis.situation, assess_path(&file).diagnosis.situation);
 }

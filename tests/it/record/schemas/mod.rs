@@ -25,7 +25,9 @@ use std::sync::Arc;
 /// The built-in schema of a record as a file in Kafka's notation. `more` is appended to its fields.
 fn schema_file(record: &RecordSchema, more: &str) -> String {
     let mut out = String::from("// Written for a test.\n{\n");
-    let (key, name, versions) = (record.type_id, record.name(), record.versions);
+    let key = record.type_id;
+    let name = record.name();
+    let versions = record.versions;
     writeln!(
         out,
         "  \"apiKey\": {key}, \"type\": \"metadata\", \"name\": \"{name}\",\n  \"validVersions\": \
@@ -591,7 +593,8 @@ fn strict_fails_only_on_unknown_records() {
 fn transactions_and_shell_use_supplied_schemas() {
     let schema = r#"{ "apiKey": 24, "type": "metadata", "name": "EndTransactionRecord",
         "validVersions": "0-1", "flexibleVersions": "0+", "fields": [] }"#;
-    let (begin, end) = (vec![1, 23, 0, 0], vec![1, 24, 1, 0]);
+    let begin = vec![1, 23, 0, 0];
+    let end = vec![1, 24, 1, 0];
     let fixture = Fixture::new(&[("End.json", schema)], &[LEVEL.to_vec(), begin, end]);
     let records = ["records", "-o", "jsonl"];
     let is_committed = |ran: RunOutput| ran.out.contains(r#""state":"committed""#);
