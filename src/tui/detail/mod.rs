@@ -274,7 +274,7 @@ impl DetailPane {
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
         match &mut self.hex_view {
             Some(bytes) => {
-                drop(bytes.try_handle(if by < 0 { Command::Up } else { Command::Down }, height))
+                bytes.try_handle(if by < 0 { Command::Up } else { Command::Down }, height);
             }
             None => self.page_view.list.scroll(by, height),
         }

@@ -332,10 +332,10 @@ impl View for TimelineView {
             }
             (Command::ToggleFold, ..) => drop(self.toggle_fold(height)),
             (Command::Left, Some((window, time)), _) => {
-                drop(self.move_to_column(window.column_at(time) as isize - 1))
+                self.move_to_column(window.column_at(time) as isize - 1);
             }
             (Command::Right, Some((window, time)), _) => {
-                drop(self.move_to_column(window.column_at(time) as isize + 1))
+                self.move_to_column(window.column_at(time) as isize + 1);
             }
             (Command::ZoomIn, Some((window, time)), _) => {
                 (self.zoom_level, self.center_ms) =
