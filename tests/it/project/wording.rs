@@ -1,5 +1,5 @@
-//! Checks the wording of messages and names. Writes all messages to `tests/messages.txt`, so that
-//! changes can be reviewed.
+//! Checks the wording of messages and names. Writes all messages to `target/tmp/messages.txt`, so
+//! that changes can be reviewed.
 
 use crate::support::project;
 use regex::{Regex, RegexSet};
@@ -119,7 +119,7 @@ fn messages_use_plain_terms() {
             wrong.extend(better(line).map(|ours| format!("help: {line}\n  better: {ours}")));
         }
     }
-    std::fs::write(project().join("tests/messages.txt"), &page).unwrap();
+    std::fs::write(Path::new(env!("CARGO_TARGET_TMPDIR")).join("messages.txt"), &page).unwrap();
     assert!(wrong.is_empty(), "reword these messages:\n{}", wrong.join("\n"));
 }
 
