@@ -39,29 +39,40 @@ impl Diagnosis {
         let mut events = self.startups.iter().flat_map(|startup| &startup.events);
         let all_down =
             self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
-        match events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel)) {
-            Some(event) if event.code == Code::DraftVersion => {
-                Some("Only a development build can start on this log: controllers up to Kafka 4.4 \
-                     stop.".to_owned())
+        let refusal =
+            events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel));
+
+        match refusal {
+            Some(event) if event.code == Code::DraftVersion => Some(
+                "Only a development build can start on this log: controllers up to Kafka 4.4 \
+                     stop."
+                    .to_owned(),
+            ),
+            Some(_) => Some(
+                "Kafka 4.x cannot start on this log until a snapshot covers its old \
+                     metadata.version."
+                    .to_owned(),
+            ),
+            None if self.has_code(Code::DeletedTopicData) => Some(
+                "The messages of a deleted topic are still in -delete directories, for a \
+                     minute."
+                    .to_owned(),
+            ),
+            None if self.offline_partition_count() == 0 => {
+                let caveat = "The metadata was copied from ZooKeeper; the migration can be \
+                              finished or rolled back.";
+                self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| caveat.to_owned())
             }
-            Some(_) => {
-                Some("Kafka 4.x cannot start on this log until a snapshot covers its old \
-                     metadata.version.".to_owned())
-            }
-            None if self.has_code(Code::DeletedTopicData) => {
-                Some("The messages of a deleted topic are still in -delete directories, for a \
-                     minute.".to_owned())
-            }
-            None if self.offline_partition_count() == 0 => self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| {
-                "The metadata was copied from ZooKeeper; the migration can be finished or rolled \
-                 back.".to_owned()
-            }),
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
                 Some("These files do not show the state before that.".to_owned())
             }
             None => Some(format!(
                 "{} waiting for a broker.",
-                counted(Thousands(self.offline_partition_count()), "partition was", "partitions were")
+                counted(
+                    Thousands(self.offline_partition_count()),
+                    "partition was",
+                    "partitions were"
+                )
             )),
         }
     }

@@ -91,13 +91,15 @@ pub fn diagnose(
         node_files::check_log_dirs(cluster).into_iter().enumerate()
     {
         let node = &cluster.nodes[index];
-        let own = (index != cluster.best_node_index)
-            .then(|| metadata_files::reopen_from_earliest(&node.log).map(State::read));
-        let file_problems = metadata_files::check_files(
-            node,
-            own.as_ref().map_or(replayed.as_ref(), Option::as_ref),
-            options,
-        );
+
+        // The audit has replayed the best node's log already.
+        let file_problems = if index == cluster.best_node_index {
+            metadata_files::check_files(node, replayed.as_ref(), options)
+        } else {
+            let state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
+            metadata_files::check_files(node, state.as_ref(), options)
+        };
+
         if index == cluster.best_node_index {
             audit.read_problems = file_problems.clone();
             audit.read_problems.extend(dir_problems.clone());

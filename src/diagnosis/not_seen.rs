@@ -27,7 +27,6 @@ pub(super) fn find_evidence_gaps(
     audit: &Audit,
     causes: &[Cause],
 ) -> Vec<String> {
-    let image = audit.audited_state().image();
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!(
@@ -35,6 +34,31 @@ pub(super) fn find_evidence_gaps(
             join_and(CHECKS_SKIPPED_IF_MASKED)
         ));
     }
+
+    let unknown = unknown_config_keys(cluster);
+    if !unknown.is_empty() {
+        phrases.push(format!("{} in server.properties", join_and(unknown)));
+    }
+
+    if cluster.best_node().log.cutoff_offset().is_some() {
+        phrases.push("the other nodes and the partition directories at that time".to_owned());
+        return phrases;
+    }
+
+    phrases.extend(unseen_nodes_and_log_dirs(cluster, audit, causes));
+    phrases.extend(unseen_partition_files(cluster));
+    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none())
+    {
+        phrases.push("meta.properties".to_owned());
+    }
+    if cluster.nodes.iter().all(|node| node.config.is_none()) {
+        phrases.push("server.properties".to_owned());
+    }
+    phrases
+}
+
+/// The keys of server.properties that a check reads, but whose values the files do not show.
+fn unknown_config_keys(cluster: &Cluster) -> BTreeSet<&str> {
     // The only secret that a check reads is the login with the user who must be in super.users.
     let is_checked = |key: &str| {
         !bundle_masks_config(ConfigResourceType::BROKER, key, "text")
@@ -47,25 +71,27 @@ pub(super) fn find_evidence_gaps(
         .filter(|(_, value)| is_masked_or_from_provider(Some(value)));
     let mut unknown: BTreeSet<&str> =
         unknown.map(|(key, _)| key).filter(|key| is_checked(key)).collect();
+
     // These may come from `--override`, so their absence is no problem.
     for file in configs.filter(|file| file.get("zookeeper.connect").is_none()) {
         unknown
             .extend(["node.id", "process.roles"].into_iter().filter(|key| file.get(key).is_none()));
     }
-    if !unknown.is_empty() {
-        phrases.push(format!("{} in server.properties", join_and(unknown)));
-    }
-    if cluster.best_node().log.cutoff_offset().is_some() {
-        phrases.push("the other nodes and the partition directories at that time".to_owned());
-        return phrases;
-    }
+    unknown
+}
+
+fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
+    let image = audit.audited_state().image();
+    let mut phrases = Vec::new();
+
     let absent = cluster.absent_voters();
     if !absent.is_empty() {
         phrases.push(format!("the metadata of {}", join_with_noun("voter", &absent)));
     }
+
     let has_partitions = |id: i32| {
         let mut nodes =
-            cluster.nodes.iter().filter(|node| node.id().is_some_and(|own| own.0 == id));
+            cluster.nodes.iter().filter(|node| node.id().is_some_and(|node_id| node_id.0 == id));
         nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.partitions.is_empty()))
     };
     let brokers: Vec<i32> =
@@ -73,10 +99,11 @@ pub(super) fn find_evidence_gaps(
     if !brokers.is_empty() && !image.topics().is_empty() {
         phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
     }
+
     let lacks_dirs = |index: &NodeIndex| {
         let node = &cluster.nodes[*index];
-        let own = causes.iter().filter(|cause| cause.nodes.contains(index));
-        own.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
+        let of_node = causes.iter().filter(|cause| cause.nodes.contains(index));
+        of_node.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
             || node
                 .config
                 .as_ref()
@@ -90,6 +117,7 @@ pub(super) fn find_evidence_gaps(
     if !partial.is_empty() {
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
     }
+
     let renamed = cluster
         .nodes
         .iter()
@@ -102,6 +130,12 @@ pub(super) fn find_evidence_gaps(
             join_with_noun("node", &renamed)
         ));
     }
+    phrases
+}
+
+fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
+    let mut phrases = Vec::new();
+
     let mut partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
     if partitions
         .any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink))
@@ -115,6 +149,7 @@ pub(super) fn find_evidence_gaps(
                 .to_owned(),
         );
     }
+
     let with_messages =
         || cluster.log_dirs().flat_map(|dir| &dir.partitions).filter(|dir| dir.may_have_messages());
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
@@ -125,13 +160,6 @@ pub(super) fn find_evidence_gaps(
         );
     } else if with_messages().next().is_some() {
         phrases.push("the topics' messages, except the last few of each partition".to_owned());
-    }
-    if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none())
-    {
-        phrases.push("meta.properties".to_owned());
-    }
-    if cluster.nodes.iter().all(|node| node.config.is_none()) {
-        phrases.push("server.properties".to_owned());
     }
     phrases
 }

@@ -222,10 +222,12 @@ impl Situation {
             }
             Self::Running { last, brokers_up, stopped_cleanly, has_later_records } => {
                 let were = counted(brokers_up, "broker was", "brokers were");
-                let when = match (has_later_records, stopped_cleanly) {
-                    (true, _) => "",
-                    (_, true) => "when this node was stopped ",
-                    _ => "when this node was copied or killed ",
+                let when = if *has_later_records {
+                    ""
+                } else if *stopped_cleanly {
+                    "when this node was stopped "
+                } else {
+                    "when this node was copied or killed "
                 };
                 format!("{were} up {when}{}.", format_date_and_time(last))
             }

@@ -92,11 +92,17 @@ impl Loss {
             if is_dropped && !cluster.agrees_with_best(index) {
                 continue;
             }
-            let fork = (!cluster.agrees_with_best(index))
-                .then(|| first_difference(surviving.image().log(), &node.log));
+
+            // A log that diverges loses its records from there on, not only those past the end.
             let has_damaged_header = cluster.damaged_headers.contains_key(&index);
-            let from =
-                fork.flatten().filter(|_| !has_damaged_header).map_or(end, |fork| fork.min(end));
+            let mut from = end;
+            if !has_damaged_header
+                && !cluster.agrees_with_best(index)
+                && let Some(fork) = first_difference(surviving.image().log(), &node.log)
+            {
+                from = fork.min(end);
+            }
+
             // The offsets in a damaged header mean nothing.
             let own_end = if has_damaged_header { node.contiguous_end() } else { node.log_end().1 };
             let unread = unreadable_offset_ranges(node, has_damaged_header)
@@ -208,8 +214,12 @@ fn loses_producer_ids_or_epochs(node: &Node, from: Offset, surviving: &State) ->
     let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
     next_producer_id(node.state()) > next_producer_id(surviving)
         || state_changing_records(&node.log, from).any(|record| {
-            matches!(DecodedRecord::decode(&node.log, &record).record_ignoring_trailing_bytes(),
-                Some(MetadataRecord::PartitionChange(change)) if change.leader.value() != NO_LEADER_CHANGE)
+            match DecodedRecord::decode(&node.log, &record).record_ignoring_trailing_bytes() {
+                Some(MetadataRecord::PartitionChange(change)) => {
+                    change.leader.value() != NO_LEADER_CHANGE
+                }
+                _ => false,
+            }
         })
 }
 
@@ -252,7 +262,10 @@ pub(crate) fn admin_changes_since(
         let decoded = DecodedRecord::decode(&node.log, &record);
         let Some(record) = decoded.record_ignoring_trailing_bytes() else { continue };
         let mut subject = names.record_subject(record);
-        let has = |state: &State| matches!(subject.id, Some(Id::Topic(id)) if state.image().topics().by_id(id).is_some());
+        let has = |state: &State| match subject.id {
+            Some(Id::Topic(id)) => state.image().topics().by_id(id).is_some(),
+            _ => false,
+        };
         if has(node.state()) && other.is_some_and(has) {
             continue;
         }

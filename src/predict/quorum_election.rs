@@ -48,9 +48,9 @@ impl<'a> QuorumElection<'a> {
     pub(crate) fn newest_usable_node(&self) -> Option<NodeIndex> {
         let cluster = self.cluster;
         let is_usable = |&node: &NodeIndex| {
-            let own = &cluster.nodes[node];
-            own.has_records()
-                && own.log.dir().is_some()
+            let copy = &cluster.nodes[node];
+            copy.has_records()
+                && copy.log.dir().is_some()
                 && cluster.agrees_with_best(node)
                 && self.has_usable_log(node)
         };
@@ -85,13 +85,17 @@ impl<'a> QuorumElection<'a> {
         node: NodeIndex,
         source: NodeIndex,
     ) -> Option<Offset> {
-        let own = &self.cluster.nodes[node];
+        let copy = &self.cluster.nodes[node];
         let log = &self.cluster.nodes[source].log;
-        let fork = (!self.cluster.lineage_of(source).nodes.contains(&node))
-            .then(|| first_difference(log, &own.log));
-        let from = self.startups[node].recovered_log_end.1;
+        let mut from = self.startups[node].recovered_log_end.1;
         let end = self.startups[source].recovered_log_end.1;
-        let from = fork.flatten().map_or(from, |fork| fork.min(from));
+
+        // A follower truncates its log where it diverges from the leader's.
+        if !self.cluster.lineage_of(source).nodes.contains(&node)
+            && let Some(fork) = first_difference(log, &copy.log)
+        {
+            from = from.min(fork);
+        }
         if from >= end {
             return None;
         }
@@ -109,7 +113,7 @@ impl<'a> QuorumElection<'a> {
         let lacks_changes = || {
             state_changing_records(log, from).take_while(|record| record.offset < end).any(matters)
         };
-        (!own.has_records() || !has_records_from || lacks_changes()).then_some(from)
+        (!copy.has_records() || !has_records_from || lacks_changes()).then_some(from)
     }
 
     /// Whether a node stops when it fetches from `leader`, because its log ends inside one of the
@@ -117,11 +121,12 @@ impl<'a> QuorumElection<'a> {
     // Kafka: UnifiedLog.appendAsFollower refuses a batch that begins before the log's end:
     // "Unexpected offset in append".
     pub(crate) fn fails_to_fetch_from(&self, node: NodeIndex, leader: NodeIndex) -> bool {
+        if !self.cluster.agrees_with_best(node) {
+            return false;
+        }
+
         let end = self.startups[node].recovered_log_end.1;
-        let batch = self.cluster.nodes[leader]
-            .log
-            .trusted_batch_at(end)
-            .filter(|_| self.cluster.agrees_with_best(node));
+        let batch = self.cluster.nodes[leader].log.trusted_batch_at(end);
         batch.is_some_and(|batch| batch.header.base_offset < end)
     }
 }

@@ -68,8 +68,8 @@ impl Cause {
 
     /// Its error about a dynamic config that keeps nodes from starting, if it has one.
     pub(crate) fn fatal_config(&self) -> Option<&Problem> {
-        self.problems().find(|own| {
-            Code::FATAL_CONFIG_CODES.contains(&own.code) && own.severity == Severity::Error
+        self.problems().find(|problem| {
+            Code::FATAL_CONFIG_CODES.contains(&problem.code) && problem.severity == Severity::Error
         })
     }
 
@@ -94,13 +94,12 @@ impl Cause {
     /// `total_offline_partitions` counts them for all causes together.
     pub(crate) fn describe(&self, cluster: &Cluster, total_offline_partitions: u64) -> String {
         let mut text = to_sentence(&self.title(cluster));
-        if let Some(own) = self.problem.find_consequence(ConsequenceKind::Offline) {
-            let all = total_offline_partitions.max(own.partition_count);
-            let name = own
-                .first_partition
-                .as_ref()
-                .filter(|_| all == 1)
-                .map_or_else(String::new, |name| format!(": {name}"));
+        if let Some(offline) = self.problem.find_consequence(ConsequenceKind::Offline) {
+            let all = total_offline_partitions.max(offline.partition_count);
+            let name = match &offline.first_partition {
+                Some(name) if all == 1 => format!(": {name}"),
+                _ => String::new(),
+            };
             text.push_str(&format!(
                 " {} offline{name}.",
                 counted(Thousands(all), "partition is", "partitions are")
@@ -116,41 +115,47 @@ impl Cause {
     }
 
     fn explains(&self, other: &Problem) -> bool {
-        let own = &self.problem;
+        let problem = &self.problem;
         // Many problems have no place, so that alone does not identify a cause.
         let is_named = |(location, why): &(Location, String)| {
-            *location == own.location && (location.file.is_some() || *why == own.summary)
+            *location == problem.location && (location.file.is_some() || *why == problem.summary)
         };
         if other.caused_by.as_ref().is_some_and(is_named) && self.needs_action() {
-            return own.caused_by.is_none() || own.code == other.code;
+            return problem.caused_by.is_none() || problem.code == other.code;
         }
+
         // A rule reports all its objects in one problem, and what needs no action explains nothing
         // that does.
-        if own.affected.is_some()
+        if problem.affected.is_some()
             || other.affected.is_some()
             || self.needs_action() != (other.severity > Severity::Info)
         {
             return false;
         }
+
         // The fix for one small file or duplicate may lose data if applied to another.
-        let has_same_fix =
-            own.location == other.location || !own.fixes.is_empty() && own.fixes == other.fixes;
-        let is_same_kind = own.code == other.code
-            && (!matches!(own.code, Code::BadSideFile | Code::DuplicateDirectory) || has_same_fix);
-        let is_same_file = own.location.file.as_ref().is_some_and(|file| {
+        let has_same_fix = problem.location == other.location
+            || !problem.fixes.is_empty() && problem.fixes == other.fixes;
+        let is_same_kind = problem.code == other.code
+            && (!matches!(problem.code, Code::BadSideFile | Code::DuplicateDirectory)
+                || has_same_fix);
+        let is_same_file = problem.location.file.as_ref().is_some_and(|file| {
             let kind = FileKind::from_name(&file_name(file));
-            own.location.file == other.location.file
-                && (own.location == other.location || kind.is_some_and(FileKind::is_snapshot))
+            problem.location.file == other.location.file
+                && (problem.location == other.location || kind.is_some_and(FileKind::is_snapshot))
         });
-        let is_same_cut = own.code == Code::MissingLogEnd
+        let is_same_cut = problem.code == Code::MissingLogEnd
             && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
-            || (own.code, own.severity, other.code)
+            || (problem.code, problem.severity, other.code)
                 == (Code::ZeroTail, Severity::Error, Code::MissingLogEnd);
-        let lacks_history = own.code == Code::LoneSegment && other.kafka_behavior.is_none();
+        let lacks_history = problem.code == Code::LoneSegment && other.kafka_behavior.is_none();
+
         // An owner says nothing about the content.
         is_same_kind
             || self.needs_action()
-                && (is_same_file && own.code != Code::WrongOwner || is_same_cut || lacks_history)
+                && (is_same_file && problem.code != Code::WrongOwner
+                    || is_same_cut
+                    || lacks_history)
     }
 }
 

@@ -126,14 +126,13 @@ fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
 }
 
 fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
-    let (Some(all), Some(some)) = (&cause.problem.affected, &symptom.problem.affected) else {
-        return false;
-    };
+    let Some(all) = &cause.problem.affected else { return false };
+    let Some(some) = &symptom.problem.affected else { return false };
+
     some.count <= all.count
-        && some
-            .first_objects
-            .iter()
-            .all(|object| all.first_objects.iter().any(|own| own.tree_path == object.tree_path))
+        && some.first_objects.iter().all(|object| {
+            all.first_objects.iter().any(|covered| covered.tree_path == object.tree_path)
+        })
 }
 
 fn link_applies(
@@ -193,7 +192,9 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
         .iter()
         .find(|defect| defect.code == Code::MissingLogEnd && defect.lost.is_some());
     for problem in &mut problems {
-        if let Some(end) = missing_end.filter(|_| TRANSIENT_CODES.contains(&problem.code)) {
+        if let Some(end) = missing_end
+            && TRANSIENT_CODES.contains(&problem.code)
+        {
             demote_to_symptom(
                 problem,
                 &end.location,
@@ -210,7 +211,9 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
             listed
                 .is_some_and(|all| all.first_objects.iter().all(|o| o.location == defect.location))
         });
-        if let Some(defect) = early.filter(|_| problem.severity == Severity::Warning) {
+        if let Some(defect) = early
+            && problem.severity == Severity::Warning
+        {
             demote_to_symptom(problem, &defect.location, &defect.summary);
         }
     }

@@ -152,18 +152,18 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         problem
             .labeled_facts
             .extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
-        for (nodes, rest) in [(&winning, &other), (&other, &winning)]
-            .into_iter()
-            .filter(|_| fork.kind != ForkKind::UncommittedTail)
-        {
-            let objects = at_risk_objects_fact(
-                &cluster.nodes[nodes[0]],
-                fork.offset,
-                Some(cluster.nodes[rest[0]].state()),
-            );
-            let detail = objects
-                .map(|(_, text)| (format!("changed on {}", cluster.node_names(nodes)), text));
-            problem.labeled_facts.extend(detail);
+
+        if fork.kind != ForkKind::UncommittedTail {
+            for (nodes, rest) in [(&winning, &other), (&other, &winning)] {
+                let objects = at_risk_objects_fact(
+                    &cluster.nodes[nodes[0]],
+                    fork.offset,
+                    Some(cluster.nodes[rest[0]].state()),
+                );
+                let detail = objects
+                    .map(|(_, text)| (format!("changed on {}", cluster.node_names(nodes)), text));
+                problem.labeled_facts.extend(detail);
+            }
         }
         Some(quorum_cause(cluster, &other, problem))
     };
@@ -176,10 +176,10 @@ fn check_standalone_voters(
     QuorumElection { cluster, voters, .. }: &QuorumElection<'_>,
 ) -> Vec<Cause> {
     let is_standalone = |&node: &NodeIndex| {
-        let own = &cluster.nodes[node];
+        let copy = &cluster.nodes[node];
         let is_only_voter =
-            own.id().is_some_and(|id| own.state().image().quorum().voter_ids() == [id]);
-        !own.has_records() && is_only_voter && voters.ids != own.voter_ids()
+            copy.id().is_some_and(|id| copy.state().image().quorum().voter_ids() == [id]);
+        !copy.has_records() && is_only_voter && voters.ids != copy.voter_ids()
     };
     let report = |node| {
         let summary = format!(
@@ -246,7 +246,11 @@ fn check_repeated_node_ids(
     let current = cluster.one_copy_per_node();
     let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
-        let id = node.id().filter(|_| cluster.agrees_with_best(older))?;
+        if !cluster.agrees_with_best(older) {
+            return None;
+        }
+
+        let id = node.id()?;
         let newer = current.iter().copied().find(|&other| cluster.nodes[other].id() == Some(id))?;
         let other = &cluster.nodes[newer];
         let labels = [older, newer].map(|node| cluster.path_label(node));
@@ -506,7 +510,8 @@ fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>
 }
 
 fn check_stuck_followers(election: &QuorumElection<'_>) -> Vec<Cause> {
-    let (cluster, Some(leader)) = (election.cluster, election.newest_usable_node()) else {
+    let cluster = election.cluster;
+    let Some(leader) = election.newest_usable_node() else {
         return Vec::new();
     };
     let is_stuck = |&node: &NodeIndex| {
@@ -531,17 +536,22 @@ fn check_voters_without_meta_properties(election: &QuorumElection<'_>) -> Vec<Ca
     let absent = cluster.absent_voters();
     let voting = election.voting_nodes();
     let report = |node: NodeIndex| {
-        let own = &cluster.nodes[node];
-        let is_sibling =
-            voting.iter().any(|&voter| cluster.nodes[voter].path().parent() == own.path().parent());
+        let copy = &cluster.nodes[node];
+        let is_sibling = voting
+            .iter()
+            .any(|&voter| cluster.nodes[voter].path().parent() == copy.path().parent());
         // Two copies may just as well be a node and its backup.
-        let is_voter =
-            own.id().is_none() && own.log.dir().is_some_and(|dir| dir != own.path()) && is_sibling;
-        let voter = absent.first().filter(|_| {
-            is_voter
-                && cluster.nodes.len() >= voters.ids.len()
-                && own.damage_error_and_warning_counts().0 == 0
-        })?;
+        let is_voter = copy.id().is_none()
+            && copy.log.dir().is_some_and(|dir| dir != copy.path())
+            && is_sibling;
+        let is_intact_voter = is_voter
+            && cluster.nodes.len() >= voters.ids.len()
+            && copy.damage_error_and_warning_counts().0 == 0;
+        if !is_intact_voter {
+            return None;
+        }
+
+        let voter = absent.first()?;
         let directory = voters
             .directory_ids
             .get(voter)
@@ -570,8 +580,11 @@ fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Ve
         );
         quorum_cause(cluster, &[other], Problem::without_location(Code::DisjointLogs, summary))
     });
-    let two_leaders = cluster.node_indexes().filter(|&node| node != cluster.best_node_index).find_map(|node| {
-        let offset = overlap(&cluster.best_node().log, &cluster.nodes[node].log).first_harmless_difference?;
+
+    let mut others = cluster.node_indexes().filter(|&node| node != cluster.best_node_index);
+    let two_leaders = others.find_map(|node| {
+        let shared = overlap(&cluster.best_node().log, &cluster.nodes[node].log);
+        let offset = shared.first_harmless_difference?;
         let summary = format!(
             "{} differ at offset {offset}, but not in their state: an epoch had two leaders when \
              the voters were changed",

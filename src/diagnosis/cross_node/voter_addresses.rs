@@ -24,7 +24,11 @@ pub(in crate::diagnosis) fn check_voter_addresses(
         known.iter().any(|c| c.problem.code == Code::SERVER_PROPERTIES && c.nodes.contains(&node))
     };
     let check = |node: NodeIndex| {
-        let file = cluster.nodes[node].config.as_ref().filter(|_| !is_reported(node))?;
+        let file = cluster.nodes[node].config.as_ref()?;
+        if is_reported(node) {
+            return None;
+        }
+
         let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
         let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() {
             BOOTSTRAP_SERVERS
@@ -34,12 +38,12 @@ pub(in crate::diagnosis) fn check_voter_addresses(
         let endpoints = controller_endpoints(cluster, file);
         let entries: Vec<_> = file.addresses(key).collect();
         let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
-            let is_meant = |(id, own, _): &&ControllerAddress| {
-                own == host && voter.is_none_or(|voter| voter == id.to_string())
+            let is_meant = |(id, known_host, _): &&ControllerAddress| {
+                known_host == host && voter.is_none_or(|voter| voter == id.to_string())
             };
             let (id, _, actual) = endpoints.iter().find(is_meant)?;
             let is_served = |(id, ..): &ControllerAddress| {
-                endpoints.iter().any(|(other, _, own)| other == id && *own == port)
+                endpoints.iter().any(|(other, _, known_port)| other == id && *known_port == port)
             };
             (!endpoints.iter().filter(is_meant).any(is_served)).then(|| {
                 format!("{key} has {host}:{port}, but controller {id} listens on port {actual}")
@@ -89,7 +93,8 @@ fn controller_endpoints(
             listeners.filter(|(name, ..)| name.is_some_and(|name| names.contains(&name))).collect();
         // Under another host name, the port may be forwarded.
         let own_entry = file.addresses(STATIC_VOTERS_KEY).filter(|(voter, host, _)| {
-            *voter == Some(&*id.to_string()) && listeners.iter().all(|(_, own, _)| own != host)
+            *voter == Some(&*id.to_string())
+                && listeners.iter().all(|(_, listener_host, _)| listener_host != host)
         });
         endpoints.extend(
             listeners
@@ -99,10 +104,12 @@ fn controller_endpoints(
                 .map(|(_, host, port)| (id, host.to_owned(), port)),
         );
     }
+    if is_controller(&checked_file) {
+        return endpoints;
+    }
+
     let image = cluster.best_node().state().image();
-    for controller in
-        image.cluster().controllers().values().filter(|_| !is_controller(&checked_file))
-    {
+    for controller in image.cluster().controllers().values() {
         if endpoints.iter().all(|(id, ..)| *id != controller.id) {
             let registered = image.records().listener_addresses(controller.registration);
             endpoints

@@ -79,8 +79,8 @@ pub(super) fn check_dir_identities(node: &Node, image: Option<&Image>, problems:
 }
 
 fn bad_meta_properties_problem(dir: &LogDir) -> Problem {
-    const AUDIT_FIRST: &str = "audit it together with the other nodes before you format it: empty voters can \
-         elect a leader with an empty log";
+    const AUDIT_FIRST: &str = "audit it together with the other nodes before you format it: empty \
+                               voters can elect a leader with an empty log";
     const FORMAT: &str =
         "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
     const MOUNT: &str = "mount it, and do not format the empty mount point";
@@ -125,7 +125,9 @@ pub(super) fn check_registration(
 ) {
     let image = state.image();
     let dirs = &node.log_dirs;
-    let (Some(id), Some(first)) = (node.id(), dirs.first()) else { return };
+    let Some(id) = node.id() else { return };
+    let Some(first) = dirs.first() else { return };
+
     let brokers = image.cluster().brokers();
     let registered = registered_dirs(image, id.0);
     for dir in dirs.iter().filter(|dir| dir.properties().is_some()) {
@@ -133,7 +135,7 @@ pub(super) fn check_registration(
         // other disks.
         let is_new = dirs.len() == 1
             && dir.partitions.is_empty()
-            && dir.directory_id().is_some_and(|own| !registered.contains(&own));
+            && dir.directory_id().is_some_and(|dir_id| !registered.contains(&dir_id));
         for problem in
             run_log_dir_rules(state, (id, dir.directory_id()), dir.metadata_dir.is_some() || is_new)
         {
@@ -184,8 +186,9 @@ pub(super) fn check_registration(
     let voter_dir = voters.find(|voter| voter.id == id).map(|voter| voter.directory_id);
     // A separate metadata.log.dir is not in the broker's log.dirs.
     for dir in dirs.iter().filter(|dir| !registered.is_empty() && !dir.has_only_metadata()) {
-        if let Some(own) =
-            dir.directory_id().filter(|own| !registered.contains(own) && voter_dir != Some(*own))
+        if let Some(dir_id) = dir.directory_id()
+            && !registered.contains(&dir_id)
+            && voter_dir != Some(dir_id)
         {
             problems.push(
                 meta_properties_problem(
@@ -195,7 +198,7 @@ pub(super) fn check_registration(
                 )
                 .expected_found(
                     format!("one of {}", registered.iter().join(", ")),
-                    format!("directory.id {own}"),
+                    format!("directory.id {dir_id}"),
                 )
                 .kafka_behavior("registers it at the next start of the broker"),
             );

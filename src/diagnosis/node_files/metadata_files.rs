@@ -62,8 +62,8 @@ pub(crate) fn check_files(
         problems.push(problem);
     }
     // Repairing such files one by one would only let Kafka start an empty cluster.
-    if let Some(missing) =
-        node.log.find_record_loss_defect().filter(|_| has_only_empty_files(&node.log))
+    if let Some(missing) = node.log.find_record_loss_defect()
+        && has_only_empty_files(&node.log)
     {
         let summary =
             "every file in the metadata directory is empty, so this copy is useless".to_owned();
@@ -132,13 +132,15 @@ pub(crate) fn apply_startup_effects(
         let damage = in_archive
             .iter()
             .find(|damage| damage.location.file == problem.location.file && *damage != problem);
-        if let Some(damage) = damage.filter(|_| problem.code != Code::BadArchive) {
+        if let Some(damage) = damage
+            && problem.code != Code::BadArchive
+        {
             problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
         }
         downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)
             && problem.severity == Severity::Error;
-        if let Some((from, _)) = problem.lost_offsets().filter(|_| is_truncated) {
+        if is_truncated && let Some((from, _)) = problem.lost_offsets() {
             problem.labeled_facts.extend(at_risk_objects_fact(
                 &election.cluster.nodes[node],
                 from,
@@ -186,7 +188,7 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
         return;
     }
     let cluster = election.cluster;
-    let own = &election.cluster.nodes[node];
+    let damaged = &election.cluster.nodes[node];
     let last = problem.lost_offsets().map(|(_, last)| last);
     let has_them = |&other: &NodeIndex| {
         let end = election.startups[other].recovered_log_end.1;
@@ -194,7 +196,7 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
             && election.has_usable_log(other)
             && last.map_or(!cluster.is_damaged(other), |last| end > last)
     };
-    let is_observer = own
+    let is_observer = damaged
         .id()
         .is_some_and(|id| !election.voters.ids.is_empty() && !election.voters.ids.contains(&id));
     let is_covered =
@@ -206,7 +208,7 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
         problem.kafka_behavior =
             Some("fetches the missing records from the leader again".to_owned());
     } else if !is_truncated
-        && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != own.id()))
+        && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != damaged.id()))
     {
         let alone = problem.kafka_behavior.take();
         problem.kafka_behavior = alone.map(|alone| {

@@ -18,7 +18,9 @@ pub(super) fn check_missing_replicas(
     registered: &[Uuid],
     problems: &mut Problems,
 ) {
-    let (dirs, Some(id)) = (&node.log_dirs, node.id()) else { return };
+    let Some(id) = node.id() else { return };
+    let dirs = &node.log_dirs;
+
     let is_used = |dir: &LogDir| node.log.storage().is_file(&dir.path.join(".lock"));
     if dirs.iter().all(|dir| dir.partitions.is_empty()) {
         if inventory.missing.iter().any(|replica| replica.is_in_offset_checkpoints) {
@@ -67,11 +69,11 @@ fn report_missing<'a>(
     let mut groups: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for replica in missing.into_iter().filter(|replica| !replica.has_future_replica) {
         let is_lost = replica.recovery == ReplicaRecovery::Lost && !replica.has_incomplete_dir;
-        match replica.stray_or_delete_dir.as_ref().filter(|_| is_lost) {
-            Some((path, suffix)) => {
+        match &replica.stray_or_delete_dir {
+            Some((path, suffix)) if is_lost => {
                 problems.push(renamed_dir_problem(broker, replica, path, *suffix))
             }
-            None => {
+            _ => {
                 let key = (
                     &replica.topic,
                     replica.topic_id,
@@ -83,11 +85,11 @@ fn report_missing<'a>(
         }
     }
     for ((topic, _, has_directory, recovery), partitions) in groups {
-        let (s, fault) = match (partitions.len(), has_directory) {
-            (1, false) => ("", "has no directory"),
-            (_, false) => ("s", "have no directories"),
-            (1, true) => ("", "lacks its newest messages"),
-            (_, true) => ("s", "lack their newest messages"),
+        let (s, fault) = match partitions.len() {
+            1 if has_directory => ("", "lacks its newest messages"),
+            1 => ("", "has no directory"),
+            _ if has_directory => ("s", "lack their newest messages"),
+            _ => ("s", "have no directories"),
         };
         let (outcome, then) = match recovery {
             ReplicaRecovery::Copied => (String::new(), ", and copies their data from the leaders"),
@@ -126,7 +128,9 @@ fn report_missing<'a>(
         } else if let ReplicaRecovery::DependsOnStartOrder(_, risk) = recovery {
             let forget = "delete .kafka_cleanshutdown in its log directories, so that it does not \
                  count as complete";
-            problem.fixes.extend((*risk == ElectionRisk::CleanShutdown).then(|| Fix::new(forget)));
+            if *risk == ElectionRisk::CleanShutdown {
+                problem.fixes.push(Fix::new(forget));
+            }
             problem.fixes.push(Fix::new(
                 "start the brokers that have the data first, and this one once they lead",
             ));

@@ -36,8 +36,8 @@ pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Proble
         .map(|node| (!cluster.agrees_with_best(node)).then(|| load(&cluster.nodes[node])));
     let diverged: Vec<_> = diverged.collect();
     // The checks of each broker go through all partitions of the cluster.
-    let nodes = cluster.nodes.par_iter().zip(&diverged).map(|(node, own)| {
-        let metadata = Some(own.as_ref().unwrap_or(&best))
+    let nodes = cluster.nodes.par_iter().zip(&diverged).map(|(node, diverged)| {
+        let metadata = Some(diverged.as_ref().unwrap_or(&best))
             .filter(|metadata| metadata_applies_to(metadata, node));
         (
             node,
@@ -158,8 +158,8 @@ fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems:
     }
     // Kafka: only LogManager rejects other directories, and it does not scan a separate
     // metadata.log.dir.
-    let is_skipped =
-        image.zip(node.id()).filter(|_| dir.has_only_metadata()).is_some_and(|(image, id)| {
+    let is_skipped = dir.has_only_metadata()
+        && image.zip(node.id()).is_some_and(|(image, id)| {
             let registered = registered_dirs(image, id.0);
             let is_separate = !registered.is_empty()
                 && dir.directory_id().is_some_and(|id| !registered.contains(&id));
@@ -205,17 +205,17 @@ fn check_future_leader_epochs(node: &Node, metadata: &StateWithDeletedTopics) ->
     let mut ahead = partitions.filter_map(|(log_dir, dir)| {
         let expected =
             topics.by_id(dir.valid_topic_id()?)?.partition(dir.partition)?.leader_epoch();
-        let own = dir.leader_epoch.filter(|own| dir.suffix.is_none() && *own > expected)?;
-        Some((log_dir.path.join(&*dir.name), own, expected))
+        let epoch = dir.leader_epoch.filter(|epoch| dir.suffix.is_none() && *epoch > expected)?;
+        Some((log_dir.path.join(&*dir.name), epoch, expected))
     });
-    let (path, own, expected) = ahead.next()?;
+    let (path, epoch, expected) = ahead.next()?;
     let count = counted(ahead.count() + 1, "partition has", "partitions have");
     let summary = "the metadata is older than the partitions on the disks, as after restoring it \
          from a backup";
     let problem = Problem::new(Code::MetadataBehindData, Location::file(path), summary)
         .expected_found(
             format!("leader epoch {expected} at most"),
-            format!("leader epoch {own}; {count} such an epoch"),
+            format!("leader epoch {epoch}; {count} such an epoch"),
         )
         .kafka_behavior(
             "starts without a warning, strays all newer topics, and may refuse or silently drop \
@@ -250,18 +250,19 @@ fn check_orphaned_partitions(node: &Node) -> Option<Problem> {
     let find = "look for __cluster_metadata-0 in metadata.log.dir and the other log.dirs, and \
          give that directory too";
     let restore = Fix::new("restore its old meta.properties, and start it in ZooKeeper mode");
-    let problem = Problem::new(
+    let mut problem = Problem::new(
         Code::MissingLogEnd,
         location,
         "this log directory has partitions, but no metadata log",
-    );
-    let fixes = [Fix::new(find), restore.when("if it used ZooKeeper")].into_iter();
-    // A node that has a metadata directory has run in KRaft mode, with its metadata here.
-    Some(
-        fixes
-            .filter(|_| node.log.dir().is_none())
-            .fold(problem.kafka_behavior(strays), Problem::fix),
     )
+    .kafka_behavior(strays);
+
+    // A node that has a metadata directory has run in KRaft mode, with its metadata here.
+    if node.log.dir().is_none() {
+        problem.fixes.push(Fix::new(find));
+        problem.fixes.push(restore.when("if it used ZooKeeper"));
+    }
+    Some(problem)
 }
 
 /// Reports disks with nothing but `meta.properties`. A new data disk looks the same, but as a

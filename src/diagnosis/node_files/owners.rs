@@ -64,12 +64,14 @@ fn wrong_owner_in_log_dir(
     let is_root_only = dir
         .storage
         .permissions(&dir.path)
-        .is_some_and(|own| own.uid == 0 && (own.gid == 0 || own.mode & 0o020 == 0));
+        .is_some_and(|access| access.uid == 0 && (access.gid == 0 || access.mode & 0o020 == 0));
     let itself = (is_original && is_root_only).then(|| dir.path.to_path_buf());
     let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
     let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS).chain(bootstrap);
-    let in_partitions =
-        dir.partitions.iter().filter_map(|own| Some((own.wrong_owner.as_deref()?, &*own.name)));
+    let in_partitions = dir
+        .partitions
+        .iter()
+        .filter_map(|partition| Some((partition.wrong_owner.as_deref()?, &*partition.name)));
     let paths = itself.into_iter().chain(names.map(|name| dir.path.join(name)));
     let found = paths
         .filter_map(|path| WrongOwner::check(&dir.storage, &path, user).map(|owner| (path, owner)));

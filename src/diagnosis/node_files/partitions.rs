@@ -15,8 +15,8 @@ use crate::predict::partition_dirs::{
 };
 use std::collections::HashSet;
 
-const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before 3.7 may delete \
-     it): copy it first if its data matters";
+const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before \
+                              3.7 may delete it): copy it first if its data matters";
 
 /// Reports every partition directory that is not as expected.
 pub(super) fn check_partition_dirs<'a>(
@@ -168,18 +168,19 @@ fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogD
     let logs: Vec<_> = copies
         .map(|(disk, copy)| Some((disk, copy.summarize(disk).ok()?)))
         .collect::<Option<_>>()?;
-    let is_complete = |own: &PartitionSummary| {
+    if logs.len() < 2 || dir.suffix.is_some() {
+        return None;
+    }
+
+    let is_complete = |candidate: &PartitionSummary| {
         let mut others = logs.iter().map(|(_, log)| log).filter(|log| log.last_epoch.is_some());
-        own.end_after_corrupt_batch.is_none()
+        candidate.end_after_corrupt_batch.is_none()
             && others.all(|log| {
-                own.last_epoch >= log.last_epoch
-                    && own.has_all_offsets_in(&(log.start_offset..log.end_offset))
+                candidate.last_epoch >= log.last_epoch
+                    && candidate.has_all_offsets_in(&(log.start_offset..log.end_offset))
             })
     };
-    logs.iter()
-        .find(|(_, log)| is_complete(log))
-        .map(|(disk, _)| *disk)
-        .filter(|_| logs.len() > 1 && dir.suffix.is_none())
+    logs.iter().find(|(_, log)| is_complete(log)).map(|(disk, _)| *disk)
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its

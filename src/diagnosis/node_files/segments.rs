@@ -55,41 +55,47 @@ impl<'a> Replica<'a> {
 
 // Checked with Kafka 4.4.0: a leader without a segment serves the rest, and nothing reports the
 // gap.
-fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<Problem> {
-    let log = own.log_summary;
-    let broker = own.node.id()?;
-    let config_has = |key: &str, text: &str| {
-        let settings = EffectiveConfigs::new(image, own.node.config.as_ref()).topic_settings(
-            own.dir.topic(),
-            broker.0,
-            key,
-        );
-        let effective = settings.first().and_then(|setting| setting.value.as_deref());
-        effective.is_some_and(|value| value.to_lowercase().contains(text))
-    };
+fn check_replica(cluster: &Cluster, replica: &Replica<'_>, image: &Image) -> Option<Problem> {
+    let log = replica.log_summary;
+    let broker = replica.node.id()?;
+    let config_has =
+        |key: &str, text: &str| {
+            let settings = EffectiveConfigs::new(image, replica.node.config.as_ref())
+                .topic_settings(replica.dir.topic(), broker.0, key);
+            let effective = settings.first().and_then(|setting| setting.value.as_deref());
+            effective.is_some_and(|value| value.to_lowercase().contains(text))
+        };
+
     // With tiered storage, the list of epochs also covers the remote segments.
-    let prefix = log.lost_prefix().filter(|_| !config_has("remote.storage.enable", "true"));
+    let mut prefix = log.lost_prefix();
+    if prefix.is_some() && config_has("remote.storage.enable", "true") {
+        prefix = None;
+    }
     let has_gaps = !log.gaps.is_empty() && !config_has("cleanup.policy", "compact");
     if prefix.is_none() && !has_gaps && log.end_after_corrupt_batch.is_none() {
         return None;
     }
-    let all = own.find_partition_replicas(cluster);
+
+    let all = replica.find_partition_replicas(cluster);
     let compacted_below = all
         .iter()
         .filter_map(|other| other.dir.checkpoint_entry_in(&other.log_dir.cleaner_offsets))
         .max();
-    let gaps = log.unexplained_gaps(compacted_below).iter().rev().filter(|_| has_gaps).cloned();
+    let mut lost: Vec<Range<Offset>> = prefix.iter().cloned().collect();
+    if has_gaps {
+        lost.extend(log.unexplained_gaps(compacted_below).iter().rev().cloned());
+    }
+
     let corrupt = log.end_after_corrupt_batch.map(|end| log.end_offset.min(end.plus(-1))..end);
-    let lost: Vec<Range<Offset>> = prefix.iter().cloned().chain(gaps).collect();
-    let (code, fault, ranges, kafka) = match corrupt.filter(|_| lost.is_empty()) {
-        Some(range) => (
+    let (code, fault, ranges, kafka) = match corrupt {
+        Some(range) if lost.is_empty() => (
             Code::CorruptReplica,
             "has a corrupt batch within",
             vec![range],
             CORRUPT_BATCH_BEHAVIOR,
         ),
-        None if lost.is_empty() => return None,
-        None => (Code::MissingSegments, "lacks the segments with", lost, MISSING_SEGMENTS_BEHAVIOR),
+        _ if lost.is_empty() => return None,
+        _ => (Code::MissingSegments, "lacks the segments with", lost, MISSING_SEGMENTS_BEHAVIOR),
     };
     let listed = ranges
         .iter()
@@ -97,9 +103,9 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
         .map(|range| format!("{} to {}", range.start, range.end.plus(-1)))
         .join(", ");
     let more = if ranges.len() > 3 { " and more" } else { "" };
-    let summary = format!("the replica of {} {fault} offsets {listed}{more}", own.dir.name);
+    let summary = format!("the replica of {} {fault} offsets {listed}{more}", replica.dir.name);
     let problem =
-        Problem::new(code, Location::file(own.log_dir.path.join(&*own.dir.name)), summary)
+        Problem::new(code, Location::file(replica.log_dir.path.join(&*replica.dir.name)), summary)
             .kafka_behavior(kafka);
 
     let end = log.end_offset.max(log.end_after_corrupt_batch.unwrap_or_default());
@@ -117,7 +123,7 @@ fn check_replica(cluster: &Cluster, own: &Replica<'_>, image: &Image) -> Option<
              {broker} and {id}, move {0} out of the log directory of broker {broker}, and copy \
              that of broker {id} into its place. `kraftlens whatif` shows what is offline \
              meanwhile",
-            own.dir.name
+            replica.dir.name
         ))),
         None => problem,
     })

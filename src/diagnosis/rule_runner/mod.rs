@@ -207,7 +207,9 @@ fn replay_and_run_rules(
     let mut shutdown = None;
     if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch_index;
-        pass.read_unless_canceled(0..batch_index, progress).then_some(())?;
+        if !pass.read_unless_canceled(0..batch_index, progress) {
+            return None;
+        }
         if found.stopped_entire_cluster(pass.replay().image()) {
             let state = pass.preview_filtered_state(batch_index, |parsed| {
                 !Shutdown::may_have_caused(&parsed.record)
@@ -215,7 +217,9 @@ fn replay_and_run_rules(
             shutdown = Some((found, state));
         }
     }
-    pass.read_unless_canceled(batch_index..log.batch_count(), progress).then_some(())?;
+    if !pass.read_unless_canceled(batch_index..log.batch_count(), progress) {
+        return None;
+    }
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
     let (audited_state, last_time) = match &shutdown {

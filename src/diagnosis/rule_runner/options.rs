@@ -43,7 +43,9 @@ impl AuditOptions {
     /// Sets the node's own configuration, and takes the static voters from it unless they were
     /// given.
     pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
-        if let Some(config) = config.as_ref().filter(|_| self.overrides.static_voters.is_none()) {
+        if self.overrides.static_voters.is_none()
+            && let Some(config) = &config
+        {
             self.overrides.static_voters = config
                 .static_voters()
                 .ok()

@@ -97,16 +97,24 @@ impl FailedComponents {
                 Component::Node(id) => {
                     let broker = is_broker(id);
                     let controller = is_controller(id);
-                    failed.brokers.extend(broker.then_some(*id));
-                    failed.controllers.extend(controller.then_some(*id));
+                    if broker {
+                        failed.brokers.insert(*id);
+                    }
+                    if controller {
+                        failed.controllers.insert(*id);
+                    }
                     broker || controller
                 }
                 Component::Broker(id) => {
-                    failed.brokers.extend(is_broker(id).then_some(*id));
+                    if is_broker(id) {
+                        failed.brokers.insert(*id);
+                    }
                     is_broker(id)
                 }
                 Component::Controller(id) => {
-                    failed.controllers.extend(is_controller(id).then_some(*id));
+                    if is_controller(id) {
+                        failed.controllers.insert(*id);
+                    }
                     is_controller(id)
                 }
                 Component::Rack(name) => {
@@ -120,7 +128,9 @@ impl FailedComponents {
                 }
                 Component::Directory(id) => {
                     let is_log_dir = broker_log_dirs(image).any(|(_, all)| all.contains(id));
-                    failed.directories.extend(is_log_dir.then_some(*id));
+                    if is_log_dir {
+                        failed.directories.insert(*id);
+                    }
                     let voter = find_voter_by_directory(image, *id);
                     failed.controllers.extend(voter);
                     // Kafka: ReplicaManager.handleLogDirFailure halts the process that has its

@@ -282,8 +282,11 @@ impl<'a> Outage<'a> {
         let before = view.partition.leader().0;
         let clean =
             if is_left(before) { Some(before) } else { candidates.electable.first().copied() };
-        let unclean = candidates.out_of_sync_active.first().copied();
-        let unclean = unclean.filter(|_| clean.is_none() && self.unclean_policy.is_enabled(topic));
+        let unclean = match candidates.out_of_sync_active.first() {
+            Some(&id) if clean.is_none() && self.unclean_policy.is_enabled(topic) => Some(id),
+            _ => None,
+        };
+
         let in_sync = ReplicaSet::new(view.isr);
         let mut isr: Vec<i32> = left.into_iter().filter(|id| in_sync.contains(*id)).collect();
         // A leader elected from outside the ISR becomes its only member.

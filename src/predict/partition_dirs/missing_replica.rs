@@ -80,15 +80,19 @@ impl<'a> BrokerRestart<'a> {
             all.iter().filter(|id| *id != self.broker_id).collect()
         };
         let has = |all: Array<'_, i32>| all.iter().any(|id| id == self.broker_id);
+
         // The broker leaves the ISR when it registers, unless it is the last member and ELR is off.
-        let in_sync = others(view.isr);
-        let (stays_eligible, holders) = match (in_sync.is_empty(), self.elr_enabled) {
-            (false, _) => (false, in_sync),
-            (true, false) => (has(view.isr), Vec::new()),
-            (true, true) => {
-                (self.was_clean_shutdown && (has(view.isr) || has(view.elr)), others(view.elr))
+        let mut holders = others(view.isr);
+        let mut stays_eligible = false;
+        if holders.is_empty() {
+            if self.elr_enabled {
+                stays_eligible = self.was_clean_shutdown && (has(view.isr) || has(view.elr));
+                holders = others(view.elr);
+            } else {
+                stays_eligible = has(view.isr);
             }
-        };
+        }
+
         let brokers = self.image.cluster().brokers();
         let is_active =
             |id: &i32| brokers.get(id).is_some_and(|broker| broker.state() == BrokerState::Active);

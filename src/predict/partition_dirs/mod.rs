@@ -181,13 +181,15 @@ fn classify(
 ) -> DirClassification {
     let named = || image.topics().by_name(partition_dir.topic()).map(|topic| topic.id());
     let classified = classify_without_metadata(partition_dir);
-    let (DirClass::Unclassified, &TopicIdFile::Valid(id)) =
-        (classified.class, &partition_dir.topic_id)
-    else {
-        let expected_topic_or_dir_id =
-            if classified.class == DirClass::NoTopicId { named() } else { None };
-        return DirClassification { expected_topic_or_dir_id, ..classified };
+    let id = match partition_dir.topic_id {
+        TopicIdFile::Valid(id) if classified.class == DirClass::Unclassified => id,
+        _ => {
+            let expected_topic_or_dir_id =
+                if classified.class == DirClass::NoTopicId { named() } else { None };
+            return DirClassification { expected_topic_or_dir_id, ..classified };
+        }
     };
+
     let is_future = partition_dir.suffix == Some(DirSuffix::Future);
     // Kafka: LogManager.isStrayReplica uses the topic id, not the name.
     let stray = |class, expected_topic_or_dir_id| DirClassification {
@@ -238,7 +240,8 @@ pub(crate) fn assigned_directory(view: &PartitionView<'_>, node: i32) -> Option<
 impl ReplicaInventory {
     /// Compares a node's log directories with `image`, if there is one that applies to them.
     pub(crate) fn new(node: &Node, image: Option<&Image>) -> Self {
-        let known = image.zip(node.id().map(|id| id.0)).filter(|_| !node.log_dirs.is_empty());
+        let known =
+            if node.log_dirs.is_empty() { None } else { image.zip(node.id().map(|id| id.0)) };
         let classifications = node.log_dirs.iter().map(|dir| {
             let classify = |partition_dir| match known {
                 Some((image, id)) => classify(partition_dir, dir.directory_id(), image, id),
@@ -264,7 +267,7 @@ impl ReplicaInventory {
     ) -> impl Iterator<Item = (&'a LogDir, &'a PartitionDir, &DirClassification)> {
         let dirs = dirs.iter().zip(&self.classifications);
         dirs.flat_map(|(dir, all)| {
-            dir.partitions.iter().zip(all).map(move |(partition, own)| (dir, partition, own))
+            dir.partitions.iter().zip(all).map(move |(partition, class)| (dir, partition, class))
         })
     }
 
@@ -285,7 +288,7 @@ impl ReplicaInventory {
         for replica in reports
             .iter_mut()
             .flat_map(|(_, report)| &mut report.missing)
-            .filter(|own| own.is_in_offset_checkpoints)
+            .filter(|replica| replica.is_in_offset_checkpoints)
         {
             let partition = image
                 .topics()
@@ -390,8 +393,9 @@ impl ReplicaInventory {
         let found_dirs: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.directory_id()).collect();
         let registered_dirs = registered_dirs(image, node);
         let restart = BrokerRestart::new(image, node, dirs);
-        let is_replica =
-            |own: &&Partition| image.records().is_broker_in_list(own, BrokerList::Replicas, node);
+        let is_replica = |partition: &&Partition| {
+            image.records().is_broker_in_list(partition, BrokerList::Replicas, node)
+        };
         // A topic named like the metadata log never gets its directory.
         for topic in image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC) {
             for partition in topic.partitions().iter().filter(is_replica) {

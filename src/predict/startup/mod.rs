@@ -177,12 +177,9 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     events.extend(predict_truncation(log, defects));
     let latest = latest_snapshot_by_name(log);
     let is_dropped = drops_log && !log.segments().is_empty();
-    events.extend(
-        latest
-            .as_ref()
-            .filter(|_| is_dropped)
-            .map(|(_, end, path)| dropped_log_event(log, *end, path)),
-    );
+    if is_dropped && let Some((_, end, path)) = &latest {
+        events.push(dropped_log_event(log, *end, path));
+    }
     if let Some((_, _, path)) = &latest {
         events.extend(predict_snapshot_load(log, path, defects));
     }
@@ -325,9 +322,9 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
         UnsupportedMagic, ZeroTail,
     };
     let first = |codes: &[Code]| {
-        let mut own =
+        let mut in_file =
             defects.stored().iter().filter(|defect| defect.location.file.as_ref() == Some(path));
-        own.find(|defect| {
+        in_file.find(|defect| {
             codes.contains(&defect.code)
                 && defect.startup_effect != Some(StartupEffect::LoadsPartialSnapshot)
         })

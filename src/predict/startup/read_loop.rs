@@ -21,8 +21,11 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         }
         let last = log.file_batches(file).next_back()?;
         let next_read = last.header.next_offset();
-        let reread = log.file_batches(file).find(|batch| batch.header.next_offset() > next_read);
-        let reread = reread.filter(|_| next_read < next)?;
+        if next_read >= next {
+            return None;
+        }
+
+        let reread = log.file_batches(file).find(|batch| batch.header.next_offset() > next_read)?;
         let name = file_name(&file.path);
         let description = format!(
             "reads the end of {name} in a loop, and does not come up: its last batch ends at \

@@ -99,13 +99,15 @@ pub(crate) fn find_blockers(
         if !seen.insert(node) {
             continue;
         }
-        let registered = cluster.registered_node(node).filter(|_| cause != BlockerCause::Software);
+
+        let registered =
+            if cause == BlockerCause::Software { None } else { cluster.registered_node(node) };
         let (ranges, release) = if refused_by == BlockingNode::ActiveController {
             (Some(&cluster.active_controller.supported_ranges), cluster.active_controller.release)
         } else {
             (
-                registered.map(|own| &own.supported_ranges),
-                registered.and_then(|own| own.inferred_release()),
+                registered.map(|node| &node.supported_ranges),
+                registered.and_then(|node| node.inferred_release()),
             )
         };
         let status = match (node, registered) {

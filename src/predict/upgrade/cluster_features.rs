@@ -163,8 +163,10 @@ impl ClusterFeatures {
         let mut zk_brokers = Vec::new();
         for (&id, broker) in image.cluster().brokers() {
             let record = records.broker_record(broker.registration);
-            zk_brokers
-                .extend(record.filter(|record| record.is_migrating_zk_broker.value()).map(|_| id));
+            if record.is_some_and(|record| record.is_migrating_zk_broker.value()) {
+                zk_brokers.push(id);
+            }
+
             let features = record.iter().flat_map(|record| record.features.iter());
             let listed =
                 features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
@@ -264,10 +266,10 @@ impl ClusterFeatures {
 
     /// Names the active controller by its id, where that is known.
     pub(crate) fn resolve_active_controller(&self, node: BlockingNode) -> BlockingNode {
-        let leader = self.active_controller.id();
-        leader
-            .filter(|_| node == BlockingNode::ActiveController)
-            .map_or(node, BlockingNode::Controller)
+        match self.active_controller.id() {
+            Some(id) if node == BlockingNode::ActiveController => BlockingNode::Controller(id),
+            _ => node,
+        }
     }
 
     /// The registration of a broker or controller.
@@ -334,10 +336,10 @@ fn find_active_controller(
         .max_by_key(|c| c.supported_range(METADATA_VERSION).1);
     let (release, supported_ranges, source) = if overrides.active_controller_release.is_some() {
         from_release(overrides.active_controller_release, RangeSource::Given)
-    } else if let Some(own) =
+    } else if let Some(registered) =
         leader.and_then(|leader| controllers.get(&leader.id)).filter(has_real_ranges)
     {
-        from_node(own, RangeSource::Registration)
+        from_node(registered, RangeSource::Registration)
     } else if let Some(newest) = newest {
         from_node(newest, RangeSource::Controllers)
     } else if let Some(release) = newest_broker_release(brokers) {
@@ -354,7 +356,7 @@ fn find_active_controller(
 /// The newest release among the brokers that are up, or else among all brokers.
 fn newest_broker_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
     let release = |broker: &RegisteredNode| {
-        broker.inferred_release().filter(|_| !broker.has_unbounded_ranges())
+        if broker.has_unbounded_ranges() { None } else { broker.inferred_release() }
     };
     let up = brokers.values().filter(|broker| !broker.fenced).filter_map(release).max();
     up.or_else(|| brokers.values().filter_map(release).max())
@@ -372,7 +374,7 @@ fn find_static_voters(
     // from its config.
     let is_static = kraft_version == 0 && image.quorum().voters().is_none();
     let quorum_state =
-        image.log().side_files().quorum_state.as_ref().filter(|_| !overrides.is_past_state);
+        if overrides.is_past_state { None } else { image.log().side_files().quorum_state.as_ref() };
     let (ids, source) = match (
         image.quorum().leader_history().last(),
         quorum_state.and_then(|s| s.current_voters.as_ref()),

@@ -111,9 +111,11 @@ impl Request {
     /// whichever is newer.
     // Kafka: FeatureCommand of 3.9; KIP-1022 brought --release-version.
     pub(crate) fn uses_pre_4_0_tool(&self, running_release: Option<Release>) -> bool {
-        let (Some(level), Some(_)) = (self.release_metadata_version, running_release) else {
+        let Some(level) = self.release_metadata_version else { return false };
+        if running_release.is_none() {
             return false;
-        };
+        }
+
         running_release.max(levels::first_production_release(level.level))
             < Some(RELEASE_VERSION_OPTION_SINCE)
     }

@@ -78,20 +78,18 @@ impl StaticConfigCheck {
         let is_upgrade = request.changes.iter().all(|change| change.kind == UpgradeType::Upgrade);
         let target = match request.release_metadata_version {
             Some(level) => levels::first_production_release(level.level),
-            None => request
-                .changes
-                .iter()
-                .filter_map(FeatureChange::first_supporting_release)
-                .max()
-                .filter(|_| is_upgrade),
+            None if is_upgrade => {
+                request.changes.iter().filter_map(FeatureChange::first_supporting_release).max()
+            }
+            None => None,
         };
         let Some(target) = target else { return check };
         // A node that already runs a newer release stays on it.
-        let release_for = |registered: Option<&RegisteredNode>| {
-            registered
-                .and_then(RegisteredNode::inferred_release)
-                .filter(|_| is_upgrade)
-                .map_or(target, |running| running.max(target))
+        let release_for = |registered: Option<&RegisteredNode>| match registered
+            .and_then(RegisteredNode::inferred_release)
+        {
+            Some(running) if is_upgrade => running.max(target),
+            _ => target,
         };
 
         for file in files {
@@ -125,12 +123,15 @@ impl StaticConfigCheck {
             {
                 check.unchecked_brokers.push(broker.id);
             }
+
             // A given file is what the broker starts with next, whatever it reported at its last
             // start.
-            let reported = configs
-                .reported_static_configs(broker.id)
-                .filter(|_| configs.properties_path(broker.id).is_none());
-            for setting in reported.into_iter().flat_map(|reported| reported.values()) {
+            if configs.properties_path(broker.id).is_some() {
+                continue;
+            }
+
+            let Some(reported) = configs.reported_static_configs(broker.id) else { continue };
+            for setting in reported.values() {
                 let Some(value) = &setting.value else { continue };
                 // Brokers report their defaults too, and another release brings its own.
                 if !configs::exact_definition(Scope::Broker, &setting.key)

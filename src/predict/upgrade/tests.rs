@@ -168,8 +168,8 @@ fn active_controller_is_checked_by_release() {
     cluster.controllers.insert(1, decommissioned(1, Arc::default()));
     assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Stock), NO_REFUSALS);
     cluster.active_controller.supported_ranges = supported_ranges_of_release(R40);
-    let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 25) };
-    assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Patched), [own]);
+    let refusal = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 25) };
+    assert_eq!(refusals(&cluster, &upgrade(MV, 26), KafkaVariant::Patched), [refusal]);
 }
 
 /// The level before the change determines whether controllers are checked.
@@ -213,8 +213,8 @@ fn downgrade_cannot_cross_metadata_changes() {
     }
     assert_eq!(stock(29, 30, K::SafeDowngrade), [Refusal::IsUpgrade]);
     assert_eq!(stock(29, 29, K::UnsafeDowngrade), NO_REFUSALS);
-    let own = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 33) };
-    assert_eq!(stock(33, 34, K::Upgrade).first(), Some(&own));
+    let refusal = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 33) };
+    assert_eq!(stock(33, 34, K::Upgrade).first(), Some(&refusal));
     assert_eq!(DowngradeLoss::lowest_downgrade_target(29).map(|l| l.0), Some(23));
     assert_eq!(DowngradeLoss::lowest_downgrade_target(33).map(|l| l.0), Some(33));
 }

@@ -66,7 +66,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let starting = down.iter().filter(|(broker, ..)| is_starting(context, broker));
     violations.add_consequence(
         ConsequenceKind::LeaderDown,
-        starting.map(|(_, own, _)| own.leaderships).sum(),
+        starting.map(|(_, counts, _)| counts.leaderships).sum(),
         None,
     );
     if all.offline > 0
@@ -87,8 +87,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         })
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
-        let is_outage = down.iter().any(|(broker, own, _)| {
-            own.offline_until_start > 0 && is_shutdown_an_outage(context, broker)
+        let is_outage = down.iter().any(|(broker, counts, _)| {
+            counts.offline_until_start > 0 && is_shutdown_an_outage(context, broker)
         });
         violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
@@ -114,12 +114,13 @@ fn downtime_verb_and_phrase(
     // A newly registered broker is fenced until it has caught up.
     let has_registered = context.image().records().broker_record(fenced_by).is_some()
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
-    match (starting, has_registered) {
-        (true, _) => ("is ", format!("starting {}", context.format_since(fenced_by))),
-        (false, true) => {
-            ("", format!("has not come up since it registered {}", context.format_at(fenced_by)))
-        }
-        (false, false) => ("is ", format!("down {}", context.format_since(fenced_by))),
+
+    if starting {
+        ("is ", format!("starting {}", context.format_since(fenced_by)))
+    } else if has_registered {
+        ("", format!("has not come up since it registered {}", context.format_at(fenced_by)))
+    } else {
+        ("is ", format!("down {}", context.format_since(fenced_by)))
     }
 }
 
@@ -138,14 +139,17 @@ fn add_fixes(
         .collect();
     let name = |id: &i32| {
         let placement = context.broker_partition_counts(*id);
-        placement
-            .first_pending_truncation
-            .filter(|_| placement.pending_truncations == 1)
-            .map(|name| name.to_string())
+        if placement.pending_truncations != 1 {
+            return None;
+        }
+        placement.first_pending_truncation.map(|name| name.to_string())
     };
     if let Some(first) = behind.first().map(name) {
-        let only = first.clone().filter(|_| behind.iter().all(|id| name(id) == first));
-        let which = only.unwrap_or_else(|| "the recovering partitions".to_owned());
+        let is_same_everywhere = behind.iter().all(|id| name(id) == first);
+        let which = match first {
+            Some(only) if is_same_everywhere => only,
+            _ => "the recovering partitions".to_owned(),
+        };
         violations
             .add_fix(format!("first back up {which} on {}", join_with_noun("broker", &behind)));
     }

@@ -31,7 +31,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 context.format_since(broker.fenced_change_record)
             );
             violations.add(Id::Broker(broker.id), broker.fenced_change_record, detail);
-            with_replicas.extend(placement.first_partition.map(|_| broker.id));
+            if placement.first_partition.is_some() {
+                with_replicas.push(broker.id);
+            }
         } else {
             is_any_down |= broker.fenced;
         }

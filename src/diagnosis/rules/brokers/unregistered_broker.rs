@@ -54,7 +54,8 @@ fn add_upgrade_fix(
     let away = needed.filter(|(id, _)| context.brokers.state(**id) == BrokerState::Unregistered);
     let outdated: Vec<i32> =
         away.filter(|(_, record)| is_outdated(**record)).map(|(id, _)| *id).collect();
-    if let Some(release) = levels::first_production_release(level).filter(|_| !outdated.is_empty())
+    if !outdated.is_empty()
+        && let Some(release) = levels::first_production_release(level)
     {
         violations.add_fix(format!(
             "first install Kafka {release} or later on broker {}: the release that it last ran \

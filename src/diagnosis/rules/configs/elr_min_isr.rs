@@ -49,7 +49,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 .command(context.admin_command(set)),
         );
     }
-    let is_per_broker =
-        |id: &Id| matches!(id, Id::Config(resource, _) if !resource.name.is_empty());
-    violations.add_fix_per_object(None, |id| delete_config_fix(id).filter(|_| is_per_broker(id)));
+
+    violations.add_fix_per_object(None, |id| match id {
+        Id::Config(resource, _) if !resource.name.is_empty() => delete_config_fix(id),
+        _ => None,
+    });
 }

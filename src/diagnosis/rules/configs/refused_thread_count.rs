@@ -45,9 +45,10 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             _ => continue,
         };
         let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
-        let saved = value_in_snapshot(context, kept, &resource, key).filter(|_| {
-            context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1
-        });
+        let runs_4_1_or_later =
+            context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1;
+        let saved =
+            if runs_4_1_or_later { value_in_snapshot(context, kept, &resource, key) } else { None };
         let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
         let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
         let number = |value: &str| value.trim().parse::<u32>().ok();
@@ -91,7 +92,9 @@ fn value_in_snapshot(
 ) -> Option<String> {
     let end = context.activity().snapshots.last().map(|snapshot| snapshot.end);
     let (record, _) = kept.changes.iter().rfind(|(record, change)| {
-        matches!(change, Change::Config { resource, key, .. } if resource == owner && **key == *name)
+        let Change::Config { resource, key, .. } = change else { return false };
+        resource == owner
+            && **key == *name
             && context.log().origin(*record).is_some_and(|o| o.in_snapshot || Some(o.offset) < end)
     })?;
     context.image().config_value(*record).map(|value| value.to_string())

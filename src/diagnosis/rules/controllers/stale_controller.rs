@@ -38,11 +38,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if voters.contains(&NodeId(controller.id)) || controller.decommission_record.is_some() {
             continue;
         }
-        let own = nodes
+        let highest_level = nodes
             .controllers
             .get(&controller.id)
             .map(|node| node.supported_range(METADATA_VERSION).1);
-        blocking += usize::from(own < newest);
+        if highest_level < newest {
+            blocking += 1;
+        }
+
         let since = context.format_since(controller.registration);
         let detail = format!("registered {since}; voters are {}", voters.iter().join(", "));
         violations.add(Id::Controller(controller.id), controller.registration, detail);

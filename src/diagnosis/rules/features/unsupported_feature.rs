@@ -19,8 +19,8 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
-    if let (Some(release), Some((level, record))) =
-        (context.overrides.active_controller_release, context.image().features().metadata_version())
+    if let Some(release) = context.overrides.active_controller_release
+        && let Some((level, record)) = context.image().features().metadata_version()
         && let Some(needed) =
             levels::first_production_release(level).filter(|needed| *needed > release)
     {
@@ -53,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     violations.add_fix("upgrade the node before you start it");
     let unregister_controller = |id: &Id| {
-        retire_controller_fix(context, id).filter(|_| can_unregister_controllers(context))
+        if can_unregister_controllers(context) { retire_controller_fix(context, id) } else { None }
     };
     violations.add_fix_per_object(IF_NODE_GONE, |id| {
         unregister_broker_fix(id).or_else(|| unregister_controller(id))

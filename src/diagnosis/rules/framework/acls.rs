@@ -290,8 +290,8 @@ impl<'a, 'l> AclIndex<'a, 'l> {
         acl: &Acl<'a>,
         patterns: &[ResourcePattern<'a>],
     ) -> Option<&'l Acl<'a>> {
-        let own_or_wildcard = |own: Text<'a>, any: &'static [u8]| {
-            [own, Text::new(any)]
+        let exact_or_wildcard = |exact: Text<'a>, any: &'static [u8]| {
+            [exact, Text::new(any)]
                 .into_iter()
                 .dedup()
                 .filter_map(|text| self.string_ids.get(&text).copied())
@@ -306,8 +306,8 @@ impl<'a, 'l> AclIndex<'a, 'l> {
                 for &resource_pattern in
                     patterns.iter().filter_map(|pattern| self.pattern_ids.get(pattern))
                 {
-                    for principal in own_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
-                        for host in own_or_wildcard(acl.host, WILDCARD) {
+                    for principal in exact_or_wildcard(acl.principal, WILDCARD_PRINCIPAL) {
+                        for host in exact_or_wildcard(acl.host, WILDCARD) {
                             let key =
                                 (resource_pattern, principal, host, operation.0, permission.0);
                             let by = self.acls.get(&key).copied();
@@ -336,8 +336,11 @@ fn covering_operations(
         (Permission::ALLOW, O::DESCRIBE_CONFIGS) => &[O::ALTER_CONFIGS],
         _ => &[],
     };
-    let is_specific = (O::READ..=O::TWO_PHASE_COMMIT).contains(&operation);
-    std::iter::once(O::ALL_OPERATIONS)
-        .chain(is_specific.then_some(operation))
-        .chain(implying.iter().copied())
+
+    let mut direct = [O::ALL_OPERATIONS, operation].into_iter();
+    if !(O::READ..=O::TWO_PHASE_COMMIT).contains(&operation) {
+        // Only a specific operation covers itself.
+        direct.next_back();
+    }
+    direct.chain(implying.iter().copied())
 }

@@ -46,18 +46,21 @@ impl BrokerIndex {
         for broker in image.cluster().brokers().values() {
             let view = image.broker_view(broker);
             let registration = view.as_ref().map(|view| view.registration);
-            let endpoints = registration
-                .iter()
-                .flat_map(|record| record.end_points.iter())
-                .filter(|_| !broker.fenced);
+
             let mut shares_address = false;
-            for address in endpoints.map(|e| (e.host.to_str().to_lowercase(), e.port)) {
-                let first = *addresses.entry(address).or_insert(broker.id);
-                if first != broker.id {
-                    all.by_id.entry(first).shares_address = true;
-                    shares_address = true;
+            if !broker.fenced
+                && let Some(record) = &registration
+            {
+                for endpoint in record.end_points.iter() {
+                    let address = (endpoint.host.to_str().to_lowercase(), endpoint.port);
+                    let first = *addresses.entry(address).or_insert(broker.id);
+                    if first != broker.id {
+                        all.by_id.entry(first).shares_address = true;
+                        shares_address = true;
+                    }
                 }
             }
+
             let mut features = registration.iter().flat_map(|record| record.features.iter());
             let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
             let directories: Vec<Uuid> =
@@ -126,11 +129,13 @@ impl BrokerIndex {
             Uuid::LOST => return DirectoryStatus::Lost,
             _ => {}
         }
-        let own = || self.by_id.get(broker).map_or(&[][..], |info| &info.directories);
+        let registered = || self.by_id.get(broker).map_or(&[][..], |info| &info.directories);
         match self.directory_owners.get(&id) {
-            Some(owner) if *owner == broker || own().contains(&id) => DirectoryStatus::Online,
+            Some(owner) if *owner == broker || registered().contains(&id) => {
+                DirectoryStatus::Online
+            }
             // Kafka: if a broker registers no directories, any directory counts as online.
-            _ if own().is_empty() => DirectoryStatus::Online,
+            _ if registered().is_empty() => DirectoryStatus::Online,
             Some(_) => DirectoryStatus::OnOtherBroker,
             None => DirectoryStatus::Removed,
         }

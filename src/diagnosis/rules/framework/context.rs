@@ -230,8 +230,10 @@ impl<'a> Context<'a> {
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the
     /// end of the log.
     pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
-        let is_at_end = !self.overrides.is_past_state && !self.log().has_records_past_cutoff();
-        self.log().side_files().quorum_state.as_ref().filter(|_| is_at_end)
+        if self.overrides.is_past_state || self.log().has_records_past_cutoff() {
+            return None;
+        }
+        self.log().side_files().quorum_state.as_ref()
     }
 
     pub(crate) fn activity(&self) -> &LogActivity {

@@ -12,8 +12,8 @@ use crate::model::Id;
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
 
 /// The action for offline partitions whose only complete replica is in a missing log directory.
-pub(crate) const RESTORE_DISK_FIX: &str = "restore the disk and restart the broker: no other replica is known to be complete. If \
-     the disk is lost, so are the records that only it had";
+pub(crate) const RESTORE_DISK_FIX: &str = "restore the disk and restart the broker: no other \
+    replica is known to be complete. If the disk is lost, so are the records that only it had";
 
 pub(crate) fn unregister_broker_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Broker(id) = object else { return None };

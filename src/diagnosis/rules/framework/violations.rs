@@ -320,11 +320,10 @@ impl<'a> Violations<'a> {
             return None;
         }
         self.affected.is_described_by_summary &= self.affected.count == 1;
-        let summary = self
-            .summary_if_one
-            .take()
-            .filter(|_| self.affected.count == 1)
-            .unwrap_or_else(|| self.summary());
+        let summary = match self.summary_if_one.take() {
+            Some(summary) if self.affected.count == 1 => summary,
+            _ => self.summary(),
+        };
         if self.fixes.is_empty() {
             self.add_general_advice();
         }
@@ -365,12 +364,16 @@ impl<'a> Violations<'a> {
             .map(|id| id.name(id.topic_name_unless_taken(self.image)))
             .collect();
         let total = self.image.topics().partition_count() as u64;
-        let subject = match kind.filter(|_| names.len() as u64 == self.affected.count) {
-            Some(Kind::Partition) => join_and(&names),
-            Some(kind @ (Kind::Broker | Kind::Controller | Kind::Voter | Kind::Topic)) => {
+        let names_all = names.len() as u64 == self.affected.count;
+
+        let subject = match kind {
+            Some(Kind::Partition) if names_all => join_and(&names),
+            Some(kind @ (Kind::Broker | Kind::Controller | Kind::Voter | Kind::Topic))
+                if names_all =>
+            {
                 format!("{}{s} {}", kind.name(), join_and(&names))
             }
-            _ if kind == Some(Kind::Partition) && total > self.affected.count => {
+            Some(Kind::Partition) if total > self.affected.count => {
                 format!("{count} of {} {noun}s", Thousands(total))
             }
             _ => format!("{count} {noun}{s}"),

@@ -23,10 +23,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(per_day) = activity.bytes_per_day().filter(|bytes| *bytes > MAX_BYTES_PER_DAY) else {
         return;
     };
-    let segment = context.log().segments().last();
-    let Some(segment) = segment.filter(|_| activity.total_uptime_ms() >= MIN_LOG_SPAN_MS) else {
+    let Some(segment) = context.log().segments().last() else { return };
+    if activity.total_uptime_ms() < MIN_LOG_SPAN_MS {
         return;
-    };
+    }
+
     let largest = activity.tallies_by_type.iter().max_by_key(|(_, tally)| tally.bytes);
     let largest = largest.map_or_else(String::new, |(kind, tally)| {
         let name = match kind {

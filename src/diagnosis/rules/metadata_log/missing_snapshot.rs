@@ -20,9 +20,11 @@ const MINUTE_MS: u64 = 60_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
-    let Some(segment) = log.segments().last().filter(|_| log.dir().is_some()) else {
+    let Some(segment) = log.segments().last() else { return };
+    if log.dir().is_none() {
         return;
-    };
+    }
+
     let limit = |key| context.redacted_broker_config(-1, key)?.0?.parse::<u64>().ok();
     let snapshots = context.activity().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
@@ -39,12 +41,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // pause stops it.
     let activity = context.activity();
     let pauses: HashSet<Offset> = activity.controller_gaps.iter().map(|gap| gap.after).collect();
-    let own = activity
+    let this_node = activity
         .registrations
         .iter()
         .filter(|node| context.node_and_directory_id.is_none_or(|(id, _)| id.0 == node.id));
     let restarts: HashSet<Offset> =
-        own.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
+        this_node.flat_map(|node| &node.registrations).map(|restart| restart.offset).collect();
     let mut longest_run = 0i64;
     let mut current_run = 0i64;
     let mut before = None;

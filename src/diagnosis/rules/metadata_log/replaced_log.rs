@@ -18,9 +18,9 @@ pub(crate) const RULE: Rule = rule!("replaced-log", Severity::Warning, Check::St
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
     let ahead = log.defects().stored().iter().find(|problem| problem.code == Code::SnapshotAhead);
-    let (Some(ahead), Some(snapshot)) = (ahead, log.snapshot()) else {
-        return;
-    };
+    let Some(ahead) = ahead else { return };
+    let Some(snapshot) = log.snapshot() else { return };
+
     if context.image().quorum().voter_ids().len() == 1 {
         violations.set_summary_if_one(
             "the log of the only voter ends before its own snapshot, so it was truncated or \

@@ -143,10 +143,13 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
              unclean.leader.election.enable is on{lost}"
         );
     }
-    let alive = match (out_of_sync_active.is_empty(), partition.state.replica_count()) {
-        (false, _) => format!("up, but out of sync: {}", describe_ids(&out_of_sync_active)),
-        (true, 1) => "there is no other replica".to_owned(),
-        (true, _) => "no other replica is up".to_owned(),
+
+    let alive = if !out_of_sync_active.is_empty() {
+        format!("up, but out of sync: {}", describe_ids(&out_of_sync_active))
+    } else if partition.state.replica_count() == 1 {
+        "there is no other replica".to_owned()
+    } else {
+        "no other replica is up".to_owned()
     };
     match (awaited.first(), last_known_leader) {
         (Some(first), _) => {

@@ -58,9 +58,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let detail =
         format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
     violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
-    let own = context.node_and_directory_id.map(|(node, _)| node);
+    let this_node = context.node_and_directory_id.map(|(node, _)| node);
     let voters = context.image().quorum().voter_ids();
-    let others: Vec<_> = voters.iter().filter(|id| Some(**id) != own).collect();
+    let others: Vec<_> = voters.iter().filter(|id| Some(**id) != this_node).collect();
     let others = if others.is_empty() {
         "the other voters".to_owned()
     } else {
@@ -70,7 +70,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let action =
         "check their logs for connection errors: addresses, certificates or authentication";
     violations.add_fix_when("if they run", action);
-    let action = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are in \
-         the metadata log, which nobody has read while there is no leader";
+    let action = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are \
+                  in the metadata log, which nobody has read while there is no leader";
     violations.add_fix_when("if they log in with SCRAM", action);
 }

@@ -37,7 +37,7 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
         activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
     let is_broker = || {
         image.cluster().brokers().contains_key(&voter.0)
-            || context.node_and_directory_id.is_some_and(|(own, _)| own == voter)
+            || context.node_and_directory_id.is_some_and(|(node, _)| node == voter)
                 && has_broker_files(context.log())
     };
     if activity.trailing_failed_elections().len() >= MIN_FAILED_STARTS {
@@ -56,10 +56,9 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let failed_start_elections = failed_start_elections(context);
-    let (Some(first), Some(last)) = (failed_start_elections.first(), failed_start_elections.last())
-    else {
-        return;
-    };
+    let Some(first) = failed_start_elections.first() else { return };
+    let last = failed_start_elections.last().unwrap_or(first);
+
     let node = last.leader;
     let count = failed_start_elections.len();
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);

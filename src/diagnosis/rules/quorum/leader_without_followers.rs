@@ -36,7 +36,9 @@ pub(super) fn elections_without_followers<'a>(context: &'a Context<'_>) -> &'a [
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let quorum = context.image().quorum();
     let elections = elections_without_followers(context);
-    let (Some(first), Some(last)) = (elections.first(), elections.last()) else { return };
+    let Some(first) = elections.first() else { return };
+    let last = elections.last().unwrap_or(first);
+
     let leader = last.leader;
     let since = Utc(first.time);
     let won = quorum

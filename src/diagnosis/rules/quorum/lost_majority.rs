@@ -19,13 +19,10 @@ pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::Sta
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let (Some(down), Some(file), Some((own, _))) = (
-        stopped_voters_if_no_quorum(context.image()),
-        context.quorum_state(),
-        context.node_and_directory_id,
-    ) else {
-        return;
-    };
+    let Some(down) = stopped_voters_if_no_quorum(context.image()) else { return };
+    let Some(file) = context.quorum_state() else { return };
+    let Some((node, _)) = context.node_and_directory_id else { return };
+
     let brokers = down.iter().filter_map(|id| context.image().cluster().brokers().get(id));
     let Some(last) = brokers
         .map(|broker| broker.fenced_change_record)
@@ -38,13 +35,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         || down.contains(&file.leader_id.0)
             && context.cluster_uptime_ms_since(last) <= Shutdown::MAX_CONTROLLER_STOP_LAG_MS;
     if has_no_leader
-        && !down.contains(&own.0)
+        && !down.contains(&node.0)
         && NodeExit::detect(context.log()) == NodeExit::RunningOrKilled
     {
         let nodes = join_with_noun("node", &down);
         let time = context.format_at(last);
         violations.set_summary_if_one(format!(
-            "the quorum lost its majority {time}: node {own} kept running without {nodes}"
+            "the quorum lost its majority {time}: node {node} kept running without {nodes}"
         ));
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);

@@ -36,8 +36,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let leader = context.image().quorum().leader_history().last();
-    if let Some(leader) =
-        leader.filter(|_| failed_starts::failed_start_elections(context).is_empty())
+    if let Some(leader) = leader
+        && failed_starts::failed_start_elections(context).is_empty()
     {
         let duration = HumanDuration(activity.total_uptime_ms());
         violations.set_summary_if_one(format!(

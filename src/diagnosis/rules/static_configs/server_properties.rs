@@ -44,26 +44,38 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let oldest = level
         .and_then(|(level, _)| levels::first_production_release(level))
         .unwrap_or(Release::new(3, 3));
-    let all = [
+
+    let mut all = vec![
         check_values(file, oldest).or_else(|| check_listeners(file, oldest)),
         check_broker_id(file),
         check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)),
-        check_role_against_voters(context, file)
-            .or_else(|| check_missing_role(context, file))
-            .filter(|_| knows(&["process.roles"])),
-        check_metadata_dir(context, file).filter(|_| knows_dirs),
-        check_log_dir_count(context, file).filter(|_| knows_dirs),
-        check_missing_static_voters(context, file).or_else(|| check_required_keys(file)),
-        check_voter_listener(context, file).filter(|_| knows_listeners),
-        check_quorum_addresses(context, file),
-        check_voter_hosts_in_file(context, file).filter(|_| {
-            knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY])
-        }),
-        check_scram_login(context, file).filter(|_| knows(&["listener.security.protocol.map"])),
-        check_super_users(context, file).filter(|_| {
-            knows(&["super.users", "controller.listener.names", "listener.security.protocol.map"])
-        }),
     ];
+    if knows(&["process.roles"]) {
+        all.push(
+            check_role_against_voters(context, file).or_else(|| check_missing_role(context, file)),
+        );
+    }
+    if knows_dirs {
+        all.push(check_metadata_dir(context, file));
+        all.push(check_log_dir_count(context, file));
+    }
+
+    all.push(check_missing_static_voters(context, file).or_else(|| check_required_keys(file)));
+    if knows_listeners {
+        all.push(check_voter_listener(context, file));
+    }
+    all.push(check_quorum_addresses(context, file));
+    if knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY]) {
+        all.push(check_voter_hosts_in_file(context, file));
+    }
+
+    if knows(&["listener.security.protocol.map"]) {
+        all.push(check_scram_login(context, file));
+    }
+    if knows(&["super.users", "controller.listener.names", "listener.security.protocol.map"]) {
+        all.push(check_super_users(context, file));
+    }
+
     for Misconfiguration { detail, fix } in all.into_iter().flatten() {
         violations.set_full_summary_if_one(detail.clone());
         violations.add_file(&file.path, None, detail);
@@ -138,13 +150,13 @@ fn check_broker_id(file: &ServerProperties) -> Option<Misconfiguration> {
 
 // Kafka: MetaPropertiesEnsemble.verify.
 fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    let own = context.log().side_files().meta_properties.as_ref()?.node_id?;
-    let configured = file.node_id().filter(|configured| *configured != own.0)?;
+    let owner = context.log().side_files().meta_properties.as_ref()?.node_id?;
+    let configured = file.node_id().filter(|configured| *configured != owner.0)?;
     Some(Misconfiguration::refuses_to_start(
-        &format!("node.id is {configured} in the file, but the directory belongs to node {own}"),
+        &format!("node.id is {configured} in the file, but the directory belongs to node {owner}"),
         format!(
-            "start node {configured} on its own log directories; set node.id={own} only if this \
-             is node {own}"
+            "start node {configured} on its own log directories; set node.id={owner} only if this \
+             is node {owner}"
         ),
     ))
 }
@@ -157,22 +169,26 @@ fn check_role_against_voters(
     let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
     let node = node_id_unless_zk_broker(context, file)?;
     let is_controller = file.get_list("process.roles")?.contains(&"controller");
-    match (is_controller, voters.contains(&node)) {
-        (true, false) => Some(Misconfiguration::refuses_to_start(
+    let is_voter = voters.contains(&node);
+
+    if is_controller && !is_voter {
+        Some(Misconfiguration::refuses_to_start(
             &format!("process.roles has controller, but {STATIC_VOTERS_KEY} lacks node {node}"),
             format!(
                 "add node {node} to {STATIC_VOTERS_KEY} if it is a voter, otherwise remove \
                  controller from process.roles"
             ),
-        )),
-        (false, true) => Some(Misconfiguration::refuses_to_start(
+        ))
+    } else if is_voter && !is_controller {
+        Some(Misconfiguration::refuses_to_start(
             &format!("{STATIC_VOTERS_KEY} has node {node}, but process.roles lacks controller"),
             format!(
                 "add controller to process.roles if node {node} is a voter, otherwise remove it \
                  from {STATIC_VOTERS_KEY}"
             ),
-        )),
-        _ => None,
+        ))
+    } else {
+        None
     }
 }
 
@@ -413,16 +429,20 @@ fn check_voter_listener(
     let set = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
     let node = file.node_id()?;
     let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
-    let own =
+    let listeners =
         [file.get_list("listeners")?, file.get_list("advertised.listeners").unwrap_or_default()]
             .concat();
     let is_served = endpoints.iter().any(|endpoint| {
-        own.iter().filter_map(|own| own.split_once("://")).any(|(name, address)| {
+        listeners.iter().filter_map(|listener| listener.split_once("://")).any(|(name, address)| {
             name.eq_ignore_ascii_case(&endpoint.name)
                 && address.ends_with(&format!(":{}", endpoint.port))
         })
     });
-    let first = endpoints.first().filter(|_| !is_served)?;
+    if is_served {
+        return None;
+    }
+
+    let first = endpoints.first()?;
     Some(Misconfiguration {
         detail: format!(
             "the other voters expect node {node} at {}://{}:{}, but the file has no such listener",
@@ -462,7 +482,11 @@ fn check_quorum_addresses(
             let is_right = at_address.clone().any(|(_, role, id)| {
                 *role == "controller" && wanted.is_none_or(|wanted: i32| wanted == *id)
             });
-            let (_, role, id) = at_address.next().filter(|_| !is_right)?;
+            if is_right {
+                return None;
+            }
+
+            let (_, role, id) = at_address.next()?;
             Some(Misconfiguration {
                 detail: format!("{key} has {entry}, but {role} {id} is registered at that address"),
                 fix: format!("correct the address in {key}"),

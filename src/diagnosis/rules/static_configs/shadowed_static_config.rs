@@ -29,15 +29,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for key in keys {
         let common =
             LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
-        for (broker, own) in
+        for (broker, reported) in
             reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?)))
         {
-            let (Some(text), Some(effective)) =
-                (&own.value, configs.effective_setting(broker, key))
-            else {
-                continue;
-            };
-            let value = configs.display_value(own);
+            let Some(text) = &reported.value else { continue };
+            let Some(effective) = configs.effective_setting(broker, key) else { continue };
+
+            let value = configs.display_value(reported);
             let effective_value = configs.display_value(&effective);
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
             let is_default = definition(ConfigResourceType::BROKER, key)
@@ -47,22 +45,26 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                     .as_ref()
                     .is_some_and(|common| common.value != value && common.brokers.len() > 1)
             };
-            let is_same = if configs.should_redact(own) {
-                effective.value == own.value
+            let is_same = if configs.should_redact(reported) {
+                effective.value == reported.value
             } else {
                 value == effective_value
             };
             if is_same
-                || [own, &effective].iter().any(|setting| setting.is_masked())
+                || [reported, &effective].iter().any(|setting| setting.is_masked())
                 || is_default && !is_outlier()
             {
                 continue;
             }
-            let is_own = effective.source == ConfigSource::Broker;
-            per_broker.extend(is_own.then(|| (broker, key.clone())));
-            let by = if is_own { "its dynamic config" } else { "the dynamic cluster default" };
+
+            let by = if effective.source == ConfigSource::Broker {
+                per_broker.insert((broker, key.clone()));
+                "its dynamic config"
+            } else {
+                "the dynamic cluster default"
+            };
             let detail = format!("{value}; the effective value is {effective_value}, {by}");
-            violations.add(Id::StaticConfig(broker, key.clone()), own.record, detail);
+            violations.add(Id::StaticConfig(broker, key.clone()), reported.record, detail);
         }
     }
     violations.add_fix_per_object("to make the file apply", |id| {

@@ -24,21 +24,18 @@ pub(crate) const RULE: Rule = rule!("replaced-voter-directory",
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    let (Some((node, directory)), Some(set)) =
-        (context.node_and_directory_id, image.quorum().voters())
-    else {
-        return;
-    };
+    let Some((node, directory)) = context.node_and_directory_id else { return };
+    let Some(set) = image.quorum().voters() else { return };
+
     let voter = set.voters.iter().find(|voter| voter.id == node);
     let known = voter.filter(|voter| voter.directory_id != Uuid::ZERO);
     if let Some(voter) = known.filter(|voter| Some(voter.directory_id) != directory) {
-        let own = match directory {
+        let on_disk = match directory {
             Some(directory) => format!("directory.id {directory}"),
             None => "no directory.id".to_owned(),
         };
-        let owner =
-            set.voters.iter().find(|other| directory.is_some_and(|own| other.directory_id == own));
-        let detail = format!("{own} here, {} among the voters", voter.directory_id);
+        let owner = set.voters.iter().find(|other| Some(other.directory_id) == directory);
+        let detail = format!("{on_disk} here, {} among the voters", voter.directory_id);
         violations.add(Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
             violations.set_summary_if_one(format!(

@@ -17,9 +17,9 @@ pub(crate) const RULE: Rule = rule!("voter-kraft-version", Severity::Error, Chec
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let quorum = context.image().quorum();
-    let (Some((level, _)), Some(set)) = (quorum.kraft_version(), quorum.voters()) else {
-        return;
-    };
+    let Some((level, _)) = quorum.kraft_version() else { return };
+    let Some(set) = quorum.voters() else { return };
+
     for voter in &set.voters {
         let (min, max) = voter.kraft_version_range;
         if !(min..=max).contains(&level) {
