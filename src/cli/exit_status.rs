@@ -104,7 +104,8 @@ pub(crate) fn report_result(
         }
         Err(failure) => {
             failure.print(err);
-            if matches!(failure, Failure::Error(error) if matches!(error.kind(), ErrorKind::Usage(_)))
+            if let Failure::Error(error) = &failure
+                && matches!(error.kind(), ErrorKind::Usage(_))
             {
                 print_help_hint(command, err);
             }

@@ -50,7 +50,8 @@ impl FollowSession {
 
     /// Whether the log has reached `--to`. Only an offset ends following.
     pub(crate) fn has_passed_offset(&self, to: Option<Moment>) -> bool {
-        matches!((to, self.live_state.log().segments_end()), (Some(Moment::Offset(to)), Some(end)) if end > to)
+        let Some(Moment::Offset(to)) = to else { return false };
+        self.live_state.log().segments_end().is_some_and(|end| end > to)
     }
 }
 

@@ -95,14 +95,10 @@ fn simplify_schema(schema: &mut Value) {
             let is_flat = fields.contains_key("properties");
             fields.values_mut().for_each(simplify_schema);
             // What one of several forms adds to keys that all have.
-            for variant in fields
-                .get_mut("oneOf")
-                .and_then(Value::as_array_mut)
-                .into_iter()
-                .flatten()
-                .filter(|_| is_flat)
-            {
-                variant.as_object_mut().and_then(|variant| variant.remove("additionalProperties"));
+            if is_flat && let Some(Value::Array(variants)) = fields.get_mut("oneOf") {
+                for variant in variants.iter_mut().filter_map(Value::as_object_mut) {
+                    variant.remove("additionalProperties");
+                }
             }
         }
         Value::Array(all) => all.iter_mut().for_each(simplify_schema),

@@ -158,7 +158,9 @@ impl Cli {
     fn resolve_at_flag(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
         self.global.at = when.map(|when| when.resolve(path, &self.global)).transpose()?;
-        if let (Some(MomentSpec::Relative(_)), Some(Moment::Time(time))) = (when, self.global.at) {
+        if let Some(MomentSpec::Relative(_)) = when
+            && let Some(Moment::Time(time)) = self.global.at
+        {
             self.global.queue_note(format!(
                 "counted from the end of the log, the requested time is {}",
                 Utc(time)

@@ -30,7 +30,10 @@ fn hint_with_path_check(
     let second = operands.next();
     let third = operands.next();
     if !is_command(first) {
-        if let (Some(command), true) = (second.filter(|second| is_command(second)), exists(first)) {
+        if let Some(command) = second
+            && is_command(command)
+            && exists(first)
+        {
             let path = shell_quote(first);
             return Some(format!("the command comes first: kraftlens {command} {path}"));
         }

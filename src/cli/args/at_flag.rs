@@ -17,7 +17,12 @@ pub(crate) struct AtArg {
     ///
     /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`,
     /// `14:00` and `-2h` are relative to the last record.
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
+    #[arg(
+        long,
+        value_name = "OFFSET|TIME",
+        value_parser = parse_moment,
+        allow_hyphen_values = true
+    )]
     pub(crate) at: Option<MomentSpec>,
 }
 
@@ -52,11 +57,21 @@ pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct FromToArgs {
     /// Start here; also last-healthy, or yesterday and -2h before the log ends
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
+    #[arg(
+        long,
+        value_name = "OFFSET|TIME",
+        value_parser = parse_moment,
+        allow_hyphen_values = true
+    )]
     pub(crate) from: Option<MomentSpec>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
+    #[arg(
+        long,
+        value_name = "OFFSET|TIME",
+        value_parser = parse_moment,
+        allow_hyphen_values = true
+    )]
     to: Option<MomentSpec>,
 }
 
@@ -88,8 +103,11 @@ pub(crate) fn check_from_not_after_to(
     from: Option<Moment>,
     to: Option<Moment>,
 ) -> Result<(), Failure> {
-    let is_reversed = matches!((from, to), (Some(Moment::Offset(from)), Some(Moment::Offset(to))) if from > to)
-        || matches!((from, to), (Some(Moment::Time(from)), Some(Moment::Time(to))) if from > to);
+    let is_reversed = match (from, to) {
+        (Some(Moment::Offset(from)), Some(Moment::Offset(to))) => from > to,
+        (Some(Moment::Time(from)), Some(Moment::Time(to))) => from > to,
+        _ => false,
+    };
     if is_reversed {
         Err(usage_error("--from is after --to, so nothing would be shown"))
     } else {

@@ -60,7 +60,13 @@ pub(crate) struct GlobalArgs {
     pub(crate) no_mmap: bool,
 
     /// Size limit for one decompressed batch
-    #[arg(long, global = true, value_name = "SIZE", default_value = "32M", value_parser = parse_size)]
+    #[arg(
+        long,
+        global = true,
+        value_name = "SIZE",
+        default_value = "32M",
+        value_parser = parse_size
+    )]
     pub(crate) max_batch: u64,
 
     /// When to use colors; auto: on a terminal, unless NO_COLOR is set
@@ -133,10 +139,12 @@ impl GlobalArgs {
     }
 
     fn trust(&self) -> TrustMode {
-        match (self.untrusted, self.as_kafka) {
-            (true, _) => TrustMode::AllReadable,
-            (false, true) => TrustMode::AsKafka,
-            (false, false) => TrustMode::VerifiedOnly,
+        if self.untrusted {
+            TrustMode::AllReadable
+        } else if self.as_kafka {
+            TrustMode::AsKafka
+        } else {
+            TrustMode::VerifiedOnly
         }
     }
 
@@ -215,11 +223,15 @@ impl GlobalArgs {
     pub(crate) fn suggested_command(&self, tokens: &[&str]) -> String {
         let mut tokens: Vec<String> = tokens.iter().map(|token| (*token).to_owned()).collect();
         let mut flags = self.inherited_flags(&tokens);
+
         // A path inside an archive on stdin starts with a hyphen.
-        let is_option = tokens.iter().any(|token| token.starts_with("-/"));
-        let index = if is_option { 1 } else { tokens.len() }.min(tokens.len());
-        flags.extend(is_option.then(|| "--".to_owned()));
-        tokens.splice(index..index, flags);
+        if tokens.iter().any(|token| token.starts_with("-/")) {
+            flags.push("--".to_owned());
+            tokens.splice(1..1, flags);
+        } else {
+            tokens.extend(flags);
+        }
+
         let tokens = tokens.iter().map(|token| shell_quote(token).into_owned());
         std::iter::once("kraftlens".to_owned()).chain(tokens).collect::<Vec<_>>().join(" ")
     }
@@ -239,17 +251,19 @@ impl GlobalArgs {
             }
         };
         let command = tokens.first().map_or("", String::as_str);
-        if let Some(at) = self.at.filter(|_| accepts_flag(command, "at")) {
+        if let Some(at) = self.at
+            && accepts_flag(command, "at")
+        {
             let at = match at {
                 Moment::Offset(offset) => offset.to_string(),
                 Moment::Time(time) => Rfc3339(time).to_string(),
             };
             add("--at", Some(at));
         }
-        for path in
-            self.properties_paths.iter().filter(|_| accepts_flag(command, "server_properties"))
-        {
-            add("--server-properties", Some(path.to_string_lossy().into_owned()));
+        if accepts_flag(command, "server_properties") {
+            for path in &self.properties_paths {
+                add("--server-properties", Some(path.to_string_lossy().into_owned()));
+            }
         }
         if self.untrusted && !has_flag("--as-kafka") {
             add("--untrusted", None);

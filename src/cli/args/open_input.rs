@@ -100,8 +100,11 @@ impl GlobalArgs {
     /// An offset past the end is a mistake. A time past the end is fine: the state was still the
     /// same.
     fn check_offset_in_range(&self, log: &Log) -> Result<()> {
-        let end = log.end_offset().filter(|_| !log.segments().is_empty());
-        match (self.at, end) {
+        if log.segments().is_empty() {
+            return Ok(());
+        }
+
+        match (self.at, log.end_offset()) {
             (Some(Moment::Offset(at)), Some(end)) if at >= end => {
                 let message = format!(
                     "offset {at} is past the end of the log, which ends at {}",
@@ -162,13 +165,23 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
     let choices = clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| {
         let (epoch, end) = node.log_end();
         let time = node.state().image().provenance().time;
-        let parts = [
-            node.cluster_id().filter(|_| clusters.len() > 1).map(|id| format!("cluster {id}")),
-            node.id().map(|id| format!("node {id}")),
-            node.has_records().then(|| format!("up to offset {}, epoch {epoch}", end.plus(-1))),
-            (time.0 > 0).then(|| Utc(time).to_string()),
-        ];
-        (log_path(node), parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
+
+        let mut parts = Vec::new();
+        if clusters.len() > 1
+            && let Some(id) = node.cluster_id()
+        {
+            parts.push(format!("cluster {id}"));
+        }
+        if let Some(id) = node.id() {
+            parts.push(format!("node {id}"));
+        }
+        if node.has_records() {
+            parts.push(format!("up to offset {}, epoch {epoch}", end.plus(-1)));
+        }
+        if time.0 > 0 {
+            parts.push(Utc(time).to_string());
+        }
+        (log_path(node), parts.join(", "))
     });
     let location =
         paths.first().map_or_else(Location::default, |path| Location::file(path.as_path()));

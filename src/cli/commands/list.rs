@@ -34,10 +34,19 @@ use std::sync::Arc;
 ///   topic ~ orders-*             wildcards ? * {a,b}; =~ takes a regex
 ///   leader is null               null prints as - and is not equal to any value
 #[derive(Debug, Args)]
-#[command(disable_help_flag = true, verbatim_doc_comment, override_usage = "kraftlens list KIND [PATH] [OPTIONS]", after_help = after_help())]
+#[command(
+    disable_help_flag = true,
+    verbatim_doc_comment,
+    override_usage = "kraftlens list KIND [PATH] [OPTIONS]",
+    after_help = after_help()
+)]
 pub(crate) struct ListArgs {
     /// A kind, or a subset such as acl:topic:payments
-    #[arg(required_unless_present = "help", value_parser = KindSelectorParser, hide_possible_values = true)]
+    #[arg(
+        required_unless_present = "help",
+        value_parser = KindSelectorParser,
+        hide_possible_values = true
+    )]
     kind: Option<(Kind, Selector)>,
 
     /// Directory, file or archive to read, or - for stdin
@@ -152,7 +161,9 @@ pub(crate) fn run(
     let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
-    if let (Selector::AclsForResource(resource, name), RowFormat::Text) = (selector, args.format) {
+    if args.format == RowFormat::Text
+        && let Selector::AclsForResource(resource, name) = selector
+    {
         console.show(&allowed_principals_page(
             &Acls::from_image(state.image()),
             *resource,
@@ -380,7 +391,10 @@ fn print(
             if has_snapshot_fields && !same_snapshot {
                 origin = object.origin().cloned();
             }
-            if let Some(topic) = object.topic().filter(|_| !same_topic && request.sort.is_empty()) {
+            if !same_topic
+                && request.sort.is_empty()
+                && let Some(topic) = object.topic()
+            {
                 object.records().prefetch_partitions([topic]);
             }
             for (&run, written) in runs.iter().zip(&mut written) {

@@ -39,7 +39,10 @@ pub(crate) struct PreflightArgs {
     path: PathBuf,
 
     /// Target release, metadata.version or feature levels
-    #[arg(required_unless_present_any = ["decommission", "unregister"], value_name = "RELEASE|FEATURE=LEVEL")]
+    #[arg(
+        required_unless_present_any = ["decommission", "unregister"],
+        value_name = "RELEASE|FEATURE=LEVEL"
+    )]
     targets: Vec<String>,
 
     /// First decommission this controller, on patched Kafka (repeatable)
@@ -118,11 +121,14 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let kind = match (args.downgrade, args.unsafe_downgrade) {
-        (false, _) => UpgradeType::Upgrade,
-        (true, false) => UpgradeType::SafeDowngrade,
-        (true, true) => UpgradeType::UnsafeDowngrade,
+    let kind = if !args.downgrade {
+        UpgradeType::Upgrade
+    } else if args.unsafe_downgrade {
+        UpgradeType::UnsafeDowngrade
+    } else {
+        UpgradeType::SafeDowngrade
     };
+
     let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;
     request
         .retirements

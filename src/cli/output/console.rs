@@ -47,8 +47,12 @@ impl<'a> Console<'a> {
 
     /// The width of the terminal; None for a pipe.
     pub(crate) fn terminal_width(&self) -> Option<usize> {
-        let size = self.is_terminal.then(terminal_size::terminal_size).flatten();
-        size.map(|(width, _)| usize::from(width.0).max(40))
+        if !self.is_terminal {
+            return None;
+        }
+
+        let (width, _) = terminal_size::terminal_size()?;
+        Some(usize::from(width.0).max(40))
     }
 
     /// Applies `--color`.

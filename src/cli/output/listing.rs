@@ -53,7 +53,9 @@ fn write_block(
     const MAX_NAME_LEN_FOR_COLUMNS: usize = 4096;
     let is_plain =
         |entry: &ListingEntry| entry.note.is_none() && entry.name.len() < MAX_NAME_LEN_FOR_COLUMNS;
-    if let Some(width) = console.listing_width.filter(|_| entries.iter().all(is_plain)) {
+    if let Some(width) = console.listing_width
+        && entries.iter().all(is_plain)
+    {
         let names: Vec<_> = entries.iter().map(|entry| format(&entry.name)).collect();
         return write_columns(&names, width, console.out);
     }

@@ -22,12 +22,13 @@ enum Destination {
 impl<'a> Pager<'a> {
     /// Passes output straight through unless `is_enabled`.
     pub(crate) fn new(out: &'a mut dyn Write, is_enabled: bool) -> Self {
-        let size = terminal_size::terminal_size().filter(|_| is_enabled);
-        let buffered = size.map(|(_, rows)| Destination::Buffer {
-            buffer: Vec::new(),
-            screen_height: rows.0.into(),
-        });
-        Self { out, destination: buffered.unwrap_or(Destination::Direct) }
+        let destination = match terminal_size::terminal_size() {
+            Some((_, rows)) if is_enabled => {
+                Destination::Buffer { buffer: Vec::new(), screen_height: rows.0.into() }
+            }
+            _ => Destination::Direct,
+        };
+        Self { out, destination }
     }
 
     /// Waits until the user has read it all.

@@ -154,7 +154,7 @@ pub(crate) struct AuditArgs {
     write_baseline: Option<PathBuf>,
 
     /// Use this as the current time [default: time of the last record]
-    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(text).ok_or("expected a time like 2026-01-01T00:00:00Z"))]
+    #[arg(long, value_name = "TIME", value_parser = parse_now)]
     now: Option<Timestamp>,
 
     /// Kafka release of the controllers, such as 4.4
@@ -219,4 +219,8 @@ fn read_baseline(path: &Path) -> Result<Baseline, Error> {
     #[allow(clippy::disallowed_methods, reason = "a baseline is our own file, and may be a pipe")]
     let text = File::open(path).and_then(|file| io::read_to_string(file.take(MAX_BYTES)));
     text.and_then(|text| Baseline::parse(&text)).map_err(|error| Error::io(error, path))
+}
+
+fn parse_now(text: &str) -> Result<Timestamp, &'static str> {
+    parse_time(text).ok_or("expected a time like 2026-01-01T00:00:00Z")
 }

@@ -155,8 +155,8 @@ pub(crate) fn audit_before_prediction(
     global.properties_paths.clear();
     let all = assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), &global)?.clusters;
     let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
-    if let Some(first) =
-        all.first().filter(|_| all.iter().all(|each| prevents_answer(&each.diagnosis)))
+    if let Some(first) = all.first()
+        && all.iter().all(|each| prevents_answer(&each.diagnosis))
     {
         let message = format!("no prediction is possible. {}", Escaped(&first.headline()));
         return Err(Failure::Other { message, hint: Some(format!("see `{audit}`")) });

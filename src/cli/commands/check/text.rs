@@ -150,6 +150,7 @@ fn add_check_page(
             Tone::Heading,
         );
     }
+
     let hidden: Vec<&Cause> = report.causes_hidden_by_filter(assessment).collect();
     if let Some(worst) = hidden.first() {
         let count = counted(hidden.len(), "other problem", "other problems");
@@ -164,6 +165,7 @@ fn add_check_page(
         page.blank_line();
         page.add_log_ends(assessment);
     }
+
     let shown = if verbose {
         [problems.as_slice(), &notes].concat()
     } else {
@@ -181,17 +183,20 @@ fn add_check_page(
             )
         }
     }
+
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
-    let steps = (is_wanted && !assessment.plan.has_only_advice_steps()).then(|| {
-        render::step_rows(assessment, &|index| shown.iter().any(|(own, _)| *own == index))
-    });
-    let plan = [render::loss_on_start_rows(assessment), steps.unwrap_or_default()].concat();
+    let mut plan = render::loss_on_start_rows(assessment);
+    if is_wanted && !assessment.plan.has_only_advice_steps() {
+        let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
+        plan.extend(render::step_rows(assessment, &is_shown));
+    }
     if !plan.is_empty() {
         page.blank_line();
-        page.optional_line(
-            assessment.plan.do_not_start_warning(&assessment.cluster).filter(|_| is_wanted),
-            Some(Tone::Heading),
-        );
+        if is_wanted
+            && let Some(warning) = assessment.plan.do_not_start_warning(&assessment.cluster)
+        {
+            page.line(warning, Tone::Heading);
+        }
         page.rows(plan);
     }
     if assessment.needs_metadata_rebuild() && global.at.is_none() {
@@ -205,6 +210,7 @@ fn add_check_page(
             Tone::Heading,
         );
     }
+
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
     }
@@ -212,25 +218,41 @@ fn add_check_page(
         [unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()]
             .concat(),
     );
-    let more = [
-        (problems.len().saturating_sub(MAX_SHOWN_CAUSES), "more problem", "more problems"),
-        (notes.len(), "info-level note", "info-level notes"),
-    ];
-    let more = more.into_iter().filter(|(count, ..)| *count > 0 && !verbose);
-    let more: Vec<String> = more.map(|(count, one, many)| counted(count, one, many)).collect();
-    let footer = [
-        (!more.is_empty()).then(|| format!("-v also shows {}.", more.join(" and "))),
-        problems.first().map(|(_, cause)| {
-            format!("`kraftlens explain {}` says how Kafka behaves here.", cause.problem.code)
-        }),
-        Some(report.baseline_accepted_count(assessment))
-            .filter(|count| *count > 0)
-            .map(|count| format!("{} accepted by the baseline", Thousands(count))),
-    ];
-    if footer.iter().any(Option::is_some) {
+    add_footer(report, assessment, page);
+}
+
+/// Says what the page leaves out, and where to read on.
+fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page) {
+    let (problems, notes): (Vec<_>, Vec<_>) =
+        report.selected_causes(assessment).partition(|(_, cause)| cause.needs_action());
+
+    let mut more = Vec::new();
+    if problems.len() > MAX_SHOWN_CAUSES {
+        more.push(counted(problems.len() - MAX_SHOWN_CAUSES, "more problem", "more problems"));
+    }
+    if !notes.is_empty() {
+        more.push(counted(notes.len(), "info-level note", "info-level notes"));
+    }
+
+    let mut lines = Vec::new();
+    if !more.is_empty() && !report.request.check_args.verbose {
+        lines.push(format!("-v also shows {}.", more.join(" and ")));
+    }
+    if let Some((_, worst)) = problems.first() {
+        let code = worst.problem.code;
+        lines.push(format!("`kraftlens explain {code}` says how Kafka behaves here."));
+    }
+    let accepted = report.baseline_accepted_count(assessment);
+    if accepted > 0 {
+        lines.push(format!("{} accepted by the baseline", Thousands(accepted)));
+    }
+
+    if !lines.is_empty() {
         page.blank_line();
     }
-    footer.into_iter().for_each(|line| page.optional_line(line, Some(Tone::Dim)));
+    for line in lines {
+        page.line(line, Tone::Dim);
+    }
 }
 
 /// The command that lists all partitions of a cause, if the page names only some.

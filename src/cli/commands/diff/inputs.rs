@@ -34,7 +34,11 @@ impl DiffInput<'_> {
         max_lag_ms: i64,
     ) -> Option<String> {
         let log = self.state.image().log();
-        let end = match moment.filter(|_| !log.has_records_past_cutoff())? {
+        if log.has_records_past_cutoff() {
+            return None;
+        }
+
+        let end = match moment? {
             Moment::Time(time) => {
                 let end =
                     log.batches().rev().find(|batch| batch.may_be_applied())?.header.max_timestamp;

@@ -137,7 +137,8 @@ impl<'a> Change<'a> {
     }
 }
 
-pub(super) const CSV_HEADER: &str = "action,risk,riskCode,kind,object,topic,partition,node,resourceType,resource,name,field,before,after";
+pub(super) const CSV_HEADER: &str = "action,risk,riskCode,kind,object,topic,partition,node,\
+                                     resourceType,resource,name,field,before,after";
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]

@@ -65,7 +65,14 @@ pub(crate) struct DiffArgs {
     selection: SelectionArgs,
 
     /// Exit with 1 only from this risk on: high, medium, low, any (the default) or never
-    #[arg(long, value_name = "RISK", value_enum, default_value_t = FailOn::Any, hide_possible_values = true, hide_default_value = true)]
+    #[arg(
+        long,
+        value_name = "RISK",
+        value_enum,
+        default_value_t = FailOn::Any,
+        hide_possible_values = true,
+        hide_default_value = true
+    )]
     fail_on: FailOn,
 
     /// List each change, its risks and fields; -vv adds records
@@ -173,10 +180,8 @@ pub(crate) fn run(
         || (!inputs.is_complete() && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-    if let Some(caveat) = inputs
-        .comparison_caveat()
-        .filter(|_| is_doubtful || !(is_listed || global.quiet || args.by_name))
-    {
+    let wants_caveat = is_doubtful || !(is_listed || global.quiet || args.by_name);
+    if wants_caveat && let Some(caveat) = inputs.comparison_caveat() {
         global.queue_note(caveat);
     }
     if is_doubtful && inputs.compares_by_name {

@@ -34,7 +34,9 @@ fi"#;
 
 const TEMP_FILE_SETUP: &str = "file=$(mktemp)\ntrap 'rm \"$file\"' EXIT";
 
-const DESTROY_FUNCTION: &str = r#"# Without DELETE=yes commands that delete something or change retention are only printed.
+const DESTROY_FUNCTION: &str = concat!(
+    "# Without DELETE=yes commands that delete something or change retention are only printed.",
+    r#"
 destroy() {
   if [ "${DELETE:-}" = yes ]; then
     "$@"
@@ -43,7 +45,8 @@ destroy() {
     printf ' %q' "$@" >&2
     echo >&2
   fi
-}"#;
+}"#
+);
 
 /// Writes nothing if the states are equal.
 pub(super) fn write_script(

@@ -60,8 +60,10 @@ compdef _kraftlens kraftlens
 "#
             }
             Self::Fish => {
-                r#"complete -c kraftlens -a '(set -l words (commandline -opc); kraftlens complete -- $words[2..] "$(commandline -ct)")'
-"#
+                concat!(
+                    "complete -c kraftlens -a '(set -l words (commandline -opc); ",
+                    "kraftlens complete -- $words[2..] \"$(commandline -ct)\")'\n"
+                )
             }
         }
     }

@@ -116,7 +116,11 @@ pub(crate) fn command_help(program: &Command, name: &str, is_long: bool) -> Opti
         program.clone().mut_args(|arg| if arg.is_global_set() { arg.hide(true) } else { arg });
     program.build();
     let command = program.find_subcommand(name)?;
-    let about = command.get_long_about().filter(|_| is_long).or(command.get_about()).cloned();
+    let about = match command.get_long_about() {
+        Some(about) if is_long => Some(about.clone()),
+        _ => command.get_about().cloned(),
+    };
+
     let mut page =
         command.clone().about(about.unwrap_or_default()).help_template(COMMAND_HELP_TEMPLATE);
     // clap's long form gives each option a paragraph, which does not fit a screen.

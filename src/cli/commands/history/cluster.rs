@@ -111,8 +111,9 @@ pub(super) fn follow(
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
     let mut page = Page::default();
     let mut days = DayHeadings::default();
-    if let (Some(_), Some((first, _)), None) =
-        (log.snapshot(), history.replayed_range, args.bounds.from)
+    if log.snapshot().is_some()
+        && args.bounds.from.is_none()
+        && let Some((first, _)) = history.replayed_range
     {
         let when = UtcNoSuffix(first.time);
         let is_older = |batch: Batch<'_>| {
@@ -136,10 +137,12 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
         };
         for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval))
         {
-            let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
-            let cause = cause.map_or_else(String::new, |cause| {
-                format!("; began with: {}", cause.title_without_duration())
-            });
+            let cause = match history.cause(interval) {
+                Some(cause) if interval.is_partition_problem() => {
+                    format!("; began with: {}", cause.title_without_duration())
+                }
+                _ => String::new(),
+            };
             let earlier = if interval.began_before_log { "; began before the log" } else { "" };
             let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
             days.add_line(
@@ -170,7 +173,10 @@ fn add_event(
         if is_expanded { format!(" (offset {})", event.start.offset) } else { String::new() };
     let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
     days.add_line(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
-    for child in event.children.iter().filter(|_| is_expanded) {
-        add_event(child, depth + 1, is_expanded, days, page);
+
+    if is_expanded {
+        for child in &event.children {
+            add_event(child, depth + 1, is_expanded, days, page);
+        }
     }
 }

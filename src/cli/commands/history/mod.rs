@@ -72,11 +72,12 @@ pub(crate) fn run(
     let bounds = args.bounds.resolve(&args.path, global)?;
     let options = HistoryOptions { bounds, selection, reveals_secrets: global.reveal };
     global.print_queued_messages(console.err);
-    match (&args.object, args.follow) {
-        (None, false) => cluster::run(args, options, global, console),
-        (None, true) => cluster::follow(args, options, global, console),
-        (Some(object), false) => object::run(args, object, &options, global, console),
-        (Some(object), true) => object::follow(args, object, &options, global, console),
+
+    match &args.object {
+        None if args.follow => cluster::follow(args, options, global, console),
+        None => cluster::run(args, options, global, console),
+        Some(object) if args.follow => object::follow(args, object, &options, global, console),
+        Some(object) => object::run(args, object, &options, global, console),
     }
 }
 
@@ -89,9 +90,9 @@ struct DayHeadings {
 impl DayHeadings {
     fn add_line(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
         let clock = UtcNoSuffix(time).to_string();
-        let (day, clock) = match clock.split_once(' ').filter(|_| time.0 >= 0) {
-            Some((day, clock)) => (format!("{day} (UTC)"), clock),
-            None => ("At an unknown time".to_owned(), ""),
+        let (day, clock) = match clock.split_once(' ') {
+            Some((day, clock)) if time.0 >= 0 => (format!("{day} (UTC)"), clock),
+            _ => ("At an unknown time".to_owned(), ""),
         };
         if self.current_day.as_ref() != Some(&day) {
             page.blank_line();

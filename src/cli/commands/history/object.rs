@@ -294,11 +294,13 @@ impl<'a> EventPrinter<'a> {
             .id
             .as_ref()
             .filter(|id| self.summarizes_partition_events && id.kind() == Kind::Partition);
-        let (Some(partition), Some(time)) = (partition, event.time) else {
+        let Some((partition, time)) = partition.zip(event.time) else {
             self.flush_partition_events(out)?;
-            match event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot) {
-                Some(time) => self.days.add_line(time, line(), event_tone(event), &mut page),
-                None => page.line(event_summary(event, reveal), event_tone(event)),
+            match event.time {
+                Some(time) if event.kind != ObjectEventKind::InSnapshot => {
+                    self.days.add_line(time, line(), event_tone(event), &mut page);
+                }
+                _ => page.line(event_summary(event, reveal), event_tone(event)),
             }
             return self.paint.write_page(&page, self.width, out);
         };

@@ -125,7 +125,9 @@ impl<'a> EventRow<'a> {
         ("parent", T::Number, |row, to| to.put(row.parent)),
     ];
 
-    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,parent";
+    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,\
+        durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,\
+        parent";
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
@@ -212,7 +214,8 @@ impl IntervalRow {
         ("summary", T::Text, |row, to| to.put(&*row.summary)),
     ];
 
-    pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset";
+    pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,\
+        beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset";
 
     pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
         let (node, partitions) = match interval.kind {
@@ -270,7 +273,7 @@ impl<'a> ChangeRow<'a> {
         Self {
             event: event.kind.name(),
             offset: event.offset,
-            time: event.time.filter(|_| event.kind != ObjectEventKind::InSnapshot),
+            time: if event.kind == ObjectEventKind::InSnapshot { None } else { event.time },
             object: event.object_key(),
             summary: crate::render::event_summary(event, reveal),
             fields: changed_fields(&event.field_changes, reveal),
@@ -316,7 +319,7 @@ fn the_schema_matches_the_types() {
         Cluster(EventRow<'a>),
         Object(ChangeRow<'a>),
     }
-    crate::cli::json_schemas::check_streamed_schema::<DocumentHeader, Item<'static>, DocumentFooter>(
-        "history", "events",
-    );
+    use crate::cli::json_schemas::check_streamed_schema;
+
+    check_streamed_schema::<DocumentHeader, Item<'static>, DocumentFooter>("history", "events");
 }

@@ -53,11 +53,21 @@ pub(crate) struct RecordsArgs {
     object: Option<Selector>,
 
     /// Start at this offset or time; `end` with --follow
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
+    #[arg(
+        long,
+        value_name = "OFFSET|TIME",
+        value_parser = parse_moment,
+        allow_hyphen_values = true
+    )]
     from: Option<MomentSpec>,
 
     /// Stop at this offset or time
-    #[arg(long, value_name = "OFFSET|TIME", value_parser = parse_moment, allow_hyphen_values = true)]
+    #[arg(
+        long,
+        value_name = "OFFSET|TIME",
+        value_parser = parse_moment,
+        allow_hyphen_values = true
+    )]
     to: Option<MomentSpec>,
 
     /// Show the bytes of every field as well

@@ -91,17 +91,16 @@ impl<'a> KafkaShell<'a> {
                 _ => refuse("no such file or directory.", console)?,
             }
             for entry in found {
-                match (name, self.tree.is_directory(&entry.node)) {
-                    ("cat", true) => refuse("Is a directory", console)?,
-                    ("cat", false) => {
-                        console.writeln_raw_or_escaped(&self.tree.text(&entry.node))?
-                    }
+                let is_directory = self.tree.is_directory(&entry.node);
+                match name {
+                    "cat" if is_directory => refuse("Is a directory", console)?,
+                    "cat" => console.writeln_raw_or_escaped(&self.tree.text(&entry.node))?,
                     // Of several matches the last directory wins.
-                    ("cd", true) => self.cwd = entry.path,
-                    ("cd", false) => refuse("not a directory.", console)?,
+                    "cd" if is_directory => self.cwd = entry.path,
+                    "cd" => refuse("not a directory.", console)?,
                     // Paths begin with the argument as it was typed.
-                    ("find", _) => self.write_paths(&entry.node, &mut target.clone(), console)?,
-                    ("tree", _) => self.write_subtree(&entry.node, 0, console)?,
+                    "find" => self.write_paths(&entry.node, &mut target.clone(), console)?,
+                    "tree" => self.write_subtree(&entry.node, 0, console)?,
                     _ => listed.push(entry),
                 }
             }

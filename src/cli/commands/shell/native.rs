@@ -148,7 +148,7 @@ impl<'a> NativeShell<'a> {
         let mut global = self.global.with_flags_from(&line.global);
         let at = line.command.as_ref().and_then(Command::at);
         let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
-        global.at = at.or(self.global.at).filter(|_| cli::accepts_flag(name, "at"));
+        global.at = if cli::accepts_flag(name, "at") { at.or(self.global.at) } else { None };
         global.properties_paths =
             cli::given_paths(&matches, "server_properties").map(Into::into).collect();
         let failed = match line.command {

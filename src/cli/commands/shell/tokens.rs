@@ -19,8 +19,8 @@ pub(crate) fn operands_and_pending_flag<'c>(
     tokens: &[String],
 ) -> (Vec<usize>, Option<&'c Arg>) {
     let command = tokens.first().and_then(|name| program.find_subcommand(name));
-    let own = command.into_iter().flat_map(Command::get_arguments);
-    let flags: Vec<&Arg> = program.get_arguments().chain(own).collect();
+    let command_flags = command.into_iter().flat_map(Command::get_arguments);
+    let flags: Vec<&Arg> = program.get_arguments().chain(command_flags).collect();
     let mut operands = Vec::new();
     let mut pending_flag = None;
     for (index, token) in tokens.iter().enumerate().skip(1) {
@@ -51,8 +51,11 @@ pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Optio
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
     arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
-    let other = operands_and_pending_flag(program, tokens).0.first().copied();
-    Some(other.filter(|_| ["diff", "list"].contains(&name.as_str())).unwrap_or(0) + 1)
+
+    match operands_and_pending_flag(program, tokens).0.first() {
+        Some(first) if name == "diff" || name == "list" => Some(first + 1),
+        _ => Some(1),
+    }
 }
 
 /// Splits at spaces. Double quotes group words and are kept, because they mark a literal path

@@ -15,7 +15,9 @@ use clap::{Args, ValueEnum};
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double
 /// quotes is literal, with the escapes \" \\ and \n.
 #[derive(Debug, Args)]
-#[command(mut_arg("nodes", |arg| arg.required(true).help("An object (topic:orders) or a path (/image/features/*)")))]
+#[command(mut_arg("nodes", |arg| {
+    arg.required(true).help("An object (topic:orders) or a path (/image/features/*)")
+}))]
 #[command(after_help = "\
 Examples:
   kraftlens cat /var/lib/kafka topic:orders partition:orders-3
@@ -82,7 +84,7 @@ pub(super) fn show(
             // The fields of topics and nodes say more than their note.
             let is_described =
                 matches!(node.object_id(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
-            if let Some((tone, note)) = listing_note(tree, node).filter(|_| !is_described) {
+            if !is_described && let Some((tone, note)) = listing_note(tree, node) {
                 let reason = tree
                     .offline_reason(node)
                     .map_or_else(String::new, |reason| format!(": {reason}"));

@@ -129,11 +129,14 @@ impl<'a> WorkingDir<'a> {
         default: &str,
         console: &mut Console<'_>,
     ) -> (Vec<Node>, bool) {
+        let mut arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+        if arguments.is_empty() {
+            arguments.push(default);
+        }
+
         let mut found = Vec::new();
         let mut is_missing = false;
-        for argument in
-            arguments.iter().map(String::as_str).chain(arguments.is_empty().then_some(default))
-        {
+        for argument in arguments {
             let path = self.absolute_path(argument);
             let mut nodes = self.tree.find(&path);
             // A bare name is a topic, or else a partition.

@@ -73,12 +73,14 @@ pub(super) fn show(
     if args.format != TreeFormat::StateLines && !args.selection.parse()?.selects_everything() {
         return Err(usage_error("--only and --ignore need -o lines; other formats take an ENTRY"));
     }
-    match (args.format, args.entries.nodes.is_empty()) {
-        (TreeFormat::StateLines, false) => {
+
+    let has_entries = !args.entries.nodes.is_empty();
+    match args.format {
+        TreeFormat::StateLines if has_entries => {
             return Err(usage_error("-o lines takes no ENTRY; use --only"));
         }
-        (TreeFormat::StateLines, true) => return write_lines_format(args, tree, console),
-        (TreeFormat::KafkaJsonl, false) => {
+        TreeFormat::StateLines => return write_lines_format(args, tree, console),
+        TreeFormat::KafkaJsonl if has_entries => {
             return Err(usage_error(
                 "--format kafka-jsonl shows all of Kafka's tree and takes no ENTRY",
             ));
