@@ -33,7 +33,8 @@
 //! ```
 //! use kraftlens::{Id, Kind, Object, Value, ids};
 //! # use kraftlens::{Log, LogOptions, State};
-//! # let log = Log::open("sample-snapshots/demo/controller-3001".as_ref(), &LogOptions::default())?;
+//! # let path = "sample-snapshots/demo/controller-3001";
+//! # let log = Log::open(path.as_ref(), &LogOptions::default())?;
 //! # let state = State::read(log.into());
 //!
 //! let brokers = ids(&state, Kind::Broker).into_iter().filter_map(|id| Object::find(&state, id));
@@ -52,10 +53,12 @@
 //!
 //! let read = |at| {
 //!     let options = LogOptions { at, ..LogOptions::default() };
-//!     Log::open("sample-snapshots/demo/controller-3001".as_ref(), &options).map(|log| State::read(log.into()))
+//!     let path = "sample-snapshots/demo/controller-3001";
+//!     Log::open(path.as_ref(), &options).map(|log| State::read(log.into()))
 //! };
 //! let noon = Timestamp(1_796_644_800_000); // 2026-12-07T12:00:00Z
-//! let (before, after) = (read(Some(Moment::Time(noon)))?, read(None)?);
+//! let before = read(Some(Moment::Time(noon)))?;
+//! let after = read(None)?;
 //!
 //! let mut deleted = Vec::new();
 //! diff(&before, &after, &Selection::default(), &mut |difference| {
@@ -77,11 +80,13 @@
 //! use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
 //!
 //! let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
-//! assert!(evidence.read_errors.is_empty(), "a node that cannot be read could change any conclusion");
+//! // A node that cannot be read could change any conclusion.
+//! assert!(evidence.read_errors.is_empty());
 //! let cluster = &evidence.clusters[0];
 //! assert_eq!(cluster.nodes.len(), 3);
 //!
-//! let diagnosis = diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
+//! let diagnosis =
+//!     diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
 //! assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
 //! ```
 //!

@@ -75,10 +75,13 @@ pub struct Cursor<'a> {
 /// call costs.
 macro_rules! read_big_endian {
     ($($number:ident [$($byte:ident)+]),*) => {$(
-        #[doc = concat!("A big-endian `", stringify!($number), "`. Fails when too few bytes remain.")]
+        #[doc = concat!("A big-endian `", stringify!($number), "`.")]
+        /// Fails when too few bytes remain.
         #[inline]
         pub(crate) fn $number(&mut self) -> CursorResult<$number> {
-            let &[$($byte,)+ ref rest @ ..] = self.rest else { return Err(self.unexpected_end(size_of::<$number>() as u64)) };
+            let &[$($byte,)+ ref rest @ ..] = self.rest else {
+                return Err(self.unexpected_end(size_of::<$number>() as u64));
+            };
             self.rest = rest;
             Ok($number::from_be_bytes([$($byte),+]))
         }

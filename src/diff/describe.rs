@@ -63,15 +63,20 @@ impl Describer<'_> {
                 .and_then(|broker| image.records().static_configs(broker))
                 .is_some()
         };
-        match (reports(self.before), reports(self.after), self.is_cross_cluster) {
-            (false, true, false) => {
-                Some("static configs are now reported; the earlier values are unknown")
-            }
-            (true, false, false) => Some("static configs are no longer reported"),
-            (false, true, true) => Some("static configs are reported only in the second"),
-            (true, false, true) => Some("static configs are reported only in the first"),
-            _ => None,
+        let is_reported = reports(self.after);
+        if reports(self.before) == is_reported {
+            return None;
         }
+
+        Some(if self.is_cross_cluster && is_reported {
+            "static configs are reported only in the second"
+        } else if self.is_cross_cluster {
+            "static configs are reported only in the first"
+        } else if is_reported {
+            "static configs are now reported; the earlier values are unknown"
+        } else {
+            "static configs are no longer reported"
+        })
     }
 
     /// What it means that a partition is in one image only, or was recreated.
@@ -128,12 +133,14 @@ impl Describer<'_> {
             }
             [] => {}
         }
+        // Internal topics have the same configs everywhere.
+        if topic.name().starts_with("__") {
+            return message;
+        }
+
         let resource =
             ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
-        // Internal topics have the same configs everywhere.
-        let Some(configs) =
-            image.configs().get(&resource).filter(|_| !topic.name().starts_with("__"))
-        else {
+        let Some(configs) = image.configs().get(&resource) else {
             return message;
         };
         for (key, record) in configs.iter().take(MAX_CONFIGS) {
@@ -236,7 +243,10 @@ impl Describer<'_> {
                 events.push((&[], format!("in sync again on {}", format_brokers(&new))));
             }
             if let Some(field) = difference.field("directories") {
-                let is_lost = matches!(&field.after, Some(Value::List(all)) if all.contains(&Value::Directory(Uuid::LOST)));
+                let is_lost = match &field.after {
+                    Some(Value::List(all)) => all.contains(&Value::Directory(Uuid::LOST)),
+                    _ => false,
+                };
                 let message = if is_lost {
                     "in a log directory that failed"
                 } else {
@@ -261,11 +271,11 @@ impl Describer<'_> {
     fn leader_loss_cause(self, leader: i64) -> String {
         let broker =
             i32::try_from(leader).ok().and_then(|id| self.after.cluster().brokers().get(&id));
-        let cause = match broker.map(|broker| (broker.fenced, broker.in_controlled_shutdown)) {
-            Some((false, false)) => return String::new(),
-            Some((false, true)) => "is shutting down",
-            Some((true, true)) => "has shut down",
-            Some((true, false)) => "is down",
+        let cause = match broker {
+            Some(broker) if broker.fenced && broker.in_controlled_shutdown => "has shut down",
+            Some(broker) if broker.fenced => "is down",
+            Some(broker) if broker.in_controlled_shutdown => "is shutting down",
+            Some(_) => return String::new(),
             None => "is no longer registered",
         };
         format!(", because broker {leader} {cause}")
@@ -285,11 +295,9 @@ impl Describer<'_> {
             (Id::Feature(feature), _) => {
                 let [old, new] =
                     difference.old_and_new_numbers("level").map(|level| level.unwrap_or(0));
-                let name = |level: i64| {
-                    let known = i16::try_from(level).ok().and_then(levels::level);
-                    known
-                        .filter(|_| **feature == *METADATA_VERSION)
-                        .map_or(level.to_string(), |known| known.name.into())
+                let name = |level: i64| match i16::try_from(level).ok().and_then(levels::level) {
+                    Some(known) if **feature == *METADATA_VERSION => known.name.into(),
+                    _ => level.to_string(),
                 };
                 if old == 0 { name(new) } else { format!("{} -> {}", name(old), name(new)) }
             }
@@ -506,11 +514,14 @@ pub(super) fn object_name(difference: &Difference) -> String {
 
 /// The status that a broker has changed to.
 fn describe_new_status(broker: &Broker) -> &'static str {
-    match (broker.fenced, broker.in_controlled_shutdown) {
-        (false, false) => "up again",
-        (false, true) => "shutting down",
-        (true, true) => "shut down",
-        (true, false) => "down",
+    if broker.fenced && broker.in_controlled_shutdown {
+        "shut down"
+    } else if broker.fenced {
+        "down"
+    } else if broker.in_controlled_shutdown {
+        "shutting down"
+    } else {
+        "up again"
     }
 }
 

@@ -52,7 +52,8 @@ impl<'a> ObjectPair<'a> {
 /// A static quorum may or may not have a record that sets kraft.version to 0, and that is no
 /// difference.
 pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> bool {
-    matches!((id, part), (Id::Feature(name), Some(ObjectData::FeatureLevel(None | Some(0), _))) if **name == *KRAFT_VERSION)
+    let Id::Feature(name) = id else { return false };
+    **name == *KRAFT_VERSION && matches!(part, Some(ObjectData::FeatureLevel(None | Some(0), _)))
 }
 
 impl<'a> ImagePair<'a> {
@@ -177,8 +178,8 @@ impl<'a> ImagePair<'a> {
         all.sort_by_key(|(old, new)| new.or(*old).map(|topic| (topic.name(), topic.id())));
         let reassigned = if includes_topics { self.reused_name_pairs(&all) } else { Vec::new() };
         let partitions_of = move |topic: Option<&'a Arc<Topic>>| {
-            let topic = topic.filter(|_| includes_partitions).into_iter();
-            topic.flat_map(|topic| {
+            let topic = if includes_partitions { topic } else { None };
+            topic.into_iter().flat_map(|topic| {
                 let id = topic.id();
                 let partitions = topic.partitions().iter();
                 partitions.map(move |partition| {
@@ -199,7 +200,8 @@ impl<'a> ImagePair<'a> {
             let partitions = partitions
                 .map(|sides| sides.left_and_right())
                 .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
-            ObjectPair::from_topics(pair).filter(|_| includes_topics).into_iter().chain(partitions)
+            let topic = if includes_topics { ObjectPair::from_topics(pair) } else { None };
+            topic.into_iter().chain(partitions)
         });
         reassigned.into_iter().chain(regular)
     }

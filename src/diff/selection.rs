@@ -262,10 +262,14 @@ impl Selection {
             return None;
         }
         difference.fields.retain(|field| {
-            let covers = |(term, covers): &(&SelectionTerm, bool)| term.covers_field(kind, &field.name, *covers);
+            let covers = |(term, covers): &(&SelectionTerm, bool)| {
+                term.covers_field(kind, &field.name, *covers)
+            };
             let is_named = || {
-                only.iter()
-                    .any(|(term, _)| matches!(term, SelectionTerm::Field(name) if is_within_field(&field.name, name)))
+                only.iter().any(|(term, _)| match term {
+                    SelectionTerm::Field(name) => is_within_field(&field.name, name),
+                    _ => false,
+                })
             };
             (only.is_empty() || only.iter().any(covers))
                 && (volatile || !field.is_volatile || is_named())

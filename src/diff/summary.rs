@@ -230,7 +230,8 @@ impl<'a> SummaryBuilder<'a> {
         {
             last.count += 1;
         } else if has_room {
-            let name = topic_name(&change.difference).filter(|_| class.kind == Kind::Topic);
+            let name =
+                if class.kind == Kind::Topic { topic_name(&change.difference) } else { None };
             let name = name.unwrap_or_else(|| object_name(&change.difference));
             group.members.push(GroupMember { name, count: 1, first_change: change.clone() });
         }

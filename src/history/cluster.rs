@@ -160,6 +160,9 @@ impl ClusterHistory {
             })
         }
         let has_cause = !interval.began_before_log && interval.kind != IntervalKind::NoQuorumLeader;
-        containing(&self.events, interval.start.offset).filter(|_| has_cause)
+        if !has_cause {
+            return None;
+        }
+        containing(&self.events, interval.start.offset)
     }
 }

@@ -261,7 +261,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             (Some(_), Some(_)) => ObjectEventKind::Changed,
             (Some(_), None) => ObjectEventKind::Removed,
         };
-        let note = metadata_version_name(&change.id, change.after).filter(|_| !is_in_snapshot);
+        let note =
+            if is_in_snapshot { None } else { metadata_version_name(&change.id, change.after) };
         self.emit(kind, record_ref, subject, fields, note);
     }
 }

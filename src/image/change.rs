@@ -10,6 +10,7 @@ use super::state_machine::quorum::{EpochLeader, VoterSet};
 use super::state_machine::quotas::{Quota, QuotaEntity};
 use super::state_machine::topics::Topic;
 use crate::base::ids::Uuid;
+use crate::kafka::codes::ZkMigrationState;
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -100,5 +101,8 @@ pub enum Change {
     /// A leader began an epoch.
     QuorumLeader { after: Arc<EpochLeader> },
     /// The state of the ZooKeeper migration.
-    ZkMigration { before: Option<(i8, RecordRef)>, after: (i8, RecordRef) },
+    ZkMigration {
+        before: Option<(ZkMigrationState, RecordRef)>,
+        after: (ZkMigrationState, RecordRef),
+    },
 }

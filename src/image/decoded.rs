@@ -220,8 +220,9 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
-            let message = "record of the 2.8 preview format, which Kafka cannot upgrade and no later \
-                 release reads";
+            let message = "\
+                record of the 2.8 preview format, which Kafka cannot upgrade and no later release \
+                reads";
             Defect::new(Code::PreviewFrame, location, message)
                 .expected_found("frame version 1", "frame version 0")
         }

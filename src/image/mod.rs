@@ -49,6 +49,7 @@ pub(crate) use state_machine::transaction::{Transaction, TransactionEnd};
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use crate::kafka::codes::ZkMigrationState;
 use crate::log::{Batch, Log};
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -89,7 +90,7 @@ pub struct Image {
     scram: RecordMap<(i8, Arc<str>)>,
     delegation_tokens: RecordMap<Arc<str>>,
     quorum: Quorum,
-    zk_migration: Option<(i8, RecordRef)>,
+    zk_migration: Option<(ZkMigrationState, RecordRef)>,
 }
 
 impl Image {
@@ -203,9 +204,9 @@ impl Image {
         &self.quorum
     }
 
-    /// The state of the ZooKeeper migration: 0 none, 1 migration, 2 pre-migration, 3 post-migration
-    /// (`ZkMigrationState`; a 3.4 log means 1 and 2 the other way round).
-    pub(crate) fn zk_migration(&self) -> Option<(i8, RecordRef)> {
+    /// The state of the ZooKeeper migration, and the record that set it. A log of Kafka 3.4 means
+    /// `MIGRATION` and `PRE_MIGRATION` the other way round.
+    pub(crate) fn zk_migration(&self) -> Option<(ZkMigrationState, RecordRef)> {
         self.zk_migration
     }
 

@@ -11,7 +11,11 @@ macro_rules! code {
         pub struct $name(pub $inner);
 
         impl $name {
-            $($(#[$each])* #[doc = concat!("`", $text, "`")] pub const $constant: Self = Self($code);)*
+            $(
+                $(#[$each])*
+                #[doc = concat!("`", $text, "`")]
+                pub const $constant: Self = Self($code);
+            )*
 
             /// Every code that Kafka knows, in numeric order.
             pub const ALL: &'static [Self] = &[$(Self::$constant,)*];
@@ -160,6 +164,37 @@ code! {
     STOPPING = 6 "STOPPING";
     STOPPED = 7 "STOPPED";
     FAILED = 8 "FAILED";
+}
+
+impl MirrorState {
+    /// The desired state of a topic that leaves its mirror.
+    pub(crate) const NOT_MIRRORED: Self = Self(-1);
+}
+
+/// The leader of an offline partition. Kafka: `LeaderConstants`.
+pub(crate) const NO_LEADER: i32 = -1;
+
+/// The leader in a `PartitionChangeRecord` that keeps the leader. Kafka: `LeaderConstants`.
+pub(crate) const NO_LEADER_CHANGE: i32 = -2;
+
+/// Kafka's `LeaderRecoveryState` (KIP-704).
+pub(crate) mod leader_recovery {
+    pub(crate) const NO_CHANGE: i8 = -1;
+    pub(crate) const RECOVERED: i8 = 0;
+    pub(crate) const RECOVERING: i8 = 1;
+}
+
+/// Kafka's `BrokerRegistrationFencingChange`.
+pub(crate) mod fencing_change {
+    pub(crate) const UNFENCE: i8 = -1;
+    pub(crate) const NONE: i8 = 0;
+    pub(crate) const FENCE: i8 = 1;
+}
+
+/// Kafka's `BrokerRegistrationInControlledShutdownChange`.
+pub(crate) mod shutdown_change {
+    pub(crate) const NONE: i8 = 0;
+    pub(crate) const IN_CONTROLLED_SHUTDOWN: i8 = 1;
 }
 
 #[cfg(test)]

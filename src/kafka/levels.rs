@@ -5,6 +5,13 @@
 //! `NEXT_RELEASE`.
 
 use super::releases::Release;
+use crate::record::{
+    AbortTransactionRecord, BeginTransactionRecord, BrokerRegistrationChangeRecord, ClearElrRecord,
+    DelegationTokenRecord, EndTransactionRecord, MirrorTopicStateChangeRecord,
+    PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord, RegisterControllerRecord,
+    RemoveDelegationTokenRecord, RemoveUserScramCredentialRecord, UnregisterControllerRecord,
+    UserScramCredentialRecord,
+};
 use std::fmt;
 
 /// The feature name of metadata.version.
@@ -66,8 +73,10 @@ pub(crate) const LEVELS: &[Level] = &[
     row(3, "3.2-IV0", true, 0, None, 0, None, "leader recovery state of partitions"),
     row(4, "3.3-IV0", false, 0, None, 0, None, "metadata.version as a feature"),
     row(5, "3.3-IV1", true, 0, None, 0, None, "no-op records"),
-    row(6, "3.3-IV2", true, 0, None, 0, None, "one change record for brokers instead of fence and unfence records"),
-    row(7, "3.3-IV3", true, 1, None, 0, None, "controlled shutdown of brokers; the lowest level that 4.x reads"),
+    row(6, "3.3-IV2", true, 0, None, 0, None,
+        "one change record for brokers instead of fence and unfence records"),
+    row(7, "3.3-IV3", true, 1, None, 0, None,
+        "controlled shutdown of brokers; the lowest level that 4.x reads"),
     row(8, "3.4-IV0", true, 2, None, 0, None, "migration from ZooKeeper"),
     row(9, "3.5-IV0", false, 2, None, 0, None, "tiered storage requests"),
     row(10, "3.5-IV1", false, 2, None, 0, None, "replica epochs in fetch requests"),
@@ -81,21 +90,29 @@ pub(crate) const LEVELS: &[Level] = &[
     row(18, "3.7-IV3", false, 3, Some(0), 1, None, "nothing (reserved)"),
     row(19, "3.7-IV4", false, 3, Some(0), 1, None, "fetch version 16"),
     row(20, "3.8-IV0", false, 3, Some(0), 1, Some(Release::new(3, 7)), "nothing"),
-    row(21, "3.9-IV0", false, 3, Some(0), 1, Some(Release::new(3, 8)), "list offsets version 9; kraft.version 1 for new clusters"),
-    row(22, "4.0-IV0", false, 3, Some(0), 1, Some(Release::new(3, 9)), "group.version 1 for new clusters"),
-    row(23, "4.0-IV1", true, 3, Some(0), 2, Some(Release::new(3, 9)), "eligible leader replicas in partition records"),
+    row(21, "3.9-IV0", false, 3, Some(0), 1, Some(Release::new(3, 8)),
+        "list offsets version 9; kraft.version 1 for new clusters"),
+    row(22, "4.0-IV0", false, 3, Some(0), 1, Some(Release::new(3, 9)),
+        "group.version 1 for new clusters"),
+    row(23, "4.0-IV1", true, 3, Some(0), 2, Some(Release::new(3, 9)),
+        "eligible leader replicas in partition records"),
     row(24, "4.0-IV2", false, 3, Some(0), 2, None, "transaction.version 2 for new clusters"),
     row(25, "4.0-IV3", false, 3, Some(0), 2, None, "asynchronous list offsets for remote segments"),
-    row(26, "4.1-IV0", false, 3, Some(0), 2, Some(Release::new(4, 0)), "eligible leader replicas on for new clusters"),
+    row(26, "4.1-IV0", false, 3, Some(0), 2, Some(Release::new(4, 0)),
+        "eligible leader replicas on for new clusters"),
     row(27, "4.1-IV1", false, 3, Some(0), 2, None, "fetch version 18"),
-    row(28, "4.2-IV0", false, 3, Some(0), 2, Some(Release::new(4, 1)), "share.version 1 for new clusters"),
-    row(29, "4.2-IV1", false, 3, Some(0), 2, Some(Release::new(4, 1)), "streams.version 1 for new clusters"),
+    row(28, "4.2-IV0", false, 3, Some(0), 2, Some(Release::new(4, 1)),
+        "share.version 1 for new clusters"),
+    row(29, "4.2-IV1", false, 3, Some(0), 2, Some(Release::new(4, 1)),
+        "streams.version 1 for new clusters"),
     row(30, "4.3-IV0", true, 4, Some(0), 2, Some(Release::new(4, 2)), "cordoned log directories"),
-    row(31, "4.4-IV0", false, 4, Some(0), 2, Some(Release::new(4, 3)), "share.version 2 for new clusters"),
+    row(31, "4.4-IV0", false, 4, Some(0), 2, Some(Release::new(4, 3)),
+        "share.version 2 for new clusters"),
     row(32, "4.4-IV1", true, 4, Some(0), 2, None, "CIDR ranges as hosts of ACLs"),
     row(33, "4.4-IV2", true, 4, Some(0), 2, None, "removal of controller registrations"),
     row(34, "4.5-IV0", false, 4, Some(0), 2, Some(Release::new(4, 4)), "no known changes"),
-    row(35, "4.5-IV1", true, 4, Some(0), 2, None, "leader epochs in changes of partitions, cluster mirroring"),
+    row(35, "4.5-IV1", true, 4, Some(0), 2, None,
+        "leader epochs in changes of partitions, cluster mirroring"),
 ];
 
 /// Each release with its latest production level, oldest first. Levels 1 to 3 come from 3.0 to 3.2,
@@ -133,8 +150,14 @@ pub(crate) const CONTROLLED_SHUTDOWN: i16 = 7;
 /// From this level on, brokers may migrate from ZooKeeper: 3.4-IV0.
 pub(crate) const ZK_MIGRATION: i16 = 8;
 
+/// The first level with SCRAM credentials (KIP-900).
+const SCRAM: i16 = 11;
+
 /// From this level on, there are metadata transactions: 3.6-IV1.
 pub(crate) const METADATA_TRANSACTIONS: i16 = 13;
+
+/// The first level with delegation tokens.
+const DELEGATION_TOKENS: i16 = 14;
 
 /// From this level on, controllers register: 3.7-IV0.
 pub(crate) const CONTROLLER_REGISTRATION: i16 = 15;
@@ -249,21 +272,35 @@ impl fmt::Display for MetadataVersionText {
 /// level does or no known level does.
 pub(crate) fn first_level_writing(api_key: i16, version: i16) -> Option<&'static Level> {
     let level_writes_record = |row: &&Level| match api_key {
-        0 => row.broker_record_version >= version,
-        5 if version > 2 => row.level >= EXPLICIT_LEADER_EPOCHS,
-        3 | 5 => row.partition_record_version >= version,
-        27 => row.controller_record_version.is_some_and(|v| v >= version),
+        RegisterBrokerRecord::API_KEY => row.broker_record_version >= version,
+        PartitionChangeRecord::API_KEY if version > 2 => row.level >= EXPLICIT_LEADER_EPOCHS,
+        PartitionRecord::API_KEY | PartitionChangeRecord::API_KEY => {
+            row.partition_record_version >= version
+        }
+        RegisterControllerRecord::API_KEY => {
+            row.controller_record_version.is_some_and(|v| v >= version)
+        }
+
+        // Kafka: ReplicationControlManager writes version 2 for directories, 3 for cordoned ones.
+        BrokerRegistrationChangeRecord::API_KEY if version == 2 => {
+            row.level >= DIRECTORY_ASSIGNMENT
+        }
+        BrokerRegistrationChangeRecord::API_KEY if version > 2 => row.level >= CORDONED_DIRECTORIES,
+
         // Kafka: isScramSupported, isMetadataTransactionSupported, isDelegationTokenSupported,
         // isElrSupported, isControllerUnregistrationSupported.
-        11 | 22 => row.level >= 11,
-        // Kafka: ReplicationControlManager writes version 2 for directories, 3 for cordoned ones.
-        17 if version == 2 => row.level >= 17,
-        17 if version > 2 => row.level >= 30,
-        23..=25 => row.level >= 13,
-        10 | 26 => row.level >= 14,
-        28 => row.level >= 23,
-        29 => row.level >= CONTROLLER_UNREGISTRATION,
-        30 => row.level >= CLUSTER_MIRRORS,
+        UserScramCredentialRecord::API_KEY | RemoveUserScramCredentialRecord::API_KEY => {
+            row.level >= SCRAM
+        }
+        BeginTransactionRecord::API_KEY
+        | EndTransactionRecord::API_KEY
+        | AbortTransactionRecord::API_KEY => row.level >= METADATA_TRANSACTIONS,
+        DelegationTokenRecord::API_KEY | RemoveDelegationTokenRecord::API_KEY => {
+            row.level >= DELEGATION_TOKENS
+        }
+        ClearElrRecord::API_KEY => row.level >= ELR,
+        UnregisterControllerRecord::API_KEY => row.level >= CONTROLLER_UNREGISTRATION,
+        MirrorTopicStateChangeRecord::API_KEY => row.level >= CLUSTER_MIRRORS,
         _ => true,
     };
     LEVELS.iter().find(level_writes_record).filter(|row| row.level > 1)
@@ -272,8 +309,10 @@ pub(crate) fn first_level_writing(api_key: i16, version: i16) -> Option<&'static
 /// Whether a record version is a draft: known, and written by no release.
 pub(crate) fn is_draft_record(api_key: i16, version: i16) -> bool {
     match api_key {
-        0 => LEVELS.iter().all(|row| row.broker_record_version < version),
-        30 => true,
+        RegisterBrokerRecord::API_KEY => {
+            LEVELS.iter().all(|row| row.broker_record_version < version)
+        }
+        MirrorTopicStateChangeRecord::API_KEY => true,
         _ => false,
     }
 }

@@ -52,7 +52,8 @@ impl Log {
             match merged.last_mut() {
                 Some(last) if range.first <= last.last.plus(1) => {
                     if range.last > last.last {
-                        (last.last, last.last_time) = (range.last, range.last_time);
+                        last.last = range.last;
+                        last.last_time = range.last_time;
                     }
                 }
                 _ => merged.push(range),
@@ -69,7 +70,8 @@ impl Log {
             let time = Some(batch.header.max_timestamp);
             match ranges.last_mut() {
                 Some(range) if range.last.plus(1) >= first => {
-                    (range.last, range.last_time) = (last, time)
+                    range.last = last;
+                    range.last_time = time;
                 }
                 _ => ranges.push(OffsetRange { first, first_time: time, last, last_time: time }),
             }
@@ -88,9 +90,10 @@ impl Log {
             let kind = FileKind::from_finished_snapshot_path(&file.path)?;
             // The 0-0 snapshot counts only while the log is empty, and `bootstrap.checkpoint` never
             // does.
-            let end = kind
-                .snapshot_end()
-                .filter(|_| kind != FileKind::Bootstrap && !(kind.is_bootstrap() && has_log))?;
+            if kind == FileKind::Bootstrap || (kind.is_bootstrap() && has_log) {
+                return None;
+            }
+            let end = kind.snapshot_end()?;
             ends_with_footer(&self.storage, &file.path)
                 .ok()?
                 .then(|| (end, read_last_contained_time(&self.storage, &file.path)))

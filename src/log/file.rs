@@ -154,9 +154,12 @@ pub(crate) fn has_partition_dir_name(dir: &Path) -> bool {
 pub(crate) fn parse_log_file_offset(name: &str) -> Option<Result<Offset, ()>> {
     const SUFFIXES: [&str; 7] =
         [".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"];
-    let digits =
-        name.split('.').next().filter(|_| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
-    Some(digits.parse().map(Offset).map_err(|_| ())).filter(|_| name != MASKED_MARKER_FILE)
+    if name == MASKED_MARKER_FILE || !SUFFIXES.iter().any(|suffix| name.ends_with(suffix)) {
+        return None;
+    }
+
+    let digits = name.split('.').next()?;
+    Some(digits.parse().map(Offset).map_err(|_| ()))
 }
 
 /// Parses the end offset and epoch in the name of a snapshot, finished or not, as leniently as

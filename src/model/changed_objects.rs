@@ -42,23 +42,10 @@ pub(crate) fn for_each_changed_object<'a>(
             emit(Id::Feature(KRAFT_VERSION.into()), level(before), level(&Some(*after)));
         }
         Change::Broker { id, before, after } => {
-            let data = |broker: &'a Option<Arc<Broker>>| broker.as_deref().map(Data::Broker);
-            emit(Id::Broker(*id), data(before), data(after));
-            let registered =
-                |broker: &Option<Arc<Broker>>| broker.as_ref().map(|broker| broker.registration);
-            if registered(before) == registered(after) {
-                return;
-            }
-            let old = static_config_keys(before.as_deref(), records);
-            let new = static_config_keys(after.as_deref(), records);
-            for key in old.union(&new) {
-                visit(ObjectChange {
-                    id: Id::StaticConfig(*id, key.clone()),
-                    before: data(before).filter(|_| old.contains(key)),
-                    after: data(after).filter(|_| new.contains(key)),
-                    is_side_effect: true,
-                });
-            }
+            let before = before.as_deref();
+            let after = after.as_deref();
+            emit(Id::Broker(*id), before.map(Data::Broker), after.map(Data::Broker));
+            visit_static_configs(*id, before, after, records, visit);
         }
         Change::Controller { id, before, after } => {
             let before = before.as_deref();
@@ -132,31 +119,69 @@ pub(crate) fn for_each_changed_object<'a>(
                 emit(id, before.map(Data::SingleRecord), after.map(Data::SingleRecord));
             }
         }
-        Change::Voters { before, after } => {
-            let data = |set: Option<&'a VoterSet>, id: i32| {
-                let set = set?;
-                Some(Data::Voter(set.voters.iter().rfind(|voter| voter.id.0 == id)?, set.record))
-            };
-            let both = before.iter().chain([after]).flat_map(|set| &set.voters);
-            let ids: BTreeSet<i32> = both.map(|voter| voter.id.0).collect();
-            for id in ids {
-                let old = data(before.as_deref(), id);
-                let new = data(Some(after), id);
-                // The record contains the whole voter set, so skip unchanged voters.
-                if !matches!((old, new), (Some(Data::Voter(old, _)), Some(Data::Voter(new, _))) if old == new)
-                {
-                    emit(Id::Voter(id), old, new);
-                }
-            }
-        }
+        Change::Voters { before, after } => visit_voters(before.as_deref(), after, visit),
         Change::QuorumLeader { after } => {
             emit(Id::EpochLeader(after.epoch), None, Some(Data::EpochLeader(after)))
         }
         Change::ZkMigration { before, after } => {
-            let data = |(code, record)| Data::ZkMigration(code, record);
+            let data = |(state, record)| Data::ZkMigration(state, record);
             emit(Id::ZkMigration, before.map(data), Some(data(*after)));
         }
     }
+}
+
+/// Visits the static configs that a broker reported before or after a change.
+fn visit_static_configs<'a>(
+    id: i32,
+    before: Option<&'a Broker>,
+    after: Option<&'a Broker>,
+    records: RecordResolver<'a>,
+    visit: &mut dyn FnMut(ObjectChange<'a>),
+) {
+    // Only a registration carries static configs.
+    if before.map(|broker| broker.registration) == after.map(|broker| broker.registration) {
+        return;
+    }
+
+    let old = static_config_keys(before, records);
+    let new = static_config_keys(after, records);
+    for key in old.union(&new) {
+        visit(ObjectChange {
+            id: Id::StaticConfig(id, key.clone()),
+            before: if old.contains(key) { before.map(ObjectData::Broker) } else { None },
+            after: if new.contains(key) { after.map(ObjectData::Broker) } else { None },
+            is_side_effect: true,
+        });
+    }
+}
+
+/// Visits the voters that differ between two voter sets.
+fn visit_voters<'a>(
+    before: Option<&'a VoterSet>,
+    after: &'a VoterSet,
+    visit: &mut dyn FnMut(ObjectChange<'a>),
+) {
+    let both = before.into_iter().chain([after]).flat_map(|set| &set.voters);
+    let ids: BTreeSet<i32> = both.map(|voter| voter.id.0).collect();
+
+    for id in ids {
+        let old = before.and_then(|set| voter_data(set, id));
+        let new = voter_data(after, id);
+
+        // The record contains the whole voter set, so skip unchanged voters.
+        if let Some(ObjectData::Voter(old, _)) = old
+            && let Some(ObjectData::Voter(new, _)) = new
+            && old == new
+        {
+            continue;
+        }
+        visit(ObjectChange { id: Id::Voter(id), before: old, after: new, is_side_effect: false });
+    }
+}
+
+fn voter_data(set: &VoterSet, id: i32) -> Option<ObjectData<'_>> {
+    let voter = set.voters.iter().rfind(|voter| voter.id.0 == id)?;
+    Some(ObjectData::Voter(voter, set.record))
 }
 
 /// The keys of the static configs that a broker reported.

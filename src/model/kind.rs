@@ -44,11 +44,14 @@ kinds! {
     EpochLeader "epoch-leader" "epoch-leaders" "leaders of the metadata log by epoch";
     ZkMigration "zk-migration" "zk-migration" "the state of the ZooKeeper migration";
     StaticConfig "static-config" "static-configs" "static configs that brokers reported";
-    EffectiveConfig "effective-config" "effective-configs" "effective configs of each broker, and where they are set";
-    ConfigDifference "config-difference" "config-differences" "broker configs that differ between brokers";
+    EffectiveConfig "effective-config" "effective-configs"
+        "effective configs of each broker, and where they are set";
+    ConfigDifference "config-difference" "config-differences"
+        "broker configs that differ between brokers";
     Transaction "transaction" "transactions" "metadata transactions";
     File "file" "files" "files that were read or ignored, or are beside the log";
-    Problem "problem" "problems" "what `audit` finds; in the tree, only what was found while reading";
+    Problem "problem" "problems"
+        "what `audit` finds; in the tree, only what was found while reading";
 }
 
 impl Kind {

@@ -7,6 +7,7 @@ use crate::image::{
     Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance,
     RecordResolver, Topic, Transaction, Voter,
 };
+use crate::kafka::codes::ZkMigrationState;
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
 use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
@@ -28,7 +29,7 @@ pub(crate) enum ObjectData<'a> {
     StaticVoter(Option<RecordRef>),
     EpochLeader(&'a EpochLeader),
     /// The migration state code.
-    ZkMigration(i8, RecordRef),
+    ZkMigration(ZkMigrationState, RecordRef),
     Topic(&'a Topic),
     /// A topic for which only the cluster mirror record is available.
     TopicMirrorRecord(Option<RecordRef>),

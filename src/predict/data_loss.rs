@@ -9,6 +9,7 @@ use crate::evidence::{
     Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records,
 };
 use crate::image::{DecodedRecord, State};
+use crate::kafka::codes::NO_LEADER_CHANGE;
 use crate::model::{Id, TopicNames};
 use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventory};
 use crate::predict::startup::{StartupPrediction, truncated_ranges};
@@ -210,7 +211,6 @@ impl Loss {
 // Checked with Kafka 4.4.0: after such a loss, 70 of 80 new messages were acknowledged and could
 // not be read.
 fn loses_producer_ids_or_epochs(node: &Node, from: Offset, surviving: &State) -> bool {
-    const NO_LEADER_CHANGE: i32 = -2;
     let next_producer_id = |state: &State| state.image().next_producer_id().map(|(next, _)| next);
     next_producer_id(node.state()) > next_producer_id(surviving)
         || state_changing_records(&node.log, from).any(|record| {

@@ -175,8 +175,12 @@ fn put_struct(
             if !is_default {
                 return Err(error(&path, EncodeErrorKind::NotInVersion(version)));
             }
-        } else if let Some(tag) = field.tag.filter(|_| field.is_tagged(version)) {
-            if let Some(value) = value.filter(|_| !is_default) {
+        } else if let Some(tag) = field.tag
+            && field.is_tagged(version)
+        {
+            if let Some(value) = value
+                && !is_default
+            {
                 let mut bytes = Vec::new();
                 put_field(&mut bytes, field, version, value, &path)?;
                 tags.push((tag, bytes));

@@ -40,14 +40,26 @@ macro_rules! record_structs {
         impl $name<'_> {
             $(#[doc = "The apiKey."] pub const API_KEY: i16 = $api_key;)?
             $(#[doc = "The control record type."] pub const TYPE: i16 = $control_type;)?
-            $(#[doc = "The highest version known."] pub const HIGHEST_VERSION: i16 = $highest_version;)?
+            $(
+                /// The highest version known.
+                pub const HIGHEST_VERSION: i16 = $highest_version;
+            )?
         }
 
-        #[allow(unused_mut, unused_variables, reason = "not every struct has fields, or tagged ones")]
-        #[allow(clippy::never_loop, clippy::match_single_binding, reason = "not every struct has tagged fields")]
+        #[allow(
+            unused_mut,
+            unused_variables,
+            clippy::never_loop,
+            clippy::match_single_binding,
+            reason = "not every struct has fields, or tagged ones"
+        )]
         impl<'a> Decode<'a> for $name<'a> {
             #[inline $($always)?]
-            fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+            fn read<S: SpanSink>(
+                cursor: &mut Cursor<'a>,
+                version: i16,
+                spans: &mut S,
+            ) -> CursorResult<Self> {
                 const KNOWN_TAGS: u32 = 0 $($(| (1 << $tag))?)*;
                 $(let mut $field = record_structs!(
                     @before_tags version, value::read_field(cursor, version, spans, $schema_name)?
@@ -73,7 +85,9 @@ macro_rules! record_structs {
     (@before_tags $version:ident, $read:expr, since $since:literal else $default:expr) => {
         if $version >= $since { Field::Present($read) } else { Field::NotInVersion($default) }
     };
-    (@before_tags $version:ident, $read:expr, tag else $default:expr) => { Field::Default($default) };
+    (@before_tags $version:ident, $read:expr, tag else $default:expr) => {
+        Field::Default($default)
+    };
     (@before_tags $version:ident, $read:expr, tag since $since:literal else $default:expr) => {
         if $version >= $since { Field::Default($default) } else { Field::NotInVersion($default) }
     };

@@ -115,7 +115,11 @@ macro_rules! impl_decode_not_null {
     (#[$inline:meta] $type:ty $(, for $item:ident)?) => {
         impl<'a $(, $item: Decode<'a>)?> Decode<'a> for $type {
             #[$inline]
-            fn read<S: SpanSink>(cursor: &mut Cursor<'a>, version: i16, spans: &mut S) -> CursorResult<Self> {
+            fn read<S: SpanSink>(
+                cursor: &mut Cursor<'a>,
+                version: i16,
+                spans: &mut S,
+            ) -> CursorResult<Self> {
                 let position = cursor.position();
                 let value = <Option<Self>>::read(cursor, version, spans)?;
                 value.ok_or(CursorError { position, kind: CursorErrorKind::UnexpectedNull })

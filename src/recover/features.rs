@@ -2,6 +2,7 @@
 
 use super::{MetadataCopies, NoteCode, Notes, Reason, RecoverOptions, Refusal};
 use crate::image::{Image, METADATA_VERSION};
+use crate::kafka::codes::ZkMigrationState;
 use crate::kafka::features::{self, FEATURES, KRAFT_VERSION};
 use crate::kafka::levels::{self, Level, MetadataVersionText};
 use std::collections::BTreeMap;
@@ -78,11 +79,9 @@ pub(super) fn choose_feature_levels(
     {
         return Err(unsupported(format!("the feature {name}")));
     }
-    if copies
-        .source_image()
-        .and_then(Image::zk_migration)
-        .is_some_and(|(state, _)| matches!(state, 1 | 2))
-    {
+    if copies.source_image().and_then(Image::zk_migration).is_some_and(|(state, _)| {
+        matches!(state, ZkMigrationState::MIGRATION | ZkMigrationState::PRE_MIGRATION)
+    }) {
         return Err(unsupported("a migration from ZooKeeper under way".to_owned()));
     }
     if image.is_none() {

@@ -4,6 +4,7 @@ use super::log_dir_scan::PartitionDirs;
 use super::topics::TopicDefinition;
 use super::{NoteCode, Notes, Reason, RecoverOptions, Refusal, SourceCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
+use crate::base::problem::Layer;
 use crate::base::problem::{Code, Defect, Severity};
 use crate::base::sort::sort_by_key;
 use crate::diff::{Action, Selection, diff};
@@ -79,7 +80,7 @@ fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
     let is_in_base = file.is_some() && file == node.log.snapshot().map(|snapshot| &*snapshot.path);
     let last = defect.lost_offsets().map(|(_, last)| last);
     let is_replayed = file.is_some_and(|file| node.log.has_segment(file))
-        && (last.is_none() && defect.code < Code::BadValueFrame
+        && (last.is_none() && defect.code.layer() == Layer::Log
             || last
                 .or(defect.location.offset)
                 .is_none_or(|offset| offset >= node.log.first_applied_offset()));
@@ -95,7 +96,7 @@ fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
 fn lost_and_skipped_records(node: &Node) -> (Vec<&Defect>, Vec<&Defect>) {
     let defects =
         node.defects().stored().iter().filter(|defect| leaves_state_incomplete(node, defect));
-    defects.partition(|defect| defect.code < Code::UnknownTopic)
+    defects.partition(|defect| matches!(defect.code.layer(), Layer::Log | Layer::Record))
 }
 
 impl<'a> MetadataCopy<'a> {

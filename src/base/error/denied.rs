@@ -34,8 +34,9 @@ impl PermissionDenied {
     }
 
     /// What to do about it.
-    pub(crate) const ADVICE: &str = "run kraftlens as the user that Kafka runs as, or on a copy made by that user: a \
-         copy that you make yourself would miss this file";
+    pub(crate) const ADVICE: &str = "\
+        run kraftlens as the user that Kafka runs as, or on a copy made by that user: a copy that \
+        you make yourself would miss this file";
 }
 
 impl fmt::Display for PermissionDenied {

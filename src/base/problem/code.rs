@@ -15,47 +15,89 @@ pub struct RuleCode {
     pub severity: Severity,
 }
 
+/// What a code is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Layer {
+    /// The bytes of batches and files.
+    Log,
+    /// The meaning of record values.
+    Record,
+    /// Records that cannot be applied.
+    Image,
+    /// Log directories, compared with the metadata.
+    LogDirs,
+    /// The nodes of a cluster, compared with each other.
+    Quorum,
+    /// What an audit rule checks.
+    Rule,
+}
+
 macro_rules! codes {
-    ($($(#[doc = $doc:literal])+ $name:ident = $text:literal, $severity:ident $(, [$($message:literal),+ $(,)?])?;)*) => {
+    ($(
+        [$layer:ident]
+        $(
+            $(#[doc = $doc:literal])+
+            $name:ident = $text:literal, $severity:ident $(, [$($message:literal),+ $(,)?])?;
+        )+
+    )*) => {
         /// The stable code of a kind of problem. The text form is part of the JSON interface.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
         pub enum Code {
-            $($(#[doc = $doc])+ $name,)*
+            $($($(#[doc = $doc])+ $name,)+)*
             /// A problem found by an audit rule.
             Rule(RuleCode),
         }
 
         impl Code {
             /// All codes except those of audit rules, ordered by the layer that reports them.
-            pub const ALL: &'static [Self] = &[$(Self::$name,)*];
+            pub const ALL: &'static [Self] = &[$($(Self::$name,)+)*];
+
+            pub(crate) fn layer(self) -> Layer {
+                match self {
+                    $($(Self::$name)|+ => Layer::$layer,)*
+                    Self::Rule(_) => Layer::Rule,
+                }
+            }
 
             /// The text form: lower case, words joined by hyphens.
             pub fn as_str(self) -> &'static str {
-                match self { $(Self::$name => $text,)* Self::Rule(rule) => rule.id }
+                match self {
+                    $($(Self::$name => $text,)+)*
+                    Self::Rule(rule) => rule.id,
+                }
             }
 
             /// The default severity, which individual problems can override.
             pub fn severity(self) -> Severity {
-                match self { $(Self::$name => Severity::$severity,)* Self::Rule(rule) => rule.severity }
+                match self {
+                    $($(Self::$name => Severity::$severity,)+)*
+                    Self::Rule(rule) => rule.severity,
+                }
             }
 
             /// What Kafka logs because of it, where `*` stands for any text. Empty for audit rules,
             /// which have their own.
             pub fn kafka_log_patterns(self) -> &'static [&'static str] {
-                match self { $(Self::$name => &[$($($message),+)?],)* Self::Rule(_) => &[] }
+                match self {
+                    $($(Self::$name => &[$($($message),+)?],)+)*
+                    Self::Rule(_) => &[],
+                }
             }
 
             /// A one-sentence description. Empty for audit rules, which provide their own.
             pub fn description(self) -> &'static str {
-                match self { $(Self::$name => concat!($($doc),+).trim_ascii(),)* Self::Rule(_) => "" }
+                match self {
+                    $($(Self::$name => concat!($($doc),+).trim_ascii(),)+)*
+                    Self::Rule(_) => "",
+                }
             }
         }
     };
 }
 
 codes! {
-    // log: bytes of batches and files
+    [Log]
     /// The CRC-32C stored in a batch does not match its bytes.
     CrcMismatch = "crc-mismatch", Error, [
         "Record is corrupt (stored crc",
@@ -166,7 +208,7 @@ codes! {
         "No FeatureLevelRecord for metadata.version was found in the bootstrap metadata",
     ];
 
-    // record: meaning of record values
+    [Record]
     /// A value whose frame is not version 1.
     BadValueFrame = "bad-frame", Error,
         ["Could not deserialize metadata record due to unknown frame version"];
@@ -193,7 +235,7 @@ codes! {
     /// A control record of an unknown type, or one that does not decode.
     BadControlRecord = "bad-control-record", Error;
 
-    // image: records that cannot apply
+    [Image]
     /// A record for a topic that does not exist.
     UnknownTopic = "unknown-topic", Error, [
         "Unable to delete topic*no such topic found",
@@ -273,7 +315,7 @@ codes! {
     /// A log directory id that two brokers have registered: a controller stops at the second.
     SharedDirectoryId = "shared-directory", Error;
 
-    // disks: log directories against the metadata
+    [LogDirs]
     /// Log directories whose identities conflict, so that the broker refuses to start.
     IdentityMismatch = "identity-mismatch", Error, [
         "Invalid cluster.id in",
@@ -343,7 +385,7 @@ codes! {
         "AccessDeniedException*__cluster_metadata",
     ];
 
-    // quorum: the nodes of a cluster against each other
+    [Quorum]
     /// A recovery plan that is applied on some nodes, and not on others.
     PartlyAppliedPlan = "partly-applied-plan", Error;
     /// Two groups of nodes that each continued with their own log.
@@ -454,9 +496,9 @@ impl Code {
                 | Self::DraftVersion
                 | Self::SharedDirectoryId
         );
-        // The codes are ordered by layer, and those of the log directories come after all of
-        // reading.
-        self == Self::NoMetaProperties || self < Self::IdentityMismatch && !is_harmless
+        let is_found_by_reading = matches!(self.layer(), Layer::Log | Layer::Record | Layer::Image);
+
+        self == Self::NoMetaProperties || (is_found_by_reading && !is_harmless)
     }
 }
 

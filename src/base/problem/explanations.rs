@@ -28,36 +28,42 @@ impl CodeHelp {
 
 const BYTES_CHANGED: &str =
     "The bytes changed after they were written: a bad disk, a bad copy, or an edited file.";
-const KAFKA_TRUNCATES: &str = "At start Kafka truncates the segment there and deletes all later ones. A damaged \
-     snapshot stops the node.";
+const KAFKA_TRUNCATES: &str = "\
+    At start Kafka truncates the segment there and deletes all later ones. A damaged snapshot \
+    stops the node.";
 const KAFKA_STOPS_AT_BATCH: &str = "Kafka stops reading at this batch: no node starts on this log.";
 const SAVE_COPY: &str = "Save a copy of the metadata directory before the node starts.";
-const FETCH_FROM_LEADER: &str = "If the other controllers have a leader, move the metadata directory away and start \
-     the node: it copies the log. If they have none, start the other voters first, and \
-     never a voter with an empty directory.";
+const FETCH_FROM_LEADER: &str = "\
+    If the other controllers have a leader, move the metadata directory away and start the node: \
+    it copies the log. If they have none, start the other voters first, and never a voter with an \
+    empty directory.";
 const NO_NODE_STARTS: &str =
     "No node starts with this record in its log, and a running node stops when it fetches it.";
 const START_SAME_RELEASE: &str = "Start the release that wrote the record.";
 const FORMATTING_WONT_HELP: &str =
     "All controllers have the record in their logs, so it does not help to format one of them.";
-const EARLIER_RECORD_MISSING: &str = "An earlier record is missing or damaged, or a controller wrote one that it should not \
-     have written.";
+const EARLIER_RECORD_MISSING: &str = "\
+    An earlier record is missing or damaged, or a controller wrote one that it should not have \
+    written.";
 const STOPS_CONTROLLERS: &str =
     "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
-const KEEP_COPY_WITHOUT_RECORD: &str = "Compare the copies of all controllers with `kraftlens compare`, and keep one that \
-     lacks the record. If all have it, do not format a controller, because that does not \
-     help.";
+const KEEP_COPY_WITHOUT_RECORD: &str = "\
+    Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the \
+    record. If all have it, do not format a controller, because that does not help.";
 const CHECK_MIXED_COPIES: &str = "Check whether files from two copies were mixed.";
 const COMPARE_COPIES: &str =
     "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
-const AUDIT_ALL_NODES: &str = "Start no node yet. Run `kraftlens audit` on the directories of all nodes together, \
-     and follow its plan.";
-const NOT_WRITTEN_BY_KAFKA: &str = "It is readable, but Kafka does not write it this way. Another program created or \
-     edited the file.";
+const AUDIT_ALL_NODES: &str = "\
+    Start no node yet. Run `kraftlens audit` on the directories of all nodes together, and follow \
+    its plan.";
+const NOT_WRITTEN_BY_KAFKA: &str = "\
+    It is readable, but Kafka does not write it this way. Another program created or edited the \
+    file.";
 const KAFKA_READS_NORMALLY: &str = "Kafka reads it like any other.";
 const NO_ACTION_NEEDED: &str = "Nothing needs to be done.";
-const RENAMES_TO_STRAY: &str = "A broker renames the directory to -stray at start and does not serve it. Releases \
-     before 3.7 may delete it.";
+const RENAMES_TO_STRAY: &str = "\
+    A broker renames the directory to -stray at start and does not serve it. Releases before 3.7 \
+    may delete it.";
 const SAVE_PARTITION_DIR: &str =
     "Copy the directory before the broker starts, if its data matters.";
 const REFUSES_TO_START: &str = "Kafka refuses to start.";

@@ -8,6 +8,7 @@ mod explanations;
 mod list;
 
 pub use code::Code;
+pub(crate) use code::Layer;
 pub(crate) use code::RuleCode;
 pub use diagnosed::{
     AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem,

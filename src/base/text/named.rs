@@ -5,7 +5,9 @@
 macro_rules! named {
     (
         $(#[$meta:meta])*
-        $vis:vis enum $enum:ident { $($(#[$each:meta])* $variant:ident = $name:literal => $label:literal,)+ }
+        $vis:vis enum $enum:ident {
+            $($(#[$each:meta])* $variant:ident = $name:literal => $label:literal,)+
+        }
     ) => {
         named! { $(#[$meta])* $vis enum $enum { $($(#[$each])* $variant = $name,)+ } }
 
@@ -16,7 +18,10 @@ macro_rules! named {
             }
         }
     };
-    ($(#[$meta:meta])* $vis:vis enum $enum:ident { $($(#[$each:meta])* $variant:ident = $name:literal,)* }) => {
+    (
+        $(#[$meta:meta])*
+        $vis:vis enum $enum:ident { $($(#[$each:meta])* $variant:ident = $name:literal,)* }
+    ) => {
         $(#[$meta])*
         $vis enum $enum {
             $($(#[$each])* $variant,)*

@@ -46,7 +46,8 @@ macro_rules! codes {
 }
 
 codes! {
-    TopicRecreated = "topic-recreated" High, "the name now belongs to a new topic, which has none of the old records";
+    TopicRecreated = "topic-recreated" High,
+        "the name now belongs to a new topic, which has none of the old records";
     TopicRemoved = "topic-removed" High, "the topic's records are deleted with it";
     PartitionRemoved = "partition-removed" High,
         "Kafka never removes partitions from a topic, so metadata was lost or replaced";
@@ -54,7 +55,8 @@ codes! {
         "the new leader was out of sync, and the records that it lacked are lost";
     PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
     ReplicasReduced = "replicas-lost" High, "the records have fewer copies";
-    UnderMinIsr = "under-min-isr" High, "too few replicas are in sync, so writes with acks=all are refused";
+    UnderMinIsr = "under-min-isr" High,
+        "too few replicas are in sync, so writes with acks=all are refused";
     MinIsrLowered = "min-isr-lowered" High, "fewer copies confirm a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
@@ -64,30 +66,39 @@ codes! {
         "the authorizer, the super users or the default access changed";
     ScramWeakened = "scram-weakened" High,
         "the user's password is easier to break: fewer iterations, or only a weaker mechanism";
-    ListenerWeakened = "listener-weakened" High, "a listener no longer encrypts, or no longer authenticates";
+    ListenerWeakened = "listener-weakened" High,
+        "a listener no longer encrypts, or no longer authenticates";
     VoterRemoved = "voter-removed" High, "the quorum has one voter less";
-    VoterReplaced = "voter-replaced" High, "the voter's former metadata log is lost, or another node has its id";
+    VoterReplaced = "voter-replaced" High,
+        "the voter's former metadata log is lost, or another node has its id";
     VoterAdded = "voter-added" High, "the quorum has one voter more";
     FeatureLowered = "feature-lowered" High,
         "whatever needs the higher level stops working, and its metadata may be lost";
     ProducerIdsWentBack = "producer-ids-went-back" High, "producer ids will be reused";
     BrokerRemoved = "broker-removed" High, "the broker was unregistered, but still has replicas";
     RetentionShortened = "retention-shortened" Medium, "records are deleted sooner";
-    CleanupPolicyAdded = "cleanup-changed" Medium, "records that the former policy kept may be deleted or compacted";
-    RemoteStorageDisabled = "remote-storage-disabled" Medium, "records in remote storage are no longer accessible";
-    ReplicaDirectoryLost = "replica-directory-lost" Medium, "a replica is in a log directory that failed";
+    CleanupPolicyAdded = "cleanup-changed" Medium,
+        "records that the former policy kept may be deleted or compacted";
+    RemoteStorageDisabled = "remote-storage-disabled" Medium,
+        "records in remote storage are no longer accessible";
+    ReplicaDirectoryLost = "replica-directory-lost" Medium,
+        "a replica is in a log directory that failed";
     LogDirectoryLost = "log-directory-lost" Medium, "the broker lacks a log directory that it had";
     BrokerFenced = "broker-fenced" Medium, "the broker is down, starting or shutting down";
     IsrShrunk = "isr-shrunk" Medium, "fewer replicas are in sync";
     AllReplicasReplaced = "replicas-replaced" Medium, "all replicas moved to different brokers";
-    DefaultReplicationLowered = "default-replication-lowered" Medium, "new topics have fewer replicas";
+    DefaultReplicationLowered = "default-replication-lowered" Medium,
+        "new topics have fewer replicas";
     SecretChanged = "secret-changed" Medium, "a password or key was set, changed or removed";
-    SecurityConfigChanged = "security-config-changed" Medium, "a security setting of clients or brokers changed";
+    SecurityConfigChanged = "security-config-changed" Medium,
+        "a security setting of clients or brokers changed";
     ScramPasswordChanged = "scram-changed" Medium, "the user's former password no longer works";
     ScramAdded = "scram-added" Medium, "a user can log in who could not";
     TokenAdded = "token-added" Medium, "anyone who has the token acts as its owner";
-    Recommissioned = "controller-recommissioned" Medium, "a controller that was decommissioned is back";
-    MigrationChanged = "migration-changed" Medium, "the migration from ZooKeeper is in a different state";
+    Recommissioned = "controller-recommissioned" Medium,
+        "a controller that was decommissioned is back";
+    MigrationChanged = "migration-changed" Medium,
+        "the migration from ZooKeeper is in a different state";
     AclNarrowed = "acl-closed" Low, "something that was allowed may now be refused";
     ScramRemoved = "scram-removed" Low, "the user can no longer log in with this mechanism";
     TokenRemoved = "token-removed" Low, "clients that use the token can no longer log in";

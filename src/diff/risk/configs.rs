@@ -23,7 +23,7 @@ impl RiskAssessor<'_> {
             return;
         }
         let Some([old, new]) = values_or_report_secret(difference, found) else { return };
-        let effective = |image: &Image, own: Option<&Value>| match own {
+        let effective = |image: &Image, explicit: Option<&Value>| match explicit {
             Some(value) => EffectiveValue::explicit(value.as_text()),
             None => EffectiveValue::inherited(inherited_value(image, resource, key)),
         };
@@ -32,9 +32,10 @@ impl RiskAssessor<'_> {
         // no single total.
         if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
             let record = self.before.configs().get(resource).and_then(|configs| configs.get(total));
-            let own = record.and_then(|record| self.before.config_value(*record)).map(String::from);
+            let explicit =
+                record.and_then(|record| self.before.config_value(*record)).map(String::from);
             before = EffectiveValue::inherited(
-                own.or_else(|| inherited_value(self.before, resource, total)),
+                explicit.or_else(|| inherited_value(self.before, resource, total)),
             );
         }
         assess_config_change(kind, key, &before, &effective(self.after, new), found);
@@ -175,15 +176,15 @@ fn assess_storage_config(
     };
     // The difference does not show an inherited value, and a file that the log does not know may
     // override it.
-    match [("was", before), ("is", after)]
-        .into_iter()
-        .find_map(|(verb, side)| Some((verb, side.value.as_ref().filter(|_| !side.is_explicit)?)))
-    {
-        Some((verb, value)) => {
-            found.add_with_details(code, format!("the inherited value {verb} {value}"))
+    for (verb, side) in [("was", before), ("is", after)] {
+        if !side.is_explicit
+            && let Some(value) = &side.value
+        {
+            found.add_with_details(code, format!("the inherited value {verb} {value}"));
+            return;
         }
-        None => found.add(code),
     }
+    found.add(code);
 }
 
 /// Assesses a change to a broker security config.

@@ -117,7 +117,9 @@ impl RiskList {
     }
 
     fn add_if(&mut self, applies: bool, code: RiskCode) {
-        self.0.extend(applies.then(|| Risk { code, reason: code.reason().to_owned() }));
+        if applies {
+            self.0.push(Risk { code, reason: code.reason().to_owned() });
+        }
     }
 
     fn add_with_details(&mut self, code: RiskCode, details: String) {

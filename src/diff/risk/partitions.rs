@@ -58,7 +58,8 @@ impl RiskAssessor<'_> {
         let former_topic = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(topic);
         let old = PartitionState::find(self.before, former_topic, number);
         // For a different topic with the same name, only the replica count is comparable.
-        let same_topic = old.as_ref().filter(|_| difference.former_id.is_none());
+        let same_topic = if difference.former_id.is_none() { old.as_ref() } else { None };
+
         let differs = |name: &str| difference.field(name).is_some();
         found.add_if(differs("leader") && new.partition.is_offline(), R::PartitionOffline);
         found.add_if(
@@ -78,8 +79,8 @@ impl RiskAssessor<'_> {
                 R::IsrShrunk,
             );
         }
-        if let Some(old) =
-            old.as_ref().filter(|_| differs("replicas") || differs("removingReplicas"))
+        if let Some(old) = &old
+            && (differs("replicas") || differs("removingReplicas"))
         {
             let target = new.target_replicas();
             let replicas =

@@ -4,6 +4,7 @@ use super::{LogDir, PartitionDir};
 use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
 use crate::image::{Change, State};
+use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Origin};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -70,7 +71,7 @@ fn has_full_history(state: &State) -> bool {
         return false;
     }
     // Topics from before the migration may have been deleted without a record.
-    if state.image().zk_migration().is_some_and(|(state, _)| state != 0) {
+    if state.image().zk_migration().is_some_and(|(state, _)| state != ZkMigrationState::NONE) {
         return false;
     }
     log.snapshot().is_none() && first.is_some_and(|batch| batch.header.base_offset == Offset(0))

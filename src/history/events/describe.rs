@@ -273,8 +273,9 @@ impl PartitionEffects {
             (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
         };
         let count = |count: u64, one, many| phrase(format_partition_count(count), count, one, many);
-        let offline_for =
-            self.offline_duration.filter(|own| !own.is_ongoing || Some(*own) != elapsed);
+        let offline_for = self
+            .offline_duration
+            .filter(|offline| !offline.is_ongoing || Some(*offline) != elapsed);
         let offline = format_partition_names_or_count(&self.first_offline_names, self.went_offline);
         let offline = phrase(offline, self.went_offline, "goes offline", "go offline");
         let phrases = [

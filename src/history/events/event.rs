@@ -253,7 +253,8 @@ impl ClusterEvent {
 
     /// Extends the event to these records.
     pub(crate) fn extend_to(&mut self, first: PointInTime, last: PointInTime) {
-        (self.start, self.end) = (self.start.min(first), self.end.max(last));
+        self.start = self.start.min(first);
+        self.end = self.end.max(last);
     }
 
     /// Whether it only folds other events, and has no record of its own.
@@ -325,7 +326,7 @@ impl ClusterEvent {
             K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
             _ => false,
         };
-        let own = if self.effects.went_offline > 0
+        let without_children = if self.effects.went_offline > 0
             || self.effects.unclean_elections > 0
             || matches!(self.kind, K::MissingOffsets { .. })
         {
@@ -333,6 +334,6 @@ impl ClusterEvent {
         } else {
             (is_failure || self.effects.unexplained_isr_shrinks > 0).then_some(Severity::Warning)
         };
-        self.children.iter().map(Self::severity).fold(own, Option::max)
+        self.children.iter().map(Self::severity).fold(without_children, Option::max)
     }
 }

@@ -18,6 +18,7 @@ use crate::history::events::event::{
 use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log};
 use crate::model::{Id, Kind, RecordSubject, TopicNames, Value};
 use crate::source::RecordRef;
@@ -48,10 +49,11 @@ impl ClusterHistory {
     ) -> Option<Self> {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
-        let longest = log
-            .may_have_unread_history()
-            .then(|| log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok())
-            .flatten();
+        let longest = if log.may_have_unread_history() {
+            log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()
+        } else {
+            None
+        };
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() {
             Some(Self::default())
@@ -235,7 +237,8 @@ impl HistoryRecorder {
     }
 
     fn close_interval(&mut self, index: usize, end: PointInTime) {
-        (self.intervals[index].end, self.intervals[index].is_ongoing) = (end, false);
+        self.intervals[index].end = end;
+        self.intervals[index].is_ongoing = false;
     }
 
     /// Sets how long the state lasted that an event led to.
@@ -280,8 +283,13 @@ impl HistoryRecorder {
             });
             // The initial configs of a topic are part of its creation.
             let is_creation = |last: &&mut ClusterEvent| {
-                matches!(&last.kind, ClusterEventKind::Topic { change: TopicChange::Created, name, .. } if Some(name) == topic)
-                    && last.end.time == event.start.time
+                let is_same_topic = match &last.kind {
+                    ClusterEventKind::Topic { change: TopicChange::Created, name, .. } => {
+                        Some(name) == topic
+                    }
+                    _ => false,
+                };
+                is_same_topic && last.end.time == event.start.time
             };
             match self.last_unemitted_event().filter(is_creation) {
                 Some(creation) => creation.add_child(event),
@@ -411,7 +419,7 @@ impl Observer for HistoryRecorder {
                 self.other_object_changed(record_ref, change);
             }
             // Every cluster that was born on KRaft records that it is not migrating.
-            Change::ZkMigration { before: None, after: (0, _) } => {}
+            Change::ZkMigration { before: None, after: (ZkMigrationState::NONE, _) } => {}
             Change::Feature { .. }
             | Change::KraftVersion { .. }
             | Change::Config { .. }

@@ -66,16 +66,24 @@ impl HistoryRecorder {
         let is_same_start =
             old_state == Some(BrokerPhase::Starting) && incarnation(before) == incarnation(after);
         let has_started = process(before) != process(after) && !is_same_start;
-        let state = after.map(|broker| match (broker.fenced, broker.in_controlled_shutdown) {
-            (false, false) => BrokerPhase::Up,
-            (false, true) => BrokerPhase::ShuttingDown,
-            (true, true) => BrokerPhase::StoppedCleanly,
-            (true, false) if self.is_loading_initial_state => BrokerPhase::Down,
-            (true, false) if has_started || old_state == Some(BrokerPhase::Starting) => {
+
+        // A broker registers fenced, so being fenced does not mean that a new process is down.
+        let is_starting = !self.is_loading_initial_state
+            && (has_started || old_state == Some(BrokerPhase::Starting));
+        let state = after.map(|broker| {
+            if broker.fenced && broker.in_controlled_shutdown {
+                BrokerPhase::StoppedCleanly
+            } else if broker.in_controlled_shutdown {
+                BrokerPhase::ShuttingDown
+            } else if !broker.fenced {
+                BrokerPhase::Up
+            } else if is_starting {
                 BrokerPhase::Starting
+            } else {
+                BrokerPhase::Down
             }
-            (true, false) => BrokerPhase::Down,
         });
+
         let change = match (before, after, state) {
             _ if self.is_loading_initial_state => None,
             (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
@@ -100,10 +108,12 @@ impl HistoryRecorder {
             (.., Some(BrokerPhase::Down | BrokerPhase::Starting)) => Some(BrokerChange::Down),
         };
         let event = change.map(|change| {
-            let sides = before.zip(after).filter(|_| has_registered);
-            let release = sides.and_then(|(old, new)| {
-                self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker))
-            });
+            let release = match (before, after) {
+                (Some(old), Some(new)) if has_registered => {
+                    self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker))
+                }
+                _ => None,
+            };
             let index = self.push_event(
                 ClusterEventKind::Broker(id, change),
                 record,
@@ -211,10 +221,12 @@ impl HistoryRecorder {
             return;
         }
         let [old_form, form] = [before, after].map(|side| self.decommission_change(side?));
-        let release = before.zip(after).filter(|_| form.is_none());
-        let release = release.and_then(|(old, new)| {
-            self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller))
-        });
+        let release = match (before, after) {
+            (Some(old), Some(new)) if form.is_none() => {
+                self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller))
+            }
+            _ => None,
+        };
         let change = match (before, after, form) {
             (None, None, _) => ControllerChange::UnknownIdUnregistered,
             (_, None, _) => ControllerChange::Unregistered,
@@ -242,7 +254,11 @@ impl HistoryRecorder {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
         let before = before.or_else(|| (self.history_start.offset.0 == 0).then(BTreeSet::new));
-        let Some(before) = before.filter(|_| !self.is_loading_initial_state) else { return };
+        if self.is_loading_initial_state {
+            return;
+        }
+        let Some(before) = before else { return };
+
         for &NodeId(id) in before.symmetric_difference(&voters) {
             let is_added = voters.contains(&NodeId(id));
             let change = if is_added {
@@ -288,12 +304,12 @@ impl HistoryRecorder {
         }
         let previous_leader = old.and_then(|old| old.id);
         if let Some(last) = silent_since {
-            let is_long = start.millis_since(last) >= BROKER_STATE_EXPIRY_MS;
-            for kind in [IntervalKind::NoQuorumLeader]
-                .into_iter()
-                .chain(is_long.then_some(IntervalKind::ClusterStateUnknown))
-            {
-                let interval = self.open_interval(kind, last);
+            let interval = self.open_interval(IntervalKind::NoQuorumLeader, last);
+            self.close_interval(interval, start);
+
+            // Without a leader nobody is fenced, so the log no longer shows which brokers run.
+            if start.millis_since(last) >= BROKER_STATE_EXPIRY_MS {
+                let interval = self.open_interval(IntervalKind::ClusterStateUnknown, last);
                 self.close_interval(interval, start);
             }
         }
@@ -319,11 +335,10 @@ impl HistoryRecorder {
         // Kafka: BrokerHeartbeatManager.calculateNextBrokerState fences a stopping broker at once
         // if it leads nothing. Only its own files distinguish that from a crash.
         let local = self.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
-        let local = local
-            .filter(|_| has_clean_shutdown_file(self.log()))
-            .and_then(|id| brokers.get_key_value(&id.0));
-        if let Some((&id, tracked)) =
-            local.filter(|(_, tracked)| tracked.state == BrokerPhase::Down)
+        if let Some(local) = local
+            && has_clean_shutdown_file(self.log())
+            && let Some((&id, tracked)) = brokers.get_key_value(&local.0)
+            && tracked.state == BrokerPhase::Down
             && let Some(fencing) = tracked.downtime_event_index.map(|index| &mut self.events[index])
             && fencing.effects.is_empty()
         {

@@ -173,9 +173,11 @@ impl HistoryRecorder {
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
-        let event = (!self.is_loading_initial_state)
-            .then(|| self.add_partitions_to_event(topic, partitions))
-            .flatten();
+        let event = if self.is_loading_initial_state {
+            None
+        } else {
+            self.add_partitions_to_event(topic, partitions)
+        };
         for partition in
             partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated())
         {
@@ -196,8 +198,13 @@ impl HistoryRecorder {
         let first = partitions.first()?.creation_record();
         let last = self.log_point_of(partitions.last()?.creation_record());
         let continues = self.last_unemitted_event().is_some_and(|event| {
-            matches!(event.kind, ClusterEventKind::Topic { change, id: topic, partition_count, .. }
-                if topic == id && change != TopicChange::Deleted && (event.end.time == last.time || partition_count == 0))
+            let ClusterEventKind::Topic { change, id: topic, partition_count, .. } = event.kind
+            else {
+                return false;
+            };
+            topic == id
+                && change != TopicChange::Deleted
+                && (event.end.time == last.time || partition_count == 0)
         });
         if !continues {
             let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
@@ -304,23 +311,26 @@ impl HistoryRecorder {
         let has_cause = event.kind != ClusterEventKind::OtherPartitionChanges;
         let effects = &mut event.effects;
         for change in transitions {
-            match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
-                (false, true) => effects.back_online += 1,
-                (true, true) if change.old_leader != change.new_leader => {
-                    effects.leader_changes += 1
-                }
-                _ => {}
+            let was_online = change.old_leader.0 >= 0;
+            let is_online = change.new_leader.0 >= 0;
+            if is_online && !was_online {
+                effects.back_online += 1;
+            } else if is_online && change.old_leader != change.new_leader {
+                effects.leader_changes += 1;
             }
+
             effects.unclean_elections += u64::from(change.is_unclean);
             effects.unexplained_isr_shrinks += u64::from(change.has_isr_shrunk && !has_cause);
             effects.reassignments_begun += u64::from(change.reassigning_changed_to == Some(true));
             effects.reassignments_ended += u64::from(change.reassigning_changed_to == Some(false));
         }
         for change in transitions {
-            match (change.old_leader.0 >= 0, change.new_leader.0 >= 0) {
-                (true, false) => self.mark_offline(change.topic, change.partition, Some(index)),
-                (false, true) => self.mark_online(change.topic, change.partition, last),
-                _ => {}
+            let was_online = change.old_leader.0 >= 0;
+            let is_online = change.new_leader.0 >= 0;
+            if was_online && !is_online {
+                self.mark_offline(change.topic, change.partition, Some(index));
+            } else if is_online && !was_online {
+                self.mark_online(change.topic, change.partition, last);
             }
         }
         self.record_offline_count(first);

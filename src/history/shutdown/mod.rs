@@ -8,6 +8,7 @@ use super::PointInTime;
 use super::log_activity::LogActivity;
 use crate::base::ids::{Offset, Timestamp};
 use crate::image::{DecodedRecord, Image};
+use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::kafka::levels;
 use crate::log::{Batch, Log};
 use crate::record::{
@@ -199,7 +200,8 @@ impl Shutdown {
         match record {
             MetadataRecord::RegisterBroker(r) => r.fenced,
             MetadataRecord::BrokerRegistrationChange(r) => {
-                r.fenced.value() == 1 || r.in_controlled_shutdown.value() == 1
+                r.fenced.value() == fencing_change::FENCE
+                    || r.in_controlled_shutdown.value() == shutdown_change::IN_CONTROLLED_SHUTDOWN
             }
             other => {
                 matches!(other, MetadataRecord::FenceBroker(_) | MetadataRecord::PartitionChange(_))
@@ -283,7 +285,8 @@ impl Shutdown {
     /// How the brokers were stopped, according to the records and the files of this node.
     pub(crate) fn stop_kind(&self, log: &Log) -> StopKind {
         let local = self.stopped_local_broker(log);
-        let closed = local.filter(|_| has_clean_shutdown_file(log));
+        let closed = if local.is_some() && has_clean_shutdown_file(log) { local } else { None };
+
         if local.is_some() && closed.is_none() && NodeExit::detect(log) == NodeExit::RunningOrKilled
         {
             StopKind::Unfinished
@@ -418,9 +421,11 @@ fn is_controller_restart(earlier: &Batch<'_>, later: &Batch<'_>) -> bool {
 /// Milliseconds that the controllers ran on after the requested moment, up to just over
 /// `MAX_MS_BETWEEN_BROKER_STOPS`.
 fn uptime_ms_after_cutoff(log: &Log) -> i64 {
-    let Some(until) = log.cutoff_offset().filter(|_| log.has_records_past_cutoff()) else {
+    let Some(until) = log.cutoff_offset() else { return 0 };
+    if !log.has_records_past_cutoff() {
         return 0;
-    };
+    }
+
     let from = log.split_batches_at_offset(until).0.saturating_sub(1);
     let batches = (from..log.batch_count()).filter_map(|index| log.batch(index));
     let mut batches = batches.filter(|batch| batch.may_be_applied() && !batch.in_snapshot());
@@ -511,12 +516,12 @@ fn broker_events(
             Some(MetadataRecord::UnregisterBroker(r)) => add(E::Unregistered(r.broker_id)),
             Some(MetadataRecord::FenceBroker(r)) => add(E::FencedUncleanly(r.id)),
             Some(MetadataRecord::BrokerRegistrationChange(r)) => {
-                if r.in_controlled_shutdown.value() == 1 {
+                if r.in_controlled_shutdown.value() == shutdown_change::IN_CONTROLLED_SHUTDOWN {
                     add(E::ShutdownStarted(r.broker_id));
                 }
                 match r.fenced.value() {
-                    1 => add(E::FencedUncleanly(r.broker_id)),
-                    -1 => add(E::Unfenced),
+                    fencing_change::FENCE => add(E::FencedUncleanly(r.broker_id)),
+                    fencing_change::UNFENCE => add(E::Unfenced),
                     _ => {}
                 }
             }

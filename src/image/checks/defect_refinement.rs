@@ -64,7 +64,7 @@ fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
         let Some((location, offset)) = removals.get(&id) else {
             return;
         };
-        if defect.location.offset.is_none_or(|own| own <= *offset) {
+        if defect.location.offset.is_none_or(|defect_offset| defect_offset <= *offset) {
             return;
         }
         let name = match names.get(&id) {

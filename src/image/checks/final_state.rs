@@ -24,7 +24,7 @@ pub(crate) fn check(
 ) {
     let log = image.log();
     // An open transaction is normal if reading stopped before the end of the log.
-    let unfinished = open.filter(|_| !log.has_records_past_cutoff());
+    let unfinished = if log.has_records_past_cutoff() { None } else { open };
     if let Some(transaction) = unfinished {
         defects.push(open_transaction_defect(image, transaction));
     }
@@ -108,9 +108,9 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
         let Some(view) = image.broker_view(broker) else {
             continue;
         };
-        let own = (broker.id, broker.log_dirs_record);
+        let claim = (broker.id, broker.log_dirs_record);
         for directory in view.log_dirs.iter() {
-            let (owner, record) = *owners.entry(directory).or_insert(own);
+            let (owner, record) = *owners.entry(directory).or_insert(claim);
             if owner == broker.id {
                 continue;
             }

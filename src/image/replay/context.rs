@@ -63,15 +63,18 @@ impl ReplayResult {
 impl ReplayContext<'_> {
     /// Reports a record that cannot be applied, or is applied with a warning.
     pub(crate) fn report_conflict(&mut self, conflict: Conflict) {
-        let missing_before =
-            self.result.history_missing_before.filter(|_| conflict.may_be_due_to_missing_history());
+        let missing_before = match self.result.history_missing_before {
+            Some(start) if conflict.may_be_due_to_missing_history() => Some(start),
+            _ => None,
+        };
         let handle = conflict.offending_record();
         let applied = conflict.is_applied();
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = missing_before {
             if self.log.dir().is_none() {
                 // The node itself has the files that are missing here.
-                (defect.kafka_behavior, defect.loads_if_record_skipped) = (None, None);
+                defect.kafka_behavior = None;
+                defect.loads_if_record_skipped = None;
             }
             defect.severity = defect.severity.min(Severity::Warning);
             defect.summary.push_str(&format!(

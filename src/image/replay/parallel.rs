@@ -76,9 +76,9 @@ fn read_chunks<'a>(
         // Chunks are assigned to threads round-robin.
         let begin = |first: usize| {
             let (send, receive) = mpsc::sync_channel(MAX_CHUNKS_AHEAD);
-            let own = chunks.iter().skip(first).step_by(threads).cloned();
+            let assigned_chunks = chunks.iter().skip(first).step_by(threads).cloned();
             let work = move || {
-                for chunk in own {
+                for chunk in assigned_chunks {
                     let mut items = Vec::new();
                     read_sequential(log, chunk, groups_partition_changes, &mut |item| {
                         items.push(item)
@@ -119,7 +119,8 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
         if size >= min_bytes {
             let end = batch.index + 1;
             chunks.push(start..end);
-            (start, size) = (end, 0);
+            start = end;
+            size = 0;
         }
     }
     if start < batches.end {

@@ -3,6 +3,7 @@
 use crate::base::problem::Code;
 use crate::base::text::Quoted;
 use crate::image::{Change, Conflict, Image, Partition, RecordResolver};
+use crate::kafka::codes::ZkMigrationState;
 use crate::record::{DelegationTokenRecord, MetadataRecord, Text};
 use crate::source::RecordRef;
 
@@ -89,10 +90,11 @@ impl Image {
                 no_conflict(removed(self.acls.remove(&r.id).ok_or_else(absent)?))
             }
             R::ZkMigrationState(r) => {
+                let new_state = ZkMigrationState(r.zk_migration_state);
                 let before = self.zk_migration;
                 // If the state is unchanged, keep the record that first set it.
-                let since = before.filter(|(state, _)| *state == r.zk_migration_state);
-                let after = since.unwrap_or((r.zk_migration_state, handle));
+                let since = before.filter(|(state, _)| *state == new_state);
+                let after = since.unwrap_or((new_state, handle));
                 self.zk_migration = Some(after);
                 no_conflict(Change::ZkMigration { before, after })
             }

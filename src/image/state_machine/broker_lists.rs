@@ -40,14 +40,14 @@ impl BrokerBloomFilter {
     /// Adds the ids in the other lists.
     #[inline(always)]
     pub(crate) fn with_lists(self, [a, b, c, d, e]: [Array<'_, i32>; 5]) -> Self {
-        let own = self.0 & !Self::EXACT_FLAG;
-        let all = own
+        let replica_bits = self.0 & !Self::EXACT_FLAG;
+        let all = replica_bits
             | Self::id_bits(a)
             | Self::id_bits(b)
             | Self::id_bits(c)
             | Self::id_bits(d)
             | Self::id_bits(e);
-        if all == own { self } else { Self(all & !Self::EXACT_FLAG) }
+        if all == replica_bits { self } else { Self(all & !Self::EXACT_FLAG) }
     }
 
     /// Returns the bits for these ids, plus the next higher bit if any id is negative or too large

@@ -8,6 +8,7 @@ use crate::base::text::named;
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
+use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::kafka::decommission_marker;
 use crate::record::{
     Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord,
@@ -60,16 +61,19 @@ named! {
 impl Broker {
     /// Fencing takes precedence over controlled shutdown.
     pub(crate) fn state(&self) -> BrokerState {
-        match (self.fenced, self.in_controlled_shutdown) {
-            (true, _) => BrokerState::Fenced,
-            (false, true) => BrokerState::ShuttingDown,
-            (false, false) => BrokerState::Active,
+        if self.fenced {
+            BrokerState::Fenced
+        } else if self.in_controlled_shutdown {
+            BrokerState::ShuttingDown
+        } else {
+            BrokerState::Active
         }
     }
 
     fn set_fenced(&mut self, handle: RecordRef, fenced: bool) {
         if self.fenced != fenced {
-            (self.fenced, self.fenced_change_record) = (fenced, handle);
+            self.fenced = fenced;
+            self.fenced_change_record = handle;
         }
     }
 }
@@ -261,14 +265,19 @@ impl Cluster {
             Conflict::new(Code::InvalidValue, handle, message).expected_found(expected, found)
         };
         match record.fenced.value() {
-            0 => {}
-            direction @ (1 | -1) => broker.set_fenced(handle, direction == 1),
+            fencing_change::NONE => {}
+            fencing_change::FENCE => broker.set_fenced(handle, true),
+            fencing_change::UNFENCE => broker.set_fenced(handle, false),
             other => return Err(invalid("fencing", "1, 0 or -1", other)),
         }
         match record.in_controlled_shutdown.value() {
-            0 => {}
-            1 if broker.in_controlled_shutdown => {}
-            1 => (broker.in_controlled_shutdown, broker.shutdown_change_record) = (true, handle),
+            shutdown_change::NONE => {}
+            // A repetition must not replace the record that began the shutdown.
+            shutdown_change::IN_CONTROLLED_SHUTDOWN if broker.in_controlled_shutdown => {}
+            shutdown_change::IN_CONTROLLED_SHUTDOWN => {
+                broker.in_controlled_shutdown = true;
+                broker.shutdown_change_record = handle;
+            }
             other => return Err(invalid("controlled shutdown", "0 or 1", other)),
         }
         if !record.log_dirs.value().is_empty() {

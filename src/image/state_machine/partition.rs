@@ -7,6 +7,8 @@ use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
+use crate::kafka::codes::leader_recovery as recovery;
+use crate::kafka::codes::{NO_LEADER, NO_LEADER_CHANGE};
 use crate::record::{self, Array, Field, MetadataRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 
@@ -106,7 +108,7 @@ impl Partition {
 
     /// Whether it has no leader: Kafka's offline partition (`PartitionRegistration.hasLeader`).
     pub(crate) fn is_offline(&self) -> bool {
-        self.leader == -1
+        self.leader == NO_LEADER
     }
 
     /// Whether the leader of an unclean election has not finished recovering.
@@ -214,7 +216,7 @@ impl Partition {
         record: &PartitionRecord<'_>,
     ) -> Result<Self, Conflict> {
         let state = record.leader_recovery_state.value();
-        if !(0..=1).contains(&state) {
+        if !matches!(state, recovery::RECOVERED | recovery::RECOVERING) {
             return Err(recovery_state_conflict(handle, state));
         }
         let listed = record.directories.value();
@@ -244,7 +246,7 @@ impl Partition {
             removing: record.removing_replicas.len(),
             elr_and_last_known_count: elr.len() + last_known_elr.len(),
             has_preferred_leader: is_preferred_leader(record.leader, record.replicas),
-            recovering: state == 1,
+            recovering: state == recovery::RECOVERING,
             broker_filter: BrokerBloomFilter::from_replicas(record.replicas).with_lists([
                 record.isr,
                 record.removing_replicas,
@@ -270,12 +272,16 @@ impl Partition {
         records: RecordResolver<'_>,
     ) -> Result<(), Conflict> {
         let state = record.leader_recovery_state.value();
-        if !(-1..=1).contains(&state) {
+        if !matches!(state, recovery::NO_CHANGE | recovery::RECOVERED | recovery::RECOVERING) {
             return Err(recovery_state_conflict(handle, state));
         }
         let mut origins = self.origins();
         let change = (handle, record, records);
-        let leader = if record.leader.value() == -2 { self.leader } else { record.leader.value() };
+        let leader = if record.leader.value() == NO_LEADER_CHANGE {
+            self.leader
+        } else {
+            record.leader.value()
+        };
         // The record with the replicas is far away in memory, and most changes can do without it.
         let is_known =
             self.replica_count < u16::MAX && (leader == self.leader || self.has_preferred_leader());
@@ -321,10 +327,14 @@ impl Partition {
             removing: removing.len(),
             elr_and_last_known_count: elr.len() + last_known_elr.len(),
             has_preferred_leader,
-            recovering: if state == -1 { self.is_recovering() } else { state == 1 },
+            recovering: if state == recovery::NO_CHANGE {
+                self.is_recovering()
+            } else {
+                state == recovery::RECOVERING
+            },
             broker_filter: filter.with_lists([isr, removing, adding, elr, last_known_elr]),
         };
-        if record.leader.value() != -2 {
+        if record.leader.value() != NO_LEADER_CHANGE {
             if leader != self.leader {
                 origins.leader = handle;
             }
@@ -411,7 +421,7 @@ impl Partition {
 
 #[inline(always)]
 fn is_preferred_leader(leader: i32, replicas: Array<'_, i32>) -> bool {
-    leader == replicas.first().unwrap_or(-1)
+    leader == replicas.first().unwrap_or(NO_LEADER)
 }
 
 struct ListSummary {

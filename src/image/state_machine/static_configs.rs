@@ -34,7 +34,7 @@ impl<'a> StaticConfigs<'a> {
     /// `Some(None)` if the key is reported without a value.
     pub(crate) fn get(self, key: &str) -> Option<Option<Text<'a>>> {
         let index =
-            self.entries.binary_search_by(|(own, _)| (*self.text(own).to_str()).cmp(key)).ok()?;
+            self.entries.binary_search_by(|(name, _)| (*self.text(name).to_str()).cmp(key)).ok()?;
         Some(self.entries[index].1.as_ref().map(|value| self.text(value)))
     }
 

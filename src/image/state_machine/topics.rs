@@ -204,7 +204,7 @@ impl Topics {
     /// All topics with this name, in arbitrary order. A valid log has at most one.
     pub(crate) fn all_with_name(&self, name: &str) -> impl Iterator<Item = &Arc<Topic>> {
         let duplicate = self.ids_by_duplicate_name.get(name);
-        let one = duplicate.is_none().then(|| self.by_name(name)).flatten();
+        let one = if duplicate.is_none() { self.by_name(name) } else { None };
         let all = duplicate.into_iter().flatten();
         let all = all.filter_map(|id| self.by_id(*id));
         one.into_iter().chain(all.filter(move |topic| *topic.name == *name))
@@ -467,7 +467,7 @@ impl Topics {
     ) -> Result<Change, Conflict> {
         let name = record.topic_name.to_str();
         let state = MirrorState(record.desired_state);
-        if record.mirror_name.is_none() && state.0 != -1 {
+        if record.mirror_name.is_none() && state != MirrorState::NOT_MIRRORED {
             let message = format!(
                 "topic {} leaves its mirror, but still has a desired mirror state",
                 Quoted(&name)

@@ -126,8 +126,8 @@ impl ReplayCache {
         if self.paused_passes.len() <= MAX_CACHED_PASSES {
             return;
         }
-        let usefulness = |&(before, own, after): &(usize, usize, usize)| {
-            after.saturating_sub(before) * 16 / (own.abs_diff(requested_batch) + 1)
+        let usefulness = |&(before, cached_batch, after): &(usize, usize, usize)| {
+            after.saturating_sub(before) * 16 / (cached_batch.abs_diff(requested_batch) + 1)
         };
         let positions = self.paused_passes.keys().copied().chain([self.log.batch_count()]);
         if let Some((_, least, _)) = positions.tuple_windows::<(_, _, _)>().min_by_key(usefulness) {

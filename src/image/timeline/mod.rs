@@ -136,8 +136,10 @@ impl Timeline {
             if let Some((first, older)) =
                 ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first)
             {
-                (first.first, first.first_time) =
-                    (first.first, first.first_time).min((older.first, older.first_time));
+                if (older.first, older.first_time) < (first.first, first.first_time) {
+                    first.first = older.first;
+                    first.first_time = older.first_time;
+                }
             }
             ranges
         })
@@ -307,13 +309,12 @@ impl Timeline {
                 self.pending_divergence = Some(divergence);
             }
         }
-        let last = self.last_offset();
+        let Some(last) = self.last_offset() else { return Ok(None) };
         let last_polled_offset = self.last_polled_offset;
-        let (Some(last), true) =
-            (last, last != last_polled_offset || self.pending_divergence.is_some())
-        else {
+        if Some(last) == last_polled_offset && self.pending_divergence.is_none() {
             return Ok(None);
-        };
+        }
+
         let since = last_polled_offset
             .filter(|last_polled_offset| *last_polled_offset < last)
             .unwrap_or(last.plus(-1));

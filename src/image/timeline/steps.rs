@@ -48,7 +48,8 @@ impl Timeline {
         }
         let ranges = self.available_ranges();
         let ends = ranges.iter().flat_map(|range| [range.first, range.last]);
-        let ends = ends.chain(self.last_offset().filter(|_| forward));
+        let log_end = if forward { self.last_offset() } else { None };
+        let ends = ends.chain(log_end);
         let is_available = |offset: &Offset| {
             ranges.iter().any(|range| (range.first..=range.last).contains(offset))
         };

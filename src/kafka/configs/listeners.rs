@@ -35,10 +35,10 @@ pub(crate) fn listener_error(
         Some(file.get_list(key)?.into_iter().map(name).collect())
     };
     let roles = file.get_list("process.roles")?;
-    let own = names(LISTENERS)?;
+    let bound = names(LISTENERS)?;
     let controllers = names(CONTROLLER_NAMES)?;
     let advertised = names(ADVERTISED).unwrap_or_default();
-    for (key, names) in [(LISTENERS, &own), (ADVERTISED, &advertised)] {
+    for (key, names) in [(LISTENERS, &bound), (ADVERTISED, &advertised)] {
         let is_host =
             |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:[]".contains(c));
         if file.addresses(key).filter(|(name, host, _)| name.is_some() && is_host(host)).count()
@@ -71,7 +71,7 @@ pub(crate) fn listener_error(
     let mapped = BTreeSet::from_iter(mapped);
     let controllers = BTreeSet::from_iter(controllers);
     let between_brokers = names(INTER_BROKER[0]).map(|names| names.concat());
-    let mut used = own.iter().chain(&advertised).chain(&controllers).chain(&between_brokers);
+    let mut used = bound.iter().chain(&advertised).chain(&controllers).chain(&between_brokers);
     if let Some(name) = used.find(|name| !mapped.contains(*name)) {
         return Some((
             PROTOCOL_MAP,
@@ -82,10 +82,10 @@ pub(crate) fn listener_error(
     let is_controller = roles.contains(&"controller");
     // Here Kafka compares the names as they are written with the upper-case names of the listeners.
     let written = BTreeSet::from_iter(file.get_list(CONTROLLER_NAMES)?);
-    let controller_count = own.iter().filter(|name| written.contains(name.as_str())).count();
+    let controller_count = bound.iter().filter(|name| written.contains(name.as_str())).count();
     if controllers.is_empty()
         || is_controller != (controller_count > 0)
-        || !is_broker && controller_count < own.len()
+        || !is_broker && controller_count < bound.len()
     {
         if is_controller && written.iter().any(|name| name.contains(char::is_lowercase)) {
             return Some((
@@ -98,8 +98,11 @@ pub(crate) fn listener_error(
             format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"),
         ));
     }
-    let (public_key, public) =
-        if file.get(ADVERTISED).is_none() { (LISTENERS, &own) } else { (ADVERTISED, &advertised) };
+    let (public_key, public) = if file.get(ADVERTISED).is_none() {
+        (LISTENERS, &bound)
+    } else {
+        (ADVERTISED, &advertised)
+    };
     let is_for_clients = |name: &str| !controllers.contains(&name.to_uppercase());
     let mut unroutable = file.addresses(public_key).filter(|(_, host, _)| *host == "0.0.0.0");
     if unroutable.any(|(name, ..)| public_key == ADVERTISED || name.is_some_and(is_for_clients)) {
@@ -119,7 +122,7 @@ pub(crate) fn listener_error(
         }
         given => {
             let name = given.first().map_or(PROTOCOLS[0], String::as_str);
-            let is_served = is_for_clients(name) && public.iter().any(|own| own == name);
+            let is_served = is_for_clients(name) && public.iter().any(|listener| listener == name);
             let reason = format!("{public_key} lacks {name}, the listener between brokers");
             (is_broker && !is_served).then_some((public_key, reason))
         }

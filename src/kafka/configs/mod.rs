@@ -127,7 +127,10 @@ impl ConfigKey {
         let within = |first: Release, last: Release| {
             first <= release && (release <= last || self.is_in_latest_release())
         };
-        matches!((self.first_release.parse(), self.last_release.parse()), (Ok(a), Ok(b)) if within(a, b))
+        match (self.first_release.parse(), self.last_release.parse()) {
+            (Ok(first), Ok(last)) => within(first, last),
+            _ => false,
+        }
     }
 
     /// Whether a release is known to have dropped this config.
@@ -144,8 +147,12 @@ impl ConfigKey {
     /// lists.
     pub fn default_value(&self) -> Option<&'static str> {
         let default = self.printed_default?;
+        if self.kind != Type::List {
+            return Some(default);
+        }
+
         let items = default.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
-        Some(items.filter(|_| self.kind == Type::List).unwrap_or(default))
+        Some(items.unwrap_or(default))
     }
 
     /// Whether a value means the same as the default.

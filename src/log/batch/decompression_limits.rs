@@ -132,5 +132,6 @@ fn estimate_image_bytes(records: u64, bytes: u64) -> u64 {
     records.saturating_mul(MIN_RECORD_COST).max(copied)
 }
 
-const OVER_BUDGET_MESSAGE: &str = "together with earlier batches they exceed the decompression limit; raise it with \
-     --max-batch SIZE";
+const OVER_BUDGET_MESSAGE: &str = "\
+    together with earlier batches they exceed the decompression limit; raise it with --max-batch \
+    SIZE";

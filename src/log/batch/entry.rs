@@ -235,11 +235,17 @@ impl<'a> Batch<'a> {
     }
 
     pub(crate) fn origin_epoch(&self) -> Epoch {
-        self.file.kind.epoch().filter(|_| self.in_snapshot()).unwrap_or(self.header.epoch)
+        match self.file.kind.epoch() {
+            Some(epoch) if self.in_snapshot() => epoch,
+            _ => self.header.epoch,
+        }
     }
 
     pub(crate) fn origin_time(&self, record: &Record<'_>) -> Timestamp {
-        self.file.last_contained_time.filter(|_| self.in_snapshot()).unwrap_or(record.timestamp)
+        match self.file.last_contained_time {
+            Some(time) if self.in_snapshot() => time,
+            _ => record.timestamp,
+        }
     }
 
     /// The origin of one of its records.

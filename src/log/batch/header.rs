@@ -126,7 +126,9 @@ impl BatchHeader {
         // Every visit of a batch comes here, and in a debug build a cursor takes four times as
         // long.
         macro_rules! read {
-            ($number:ty: $($position:literal)+) => { <$number>::from_be_bytes([$(header[$position]),+]) };
+            ($number:ty: $($position:literal)+) => {
+                <$number>::from_be_bytes([$(header[$position]),+])
+            };
         }
         Ok(Self {
             base_offset: Offset(read!(i64: 0 1 2 3 4 5 6 7)),

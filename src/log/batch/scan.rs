@@ -200,8 +200,11 @@ impl ScannedFile {
     fn read_snapshot_time(&self) -> Option<Timestamp> {
         let first = self.entries.first().filter(|entry| entry.has_flag(BatchEntry::CONTROL))?;
         let record = self.records(first)?.next()?.ok()?;
-        let value =
-            record.value.filter(|_| record.control_type() == Some(SnapshotHeaderRecord::TYPE))?;
+        if record.control_type() != Some(SnapshotHeaderRecord::TYPE) {
+            return None;
+        }
+
+        let value = record.value?;
         Cursor::at(value, 2).i64().ok().map(Timestamp)
     }
 

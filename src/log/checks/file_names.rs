@@ -41,7 +41,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
     let Some(correct_name) = correct_name else {
         let message = format!("{name} is not named after its offset, as Kafka requires");
         let segment =
-            name.ends_with(".log").then(|| read_base_and_correct_name(storage, path)).flatten();
+            if name.ends_with(".log") { read_base_and_correct_name(storage, path) } else { None };
         let defect = Defect::new(Code::MisnamedFile, Location::file(path), message)
             .kafka_behavior("refuses to start");
         return Some(match segment {

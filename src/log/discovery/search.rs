@@ -121,7 +121,7 @@ impl DiscoveredPaths {
         self.lists_mut()
             .into_iter()
             .zip(other.lists_mut())
-            .for_each(|(own, more)| own.append(more));
+            .for_each(|(paths, more)| paths.append(more));
     }
 
     /// Whether it has metadata or a log directory.
@@ -187,7 +187,9 @@ impl DiscoveredPaths {
             !is_partition && !entry.path.ends_with(BUNDLED_PARTITIONS_DIR)
         });
         let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
-        self.log_dirs.extend(is_log_dir.then(|| dir.to_owned()));
+        if is_log_dir {
+            self.log_dirs.push(dir.to_owned());
+        }
         for entry in files {
             let name = file_name(&entry.path);
             if name == "server.properties" {

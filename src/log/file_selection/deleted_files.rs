@@ -57,7 +57,10 @@ pub(super) fn prepend_deleted_files(
         return;
     }
     let with_kind = |file: &IgnoredFile| {
-        let name = file.path.file_name().filter(|_| is_deleted(&file.path))?.to_str()?;
+        if !is_deleted(&file.path) {
+            return None;
+        }
+        let name = file.path.file_name()?.to_str()?;
         Some((FileKind::from_name(name)?, Arc::clone(&file.path)))
     };
     // The listing is sorted by name, so these are newest first.
@@ -80,15 +83,21 @@ pub(super) fn prepend_deleted_files(
     let added = segments.len() - live_count;
     mark_applicable_and_find_truncation(&mut segments[..added], None, TrustMode::VerifiedOnly);
     let start = segments.first().and_then(|file| file.kind.base_offset()).unwrap_or(log_start);
-    let oldest_snapshot = deleted.iter().rev().filter(|_| start.0 > 0).find_map(|(kind, path)| {
+
+    // A log that begins at offset 0 needs no snapshot.
+    let needs_snapshot = start.0 > 0;
+    let oldest_snapshot = deleted.iter().rev().find_map(|(kind, path)| {
         let FileKind::Snapshot { snapshot_end: end, epoch } = *kind else { return None };
-        let (content, file) =
-            (start..live_start).contains(&end).then(|| loader.read(path, false).ok())??;
+        if !needs_snapshot || !(start..live_start).contains(&end) {
+            return None;
+        }
+
+        let (content, file) = loader.read(path, false).ok()?;
         let is_usable = content == FileContent::Snapshot && file.has_footer && file.is_intact();
         (is_usable && is_snapshot_rebuildable(segments, start, &file))
             .then(|| (epoch, end, path.to_path_buf()))
     });
-    if start.0 > 0 && oldest_snapshot.is_none() {
+    if needs_snapshot && oldest_snapshot.is_none() {
         segments.drain(..added);
         return;
     }

@@ -192,10 +192,11 @@ impl LogLoader {
 
     /// Adds what the other files mean for offsets that are missing before the log.
     fn explain_missing_start(&self, mut defect: Defect) -> Defect {
-        let Some(start) = defect.location.offset.filter(|_| defect.code == Code::NoBaseSnapshot)
-        else {
+        if defect.code != Code::NoBaseSnapshot {
             return defect;
-        };
+        }
+        let Some(start) = defect.location.offset else { return defect };
+
         if self.log.options.at.is_some() {
             // Records missing before a historical state do not prevent Kafka from starting.
             return Defect {
@@ -311,8 +312,9 @@ impl Log {
             let start = self.batch_entries.len() + entries.len();
             let batch_indexes = start..start + added.len();
             if let Some(file) = self.files.last_mut().filter(|file| file.buffer == buffer) {
-                (file.size, file.last_batch_end, file.batch_indexes.end) =
-                    (size, tail_start, batch_indexes.end);
+                file.size = size;
+                file.last_batch_end = tail_start;
+                file.batch_indexes.end = batch_indexes.end;
             } else {
                 owners.push((buffer, BufferOwner::File(self.files.len())));
                 let bytes = self.buffers.share(buffer);

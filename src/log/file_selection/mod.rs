@@ -89,7 +89,8 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     } = discover(storage, path)?;
     log_dirs.retain(|dir| {
         storage.is_file(&dir.join("bootstrap.checkpoint"))
-            || matches!(MetaProperties::load(storage, &dir.join("meta.properties")), Ok(Some(file)) if file.version > 0)
+            || MetaProperties::load(storage, &dir.join("meta.properties"))
+                .is_ok_and(|file| file.is_some_and(|file| file.version > 0))
     });
     match (metadata_dirs.as_slice(), empty_metadata_dirs.as_slice(), log_dirs.as_slice()) {
         ([dir], ..) | ([], [dir], _) => {

@@ -156,8 +156,12 @@ fn fall_back_to_incomplete(
         // One that lacks only its footer contains more than a newer, truncated one.
         let footerless =
             incomplete.iter().position(|file| !file.entries.is_empty() && file.tail == Tail::None);
-        let file = incomplete
-            .remove(footerless.filter(|_| incomplete[newest].tail != Tail::None).unwrap_or(newest));
+        let fullest = match footerless {
+            Some(index) if incomplete[newest].tail != Tail::None => index,
+            _ => newest,
+        };
+        let file = incomplete.remove(fullest);
+
         if let Some(start) = start {
             let hint = match loader.deleted_snapshot_covering(start) {
                 Some(name) => format!(
@@ -201,9 +205,11 @@ pub(super) fn is_snapshot_rebuildable(
     snapshot: &ScannedFile,
 ) -> bool {
     // The log cannot replace the bootstrap snapshot.
-    let Some(end) = snapshot.kind.snapshot_end().filter(|_| !snapshot.kind.is_bootstrap()) else {
+    if snapshot.kind.is_bootstrap() {
         return false;
-    };
+    }
+
+    let Some(end) = snapshot.kind.snapshot_end() else { return false };
     if from >= end {
         return true;
     }

@@ -93,7 +93,8 @@ impl SegmentSummary {
                     summary.failure = Some(RecoveryFailure::OffsetDecreases);
                     break;
                 }
-                (indexed, indexed_position) = (Some(last), summary.valid_bytes);
+                indexed = Some(last);
+                indexed_position = summary.valid_bytes;
             }
             summary.valid_bytes = summary.valid_bytes.saturating_add(entry.length.into());
             summary.next_offset = Some(entry.next_offset());
@@ -166,9 +167,11 @@ impl RecoveredLog {
             let name = file_name(&path);
             if let Some(id) = parse_snapshot_id(&name) {
                 let (end, epoch) = id.map_err(|()| RecoveryFailure::InvalidFileName)?;
-                snapshots.extend(name.ends_with(".checkpoint").then_some((epoch, end)));
-            } else if let Some(offset) =
-                parse_log_file_offset(&name).filter(|_| storage.is_file(&path))
+                if name.ends_with(".checkpoint") {
+                    snapshots.push((epoch, end));
+                }
+            } else if let Some(offset) = parse_log_file_offset(&name)
+                && storage.is_file(&path)
             {
                 let base = offset.map_err(|()| RecoveryFailure::InvalidFileName)?;
                 if name.ends_with(".index") {
@@ -218,7 +221,8 @@ impl RecoveredLog {
         for (base, segment) in segments {
             epochs.add_segment(&segment);
             // After a failure all of the segment is truncated.
-            end = segment.next_offset.filter(|_| segment.failure.is_none()).unwrap_or(base);
+            end =
+                if segment.failure.is_none() { segment.next_offset.unwrap_or(base) } else { base };
             if segment.failure.is_some() || segment.valid_bytes < segment.size {
                 break;
             }
@@ -245,7 +249,9 @@ impl RecoveredLog {
         let known = self.epoch.max(Epoch(0));
         self.is_dropped_for_snapshot = epoch > known || (epoch == known && end > self.end);
         if self.is_dropped_for_snapshot {
-            (self.start, self.end, self.epoch) = (end, end, epoch);
+            self.start = end;
+            self.end = end;
+            self.epoch = epoch;
         } else if self.epoch < Epoch(0) {
             if (self.start, self.end) != (end, end) {
                 return Err(RecoveryFailure::UnknownLogEpoch);

@@ -46,8 +46,11 @@ pub(crate) fn find_first_damage(segments: &[ScannedFile]) -> Option<(usize, Loca
         }
         if file.tail != Tail::None {
             // Before the first batch, only the file name gives the offset.
-            let offset =
-                next_offset.or(file.kind.base_offset().filter(|_| file.tail_start == Position(0)));
+            let offset = if next_offset.is_none() && file.tail_start == Position(0) {
+                file.kind.base_offset()
+            } else {
+                next_offset
+            };
             return Some((
                 count,
                 Location { offset, ..file.location().with_position(file.tail_start) },

@@ -132,7 +132,7 @@ impl SideFiles {
             load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
         };
         let Some(dir) = dir.or_else(|| enclosing_metadata_dir(storage, path)) else {
-            let log_dir = path.parent().filter(|_| path.ends_with("bootstrap.checkpoint"));
+            let log_dir = if path.ends_with("bootstrap.checkpoint") { path.parent() } else { None };
             return Self {
                 meta_properties: log_dir.and_then(|dir| load_meta(dir, defects)),
                 ..Self::default()

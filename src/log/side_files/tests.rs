@@ -28,12 +28,19 @@ fn meta_properties_parse_in_both_versions() {
 
 #[test]
 fn quorum_state_parses_in_both_versions() {
-    let v0 = br#"{"clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}"#;
+    let v0 = concat!(
+        r#"{"clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"#,
+        r#""currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0}"#
+    )
+    .as_bytes();
     let v0 = parse_quorum_state(path("q"), v0).unwrap();
     assert_eq!(v0.current_voters, Some(vec![NodeId(1), NodeId(2)]));
     assert_eq!((v0.leader_id, v0.leader_epoch, v0.voted_id), (NodeId(1), Epoch(4), NodeId(-1)));
-    let v1 =
-        br#"{"leaderId":1,"leaderEpoch":1,"votedId":2,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAg","data_version":1}"#;
+    let v1 = concat!(
+        r#"{"leaderId":1,"leaderEpoch":1,"votedId":2,"#,
+        r#""votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAg","data_version":1}"#
+    )
+    .as_bytes();
     let v1 = parse_quorum_state(path("q"), v1).unwrap();
     assert_eq!((v1.voted_directory_id, v1.current_voters), (Some(Uuid::LOST), None));
     for bad in ["", "{}", r#"{"data_version":2}"#, r#"{"data_version":0,"leaderId":5000000000}"#] {
@@ -45,8 +52,14 @@ fn quorum_state_parses_in_both_versions() {
 #[test]
 fn quorum_state_requires_every_field() {
     let fields = [
-        r#""clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0"#,
-        r#""leaderId":1,"leaderEpoch":1,"votedId":2,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAg","data_version":1"#,
+        concat!(
+            r#""clusterId":"","leaderId":1,"leaderEpoch":4,"votedId":-1,"appliedOffset":0,"#,
+            r#""currentVoters":[{"voterId":1}],"data_version":0"#
+        ),
+        concat!(
+            r#""leaderId":1,"leaderEpoch":1,"votedId":2,"#,
+            r#""votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAg","data_version":1"#
+        ),
     ];
     let read = |text: &str| parse_quorum_state(path("q"), text.as_bytes());
     for all in fields.map(|fields| fields.split(',').collect::<Vec<_>>()) {

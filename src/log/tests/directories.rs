@@ -134,8 +134,8 @@ fn deleted_snapshot_is_suggested() {
 
 #[test]
 fn rename_to_existing_segment_is_not_suggested() {
-    let own = TestDir::new().segment(0, segment(0, 1));
-    let foreign = own.segment(6, segment(0, 1)).open();
+    let intact = TestDir::new().segment(0, segment(0, 1));
+    let foreign = intact.segment(6, segment(0, 1)).open();
     let defects = foreign.defects().stored();
     let misnamed = defects.iter().find(|defect| defect.code == Code::SegmentNameMismatch);
     assert_eq!(misnamed.map(|defect| &defect.suggested_rename), Some(&None), "{defects:?}");

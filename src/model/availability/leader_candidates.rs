@@ -46,11 +46,12 @@ impl LeaderCandidates {
             } else {
                 in_sync.contains(id) || (is_elr_enabled && eligible.contains(id))
             };
-            match (complete, is_active(id)) {
-                (true, true) => all.electable.push(id),
-                (true, false) => all.electable_once_active.push(id),
-                (false, true) => all.out_of_sync_active.push(id),
-                (false, false) => {}
+            if complete && is_active(id) {
+                all.electable.push(id);
+            } else if complete {
+                all.electable_once_active.push(id);
+            } else if is_active(id) {
+                all.out_of_sync_active.push(id);
             }
         }
         // Kafka: PartitionChangeBuilder.canElectLastKnownLeader requires exactly one entry.

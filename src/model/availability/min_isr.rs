@@ -53,7 +53,7 @@ impl<'a> MinIsrResolver<'a> {
             }
         }
         let cluster_fallback = for_leader(-1);
-        broker_overrides.retain(|_, own| *own != cluster_fallback);
+        broker_overrides.retain(|_, min_isr| *min_isr != cluster_fallback);
         Self { image, has_topic_overrides, broker_overrides, cluster_fallback }
     }
 

@@ -114,7 +114,7 @@ impl<'a> BrokerConfigs<'a> {
     pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
         self.brokers
             .get(&broker)
-            .is_some_and(|own| own.from_registration.is_some() || own.file.is_some())
+            .is_some_and(|configs| configs.from_registration.is_some() || configs.file.is_some())
     }
 
     /// The static configs in a broker's registration, by key; `None` if it reported none.
@@ -167,13 +167,13 @@ impl<'a> BrokerConfigs<'a> {
         let dynamic = |source, name: &str| {
             (source, EffectiveConfigs::new(self.image, None).dynamic_setting(source, name, key, 1))
         };
-        let own = self.static_setting(broker, key);
+        let static_setting = self.static_setting(broker, key);
         let has_file = self.properties_path(broker).is_some();
         let mut layers = [
             dynamic(ConfigSource::Broker, &broker.to_string()),
             dynamic(ConfigSource::ClusterDefault, ""),
-            match own {
-                Some(own) => (own.source, Some(own)),
+            match static_setting {
+                Some(static_setting) => (static_setting.source, Some(static_setting)),
                 None if has_file => (ConfigSource::File, None),
                 None => (ConfigSource::BrokerStatic, None),
             },
@@ -235,7 +235,7 @@ impl<'a> BrokerConfigs<'a> {
         let mut effective = Vec::new();
         let mut dynamic_overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &broker in self.brokers.keys() {
-            let [own, cluster_default, file, default] = self.layers(broker, &key);
+            let [per_broker, cluster_default, file, default] = self.layers(broker, &key);
             let static_value = match (&file.setting, &default.setting) {
                 (Some(setting), _) => self.display_value(setting),
                 (None, _) if file.source != ConfigSource::File => ConfigValue::Unknown,
@@ -243,7 +243,7 @@ impl<'a> BrokerConfigs<'a> {
                     .as_ref()
                     .map_or(ConfigValue::Null, |default| self.display_value(default)),
             };
-            match [own, cluster_default]
+            match [per_broker, cluster_default]
                 .into_iter()
                 .find(|layer| layer.is_effective)
                 .and_then(|layer| layer.setting)
@@ -312,7 +312,10 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<BrokersWith
     let by_value = values.into_iter().map(|(broker, value)| (value, broker)).into_group_map();
     let groups = by_value.into_iter().map(|(value, brokers)| BrokersWithValue { value, brokers });
     sorted_by_key(groups, |BrokersWithValue { value, brokers }| {
-        let is_default = matches!((value, definition(key)), (ConfigValue::Text(text), Some(d)) if d.is_default(text));
+        let is_default = match (value, definition(key)) {
+            (ConfigValue::Text(text), Some(definition)) => definition.is_default(text),
+            _ => false,
+        };
         (
             *value == ConfigValue::Unknown,
             Reverse(brokers.len()),
@@ -335,20 +338,25 @@ impl KeyComparison {
         if let Some(synonym) = self.overriding_synonym {
             return format!("overridden by {synonym}");
         }
-        let own = self.dynamic_overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
+        let overriding =
+            self.dynamic_overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
         match (self.agreement, self.effective_groups.as_slice()) {
-            (_, [all]) if !own.is_empty() => {
-                format!("{} everywhere: dynamic on {}", all.value, join_and(own))
+            (_, [all]) if !overriding.is_empty() => {
+                format!("{} everywhere: dynamic on {}", all.value, join_and(overriding))
             }
             (_, [all]) if !self.dynamic_overrides.is_empty() => {
                 format!("{} everywhere: cluster default", all.value)
             }
             (_, [all]) => format!("{} everywhere", all.value),
             (ConfigAgreement::PerNode, _) => "per node".to_owned(),
-            (ConfigAgreement::Differs, groups) if !own.is_empty() => {
+            (ConfigAgreement::Differs, groups) if !overriding.is_empty() => {
                 let dynamic = groups.iter().filter_map(|group| {
-                    let brokers: Vec<_> =
-                        group.brokers.iter().copied().filter(|id| own.contains(id)).collect();
+                    let brokers: Vec<_> = group
+                        .brokers
+                        .iter()
+                        .copied()
+                        .filter(|id| overriding.contains(id))
+                        .collect();
                     (!brokers.is_empty())
                         .then(|| BrokersWithValue { value: group.value.clone(), brokers })
                 });

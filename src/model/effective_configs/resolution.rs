@@ -123,8 +123,8 @@ impl<'a> EffectiveConfigs<'a> {
     /// Returns all settings of a topic config, as seen by this broker.
     // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
     pub fn topic_settings(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
-        let own = self.dynamic_setting(ConfigSource::Topic, topic, key, 1);
-        own.into_iter().chain(self.inherited_topic_settings(broker, key)).collect()
+        let per_topic = self.dynamic_setting(ConfigSource::Topic, topic, key, 1);
+        per_topic.into_iter().chain(self.inherited_topic_settings(broker, key)).collect()
     }
 
     /// Like [`Self::topic_settings`], for a topic without an override.
@@ -147,9 +147,9 @@ impl<'a> EffectiveConfigs<'a> {
         let dynamic = |source, name: &str| {
             keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor))
         };
-        let own = dynamic(ConfigSource::Broker, &broker.to_string());
+        let per_broker = dynamic(ConfigSource::Broker, &broker.to_string());
         let default = dynamic(ConfigSource::ClusterDefault, "");
-        [own, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
+        [per_broker, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
     }
 
     pub(crate) fn dynamic_setting(
@@ -217,7 +217,11 @@ fn unit_factor(broker_key: &str, topic_key: &str) -> i64 {
 /// Multiplies a numeric value. Non-numeric values and negative ones (no limit) are not scaled.
 // Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
 fn scale(value: &str, factor: i64) -> String {
-    let number = value.trim().parse::<i64>().ok().filter(|_| factor != 1);
+    if factor == 1 {
+        return value.to_owned();
+    }
+
+    let number = value.trim().parse::<i64>().ok();
     let scaled = number.and_then(|n| if n < 0 { Some(n) } else { n.checked_mul(factor) });
     scaled.map_or_else(|| value.to_owned(), |n| n.to_string())
 }

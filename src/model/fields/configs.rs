@@ -269,7 +269,8 @@ fn write_layer(layer: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut
 }
 
 fn comparison(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<KeyComparison> {
-    extract!(object.id(), Id::ConfigDifference(key) => derived.broker_configs().compare(key.clone()))
+    let key = extract!(object.id(), Id::ConfigDifference(key) => key)?;
+    Some(derived.broker_configs().compare(key.clone()))
 }
 
 /// The values of a key other than the most common one.

@@ -77,8 +77,12 @@ pub(crate) fn diff_fields(
 
 /// Whether both are texts, and a masked bundle lacks one of them.
 fn is_either_masked(old: &Option<Value>, new: &Option<Value>) -> bool {
-    matches!((old, new), (Some(Value::Secret(text)), Some(Value::Secret(_) | Value::Text(_))) if is_masked_value(text))
-        || matches!((old, new), (Some(Value::Secret(_) | Value::Text(_)), Some(Value::Secret(text))) if is_masked_value(text))
+    let is_text = |side: &Option<Value>| matches!(side, Some(Value::Secret(_) | Value::Text(_)));
+    is_text(old) && is_text(new) && (is_masked(old) || is_masked(new))
+}
+
+fn is_masked(value: &Option<Value>) -> bool {
+    matches!(value, Some(Value::Secret(text)) if is_masked_value(text))
 }
 
 /// Whether one log sets a credential or a config a second time, which shows a change without the

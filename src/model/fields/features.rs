@@ -29,7 +29,7 @@ pub(super) static FEATURE: &[Field] = &[
     Field::text("neededRelease", "first release with this metadata.version")
         .default_column()
         .derive(|o, to| {
-            let level = level(o).filter(|_| feature_name(o) == Some(METADATA_VERSION));
+            let level = if feature_name(o) == Some(METADATA_VERSION) { level(o) } else { None };
             to.put(level.and_then(levels::first_production_release).map(|first| first.to_string()));
         }),
 ];

@@ -362,7 +362,7 @@ impl PartialEq for Field {
 impl Kind {
     /// The kind's own fields, followed by those that locate the record that last set the object.
     pub fn fields(self) -> impl Iterator<Item = &'static Field> + Clone {
-        let own = match self {
+        let of_kind = match self {
             Self::Provenance => quorum::PROVENANCE,
             Self::Feature => features::FEATURE,
             Self::Broker => nodes::BROKER,
@@ -387,7 +387,7 @@ impl Kind {
         };
         let has_origin =
             !matches!(self, Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference);
-        own.iter().chain(if has_origin { origin::ORIGIN } else { &[] })
+        of_kind.iter().chain(if has_origin { origin::ORIGIN } else { &[] })
     }
 
     /// The fields that diffs compare: those that are neither derived nor part of the object's name.

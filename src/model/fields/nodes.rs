@@ -145,58 +145,79 @@ pub(super) static CONTROLLER: &[Field] = &[
         .identity()
         .read(|o, to| to.put(controller(o).map(|c| c.id))),
     Field::text(
-        "state", "leader, voter, not a voter, decommissioned; registered if voters are unknown",
+        "state",
+        "leader, voter, not a voter, decommissioned; registered if voters are unknown",
     )
-        .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
-        .default_column()
-        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
+    .one_of(|| ControllerState::ALL.map(ControllerState::name).into())
+    .default_column()
+    .derive_from_state(|o, d, to| to.put(lifecycle(o, d).map(|lifecycle| lifecycle.state.name()))),
     Field::time(
-        "since", "when it entered that state; null in JSON if that was before the log begins",
+        "since",
+        "when it entered that state; null in JSON if that was before the log begins",
     )
-        .default_column()
-        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.state_since))),
+    .default_column()
+    .derive_from_state(|o, d, to| {
+        to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.state_since))
+    }),
     RELEASE.default_column(),
     Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
         .default_column()
-        .derive_from_state(|o, d, to| to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_blocked_upgrades))),
+        .derive_from_state(|o, d, to| {
+            to.put(lifecycle(o, d).and_then(ControllerLifecycle::describe_blocked_upgrades))
+        }),
     Field::new(
-        "life", T::Texts, "",
+        "life",
+        T::Texts,
+        "",
         "when it registered, joined and left the voters, and was decommissioned",
     )
-        .derive_from_state(|o, d, to| {
-            let events = lifecycle(o, d).into_iter().flat_map(|lifecycle| &lifecycle.events);
-            to.put_all(events.map(|(event, since)| format!("{event} {since}")));
-        }),
+    .derive_from_state(|o, d, to| {
+        let events = lifecycle(o, d).into_iter().flat_map(|lifecycle| &lifecycle.events);
+        to.put_all(events.map(|(event, since)| format!("{event} {since}")));
+    }),
     Field::flag("decommissioned", "its registration says that it was decommissioned")
         .read(|o, to| to.put(controller(o).map(|c| c.decommission_record.is_some()))),
     Field::time(
         "decommissionedSince",
         "when it was decommissioned; null in JSON if only a snapshot shows it",
     )
-        .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
+    .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
     Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
         .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
-    Field::number("decommissionedBy", "controller id", "the leader that wrote it").derive_from_state(|o, d, to| {
-        to.put(decommissioned_at(o, d).and_then(|since| d.node_history().quorum_leader_at(since)))
-    }),
-    Field::text(
-        "decommissionedRanges", "feature ranges in that registration: kept, permissive or none",
-    )
-        .one_of(|| FeatureRangeRewrite::ALL.map(FeatureRangeRewrite::name).into())
-        .derive(|o, to| match o.record().filter(|_| controller(o).is_some_and(|c| c.decommission_record.is_some())) {
-            Some(MetadataRecord::RegisterController(r)) => to.put(FeatureRangeRewrite::from_registration(r).name()),
-            _ => to.null(),
+    Field::number("decommissionedBy", "controller id", "the leader that wrote it")
+        .derive_from_state(|o, d, to| {
+            to.put(
+                decommissioned_at(o, d).and_then(|since| d.node_history().quorum_leader_at(since)),
+            )
         }),
-    Field::flag("voter", "it is a voter; null if the files do not name the voters").derive_from_state(|o, d, to| {
-        let voters = Some(d.state().image().quorum().voter_ids()).filter(|voters| !voters.is_empty());
-        to.put(voters.zip(controller(o)).map(|(voters, c)| voters.contains(&NodeId(c.id))));
+    Field::text(
+        "decommissionedRanges",
+        "feature ranges in that registration: kept, permissive or none",
+    )
+    .one_of(|| FeatureRangeRewrite::ALL.map(FeatureRangeRewrite::name).into())
+    .derive(|o, to| {
+        let is_decommissioned = controller(o).is_some_and(|c| c.decommission_record.is_some());
+        if is_decommissioned && let Some(MetadataRecord::RegisterController(r)) = o.record() {
+            to.put(FeatureRangeRewrite::from_registration(r).name());
+        } else {
+            to.null();
+        }
     }),
+    Field::flag("voter", "it is a voter; null if the files do not name the voters")
+        .derive_from_state(|o, d, to| {
+            let voters =
+                Some(d.state().image().quorum().voter_ids()).filter(|voters| !voters.is_empty());
+            to.put(voters.zip(controller(o)).map(|(voters, c)| voters.contains(&NodeId(c.id))));
+        }),
     Field::new("incarnationId", T::Uuid, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(controller(o).map(|c| c.incarnation))),
-    Field::flag("zkMigrationReady", "it was ready for the ZooKeeper migration").read(|o, to| {
-        to.put(extract!(o.record(), Some(MetadataRecord::RegisterController(r)) => r.zk_migration_ready))
-    }),
+    Field::flag("zkMigrationReady", "it was ready for the ZooKeeper migration").read(
+        |o, to| match o.record() {
+            Some(MetadataRecord::RegisterController(r)) => to.put(r.zk_migration_ready),
+            _ => to.null(),
+        },
+    ),
     ENDPOINTS,
     METADATA_VERSION_MIN,
     METADATA_VERSION_MAX,

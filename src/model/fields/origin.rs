@@ -50,7 +50,9 @@ pub(super) static ORIGIN: &[Field] = &[
 /// The location of a record, and the leader that wrote it.
 pub(crate) fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> {
     let origin = image.log().origin(record)?;
-    let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_snapshot);
+    // A snapshot does not say in which epoch a record was first written.
+    let leader = if origin.in_snapshot { None } else { image.quorum().leader_of(origin.epoch) };
+
     Some(
         Fields::new()
             .with("file", origin.file.to_string_lossy())

@@ -114,7 +114,7 @@ fn provenance(object: &Object<'_>) -> Option<Provenance> {
 }
 
 fn migration_code(object: &Object<'_>) -> Option<i8> {
-    extract!(object.data(), ObjectData::ZkMigration(code, _) => code)
+    extract!(object.data(), ObjectData::ZkMigration(state, _) => state.0)
 }
 
 fn voter_id(object: &Object<'_>) -> Option<i32> {

@@ -92,7 +92,7 @@ pub(super) static PARTITION: &[Field] = &[
         .number_from_partition(|p| Some(p.id().into())),
     Field::number("leader", "broker id", "its leader; null when it is offline")
         .default_column()
-        .number_from_partition(|p| Some(p.leader().0.into()).filter(|_| !p.is_offline())),
+        .number_from_partition(|p| if p.is_offline() { None } else { Some(p.leader().0.into()) }),
     Field::broker_list(
         "replicas",
         BrokerList::Replicas,

@@ -84,11 +84,11 @@ impl NodeHistory {
     /// Replays the log of `image` from its earliest snapshot, which costs one more read. If the
     /// files cannot be opened again, the history begins where the image does.
     pub fn read(image: &Image) -> Self {
-        let own = image.log();
-        let earlier = own.may_have_unread_history().then(|| {
-            own.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
+        let opened = image.log();
+        let earlier = opened.may_have_unread_history().then(|| {
+            opened.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
         });
-        let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(own), Arc::new);
+        let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(opened), Arc::new);
         let mut history = Self {
             log: Arc::clone(&log),
             controller_events: BTreeMap::new(),
@@ -138,7 +138,10 @@ impl NodeHistory {
     /// The leader that wrote the record at a point, if the log has both.
     pub(crate) fn quorum_leader_at(&self, point: EventTime) -> Option<NodeId> {
         let elected = self.leader_changes.iter().rfind(|(_, since)| since.offset <= point.offset);
-        elected.filter(|_| point.is_exact).map(|(leader, _)| *leader)
+        if !point.is_exact {
+            return None;
+        }
+        elected.map(|(leader, _)| *leader)
     }
 
     /// The highest metadata.version that a controller supported when it last registered by itself.

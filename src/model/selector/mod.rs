@@ -326,9 +326,12 @@ impl Selector {
                     name,
                 ),
             },
-            Self::Client(name) => {
-                matches!(&subject.id, Some(Id::Quota(entity, _)) if is_named(entity.part_name("client-id").flatten(), name))
-            }
+            Self::Client(name) => match &subject.id {
+                Some(Id::Quota(entity, _)) => {
+                    is_named(entity.part_name("client-id").flatten(), name)
+                }
+                _ => false,
+            },
             Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
                 let is_below = |topic: Option<&str>| {
                     let mut path = path.iter();
@@ -345,7 +348,7 @@ impl Selector {
     /// object.
     pub(crate) fn targets_directly(&self, kind: Kind) -> bool {
         match self {
-            Self::Kind(own) | Self::Named(own, _) => *own == kind,
+            Self::Kind(selected) | Self::Named(selected, _) => *selected == kind,
             Self::Partition(..) => kind == Kind::Partition,
             Self::AclsForResource(..) => kind == Kind::Acl,
             _ => false,
@@ -356,15 +359,15 @@ impl Selector {
     pub(crate) fn can_match(&self, kind: Kind) -> bool {
         match self {
             Self::All => true,
-            Self::Kind(own) | Self::Named(own, _) if *own != kind => matches!(
-                (own, kind),
+            Self::Kind(selected) | Self::Named(selected, _) if *selected != kind => matches!(
+                (selected, kind),
                 (Kind::Topic, Kind::Partition | Kind::Config)
                     | (Kind::Broker, Kind::Config | Kind::StaticConfig)
                     | (Kind::Controller, Kind::Voter | Kind::EpochLeader)
             ),
             Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
             Self::Client(_) => kind == Kind::Quota,
-            Self::Path(path) => object_dirs_along_path(path).any(|(_, own)| *own == kind),
+            Self::Path(path) => object_dirs_along_path(path).any(|(_, selected)| *selected == kind),
             _ => self.targets_directly(kind),
         }
     }

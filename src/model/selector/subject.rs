@@ -82,21 +82,23 @@ impl ObjectKey {
             Id::Partition(_, number) => key.partition = Some(*number),
             Id::Broker(node) | Id::Controller(node) | Id::Voter(node) => key.node = Some(*node),
             Id::StaticConfig(node, name) | Id::EffectiveConfig(node, name) => {
-                (key.node, key.name) = (Some(*node), Some(name.to_string()));
+                key.node = Some(*node);
+                key.name = Some(name.to_string());
             }
             Id::Config(resource, name) => {
                 let kind = ConfigResourceType(resource.kind);
                 key.topic = (kind == ConfigResourceType::TOPIC).then(|| resource.name.to_string());
                 key.resource_type = Some(kind.display_name().into_owned());
-                (key.resource, key.name) =
-                    (Some(resource.name.to_string()), Some(name.to_string()));
+                key.resource = Some(resource.name.to_string());
+                key.name = Some(name.to_string());
             }
             Id::Quota(entity, name) => {
-                (key.resource, key.name) = (Some(quota_entity_name(entity)), Some(name.to_string()))
+                key.resource = Some(quota_entity_name(entity));
+                key.name = Some(name.to_string());
             }
             Id::Scram(mechanism, user) => {
-                (key.resource, key.name) =
-                    (Some(user.to_string()), Some(mechanism_dir_name(*mechanism)));
+                key.resource = Some(user.to_string());
+                key.name = Some(mechanism_dir_name(*mechanism));
             }
             Id::Feature(_) | Id::Acl(_) | Id::Token(_) => key.name = Some(id.name(None)),
             _ => {}

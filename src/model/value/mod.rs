@@ -155,14 +155,18 @@ impl_write_value! {
     ByteSize => |size, sink| sink.scalar(&Value::Size(size.0));
     f64 => |number, sink| sink.scalar(&Value::Real(number));
     Timestamp => |time, sink| sink.scalar(&Value::Time(time));
-    EventTime => |t, sink| sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::TimeAtOrBefore(t.time) });
+    EventTime => |t, sink| {
+        sink.scalar(&if t.is_exact { Value::Time(t.time) } else { Value::TimeAtOrBefore(t.time) })
+    };
     Uuid => |id, sink| sink.scalar(&Value::Uuid(id));
     DirectoryId => |id, sink| sink.scalar(&Value::Directory(id.0));
     &str => |text, sink| sink.text(text);
     String, Cow<'_, str> => |text, sink| sink.text(&text);
     Text<'_> => |text, sink| sink.text(&text.to_str());
     Array<'_, i32> => |numbers, sink| sink.ints(numbers);
-    Fields, &Fields => |fields, sink| sink.put_named(fields.0.iter().map(|field| (&field.name, &field.value)));
+    Fields, &Fields => |fields, sink| {
+        sink.put_named(fields.0.iter().map(|field| (&field.name, &field.value)))
+    };
 }
 
 impl<T: WriteValue> WriteValue for Vec<T> {

@@ -181,7 +181,7 @@ impl ClusterFeatures {
                 features.map(|f| (f.name, f.min_supported_version, f.max_supported_version));
             controllers.insert(id, parse_registration(id, controller.registration, false, listed));
         }
-        let migration = image.zk_migration().map(|(state, _)| ZkMigrationState(state));
+        let migration = image.zk_migration().map(|(state, _)| state);
         let is_migrating = matches!(
             migration,
             Some(ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION)

@@ -66,8 +66,13 @@ pub fn decode_as_kafka<'a>(
     let body = cursor.rest();
     let body_start = cursor.position();
     let frame = Frame { api_key, version, body, body_start };
-    let schema = schemas.metadata(api_key).filter(|_| api_key != ACCESS_CONTROL_RECORD_API_KEY);
-    let schema = schema.ok_or(KafkaDecodeError::UnknownType(api_key))?;
+
+    // We still have the schema of this record, but Kafka removed it in 3.5.
+    if api_key == ACCESS_CONTROL_RECORD_API_KEY {
+        return Err(KafkaDecodeError::UnknownType(api_key));
+    }
+
+    let schema = schemas.metadata(api_key).ok_or(KafkaDecodeError::UnknownType(api_key))?;
     let record = decode_body(schema, frame, value, Strictness::LenientAsKafka)
         .map_err(|_| KafkaDecodeError::MalformedBody(api_key))?;
     match record.leftover.len() {

@@ -45,7 +45,18 @@ fn visit_struct<'a>(
     visit: &mut dyn FnMut(&StructPath<'_>, u32, &'a [u8]),
 ) {
     let has_structs = data.layout().fields.iter().any(|field| field.kind.has_structs());
-    for view in has_structs.then(|| data.fields()).into_iter().flatten() {
+    if has_structs {
+        visit_nested_structs(path, data, visit);
+    }
+    data.for_each_unknown_tag(&mut |tag, span| visit(path, tag, data.bytes(span)));
+}
+
+fn visit_nested_structs<'a>(
+    path: &StructPath<'_>,
+    data: &Struct<'a>,
+    visit: &mut dyn FnMut(&StructPath<'_>, u32, &'a [u8]),
+) {
+    for view in data.fields() {
         let child_path =
             |index| StructPath { parent: Some(path), name: &view.field.json_name, index };
         match view.value {
@@ -60,5 +71,4 @@ fn visit_struct<'a>(
             _ => {}
         }
     }
-    data.for_each_unknown_tag(&mut |tag, span| visit(path, tag, data.bytes(span)));
 }

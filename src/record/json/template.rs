@@ -102,7 +102,10 @@ impl JsonTemplate {
         text[0] = b'{';
         // UTF-8 is checked much faster in whole words.
         let text = str::from_utf8(text.get(..=length | 15)?).ok()?;
-        out.push_str(text.get(..length.max(1)).filter(|_| rest.remaining() == 0)?);
+        if rest.remaining() != 0 {
+            return None;
+        }
+        out.push_str(text.get(..length.max(1))?);
         out.push('}');
         Some(tags)
     }
@@ -154,11 +157,15 @@ impl FieldTemplate {
             format!("{:32}", field.json_key_prefix).into_bytes().try_into().ok()?,
             field.json_key_prefix.len(),
         );
-        let tag_and_default = field.tag.filter(|_| field.is_tagged(version)).map(|tag| {
+
+        let mut tag_and_default = None;
+        if let Some(tag) = field.tag
+            && field.is_tagged(version)
+        {
             let mut default = String::new();
             JsonWriter::default().write_value(dynamic::default_value(field), &mut default);
-            (tag as usize, default)
-        });
+            tag_and_default = Some((tag as usize, default));
+        }
         Some(Self { padded_key_and_len: key, item_type, is_list, tag_and_default })
     }
 
@@ -205,7 +212,8 @@ impl FixedBuffer<'_> {
             Scalar::Int64 => cursor.i64().ok()?,
             Scalar::Uuid => {
                 let [open, id @ .., close] = self.reserve_and_advance::<24>(24)?;
-                (*open, *close) = (b'"', b'"');
+                *open = b'"';
+                *close = b'"';
                 cursor.uuid().ok()?.write_base64(id);
                 return Some(());
             }

@@ -11,7 +11,6 @@ use crate::image::{
     Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally,
     Voter,
 };
-use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log, file_name};
 use crate::model::availability::AvailabilityCounts;
 use crate::model::{reserved_directory_name, static_config_ids};
@@ -387,8 +386,9 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
             ),
         )
     }));
-    rows.extend(image.zk_migration().map(|(code, record)| {
-        let name = ZkMigrationState(code).display_name();
+    rows.extend(image.zk_migration().map(|(state, record)| {
+        let name = state.display_name();
+        let code = state.0;
         let since = since_suffix(image.log(), record);
         Row::new("ZooKeeper", format!("migration state {name} ({code}){since}"))
     }));

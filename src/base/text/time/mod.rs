@@ -181,8 +181,12 @@ pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
     let with_clock = |clock| parse(clock, "%#z").or_else(|| parse(clock, ""));
     let millis =
         ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock).or_else(|| parse("", ""));
+
     // chrono would take 26-01-02 for the year 26.
-    millis.filter(|_| text.find('-') == Some(4)).map(Timestamp)
+    if text.find('-') != Some(4) {
+        return None;
+    }
+    millis.map(Timestamp)
 }
 
 #[cfg(test)]

@@ -23,7 +23,7 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
 pub(super) fn migration_never_began(context: &Context<'_>) -> bool {
     let level = context.cluster_features().metadata_version;
     match context.image().zk_migration() {
-        Some((state, _)) => ZkMigrationState(state) == ZkMigrationState::NONE,
+        Some((state, _)) => state == ZkMigrationState::NONE,
         None => level.is_some_and(|level| level <= MAX_LEVEL_WITH_ZK_MIGRATION),
     }
 }

@@ -33,7 +33,7 @@ pub(crate) fn report_migration_state(
     let level = context.metadata_version();
     let migration = image
         .zk_migration()
-        .filter(|(state, _)| *state == wanted.0 && level <= MAX_LEVEL_WITH_ZK_MIGRATION);
+        .filter(|(state, _)| *state == wanted && level <= MAX_LEVEL_WITH_ZK_MIGRATION);
     let Some((_, record_ref)) = migration else { return };
     let mut detail = wanted.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {

@@ -28,7 +28,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     }
     if let Some(&(record, Change::ZkMigration { after: (state, _), .. })) = kept.changes.first()
         && in_log(record)
-        && ZkMigrationState(state) == ZkMigrationState::POST_MIGRATION
+        && state == ZkMigrationState::POST_MIGRATION
     {
         let detail = format!("finished {}, without the earlier steps", context.format_at(record));
         violations.set_summary_if_one("the migration from ZooKeeper skipped some of its steps");
@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
              lacks what was not copied";
         violations.add_fix(fix);
     } else if let Some((state, record)) = image.zk_migration()
-        && ZkMigrationState(state) == ZkMigrationState::MIGRATION
+        && state == ZkMigrationState::MIGRATION
         && has_no_migrated_data(context)
     {
         let detail = format!(

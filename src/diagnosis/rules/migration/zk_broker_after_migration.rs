@@ -22,8 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let image = context.image();
-    let state = image.zk_migration().map(|(state, record)| (ZkMigrationState(state), record));
-    let finished = match state {
+    let finished = match image.zk_migration() {
         Some((ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION, _)) => return,
         Some((ZkMigrationState::POST_MIGRATION, record)) => {
             format!(", the migration was finished {}", context.format_at(record))

@@ -79,7 +79,7 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
 fn parse_number(word: &str) -> Option<Value> {
     let is_numeric = word.starts_with(|c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | '.'))
         || matches!(word, "NaN" | "Infinity");
-    let real = || word.parse().ok().filter(|_| is_numeric).map(Value::Real);
+    let real = || if is_numeric { word.parse().ok().map(Value::Real) } else { None };
     word.parse().ok().map(Value::Int).or_else(|| word.parse().ok().map(Value::Count)).or_else(real)
 }
 

@@ -56,19 +56,25 @@ impl Filter {
             };
             return Self(Expression::Any(fields.into_iter().map(matches).collect()));
         }
-        let one_partition = text.rsplit_once('-').filter(|_| kind == Kind::Partition).and_then(
-            |(topic, number)| {
-                let number = Operand::Literal(number.parse::<i32>().ok()?.into());
-                let partition = Operand::Field(kind.field("partition").ok()?);
-                let suffix = Substring { is_suffix: true, ..Substring::new(topic) };
-                Some(Expression::All(vec![
-                    Expression::Predicate(Predicate::Search(fields.clone(), suffix)),
-                    Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
-                ]))
-            },
-        );
-        let anywhere = Expression::Predicate(Predicate::Search(fields, Substring::new(text)));
-        Self(Expression::Any([anywhere].into_iter().chain(one_partition).collect()))
+
+        let anywhere = Predicate::Search(fields.clone(), Substring::new(text));
+        let mut alternatives = vec![Expression::Predicate(anywhere)];
+
+        // Kafka's messages name a partition as `orders-3`, which no single field contains.
+        if kind == Kind::Partition
+            && let Some((topic, number)) = text.rsplit_once('-')
+            && let Ok(number) = number.parse::<i32>()
+            && let Ok(field) = kind.field("partition")
+        {
+            let number = Operand::Literal(number.into());
+            let partition = Operand::Field(field);
+            let suffix = Substring { is_suffix: true, ..Substring::new(topic) };
+            alternatives.push(Expression::All(vec![
+                Expression::Predicate(Predicate::Search(fields, suffix)),
+                Expression::Predicate(Predicate::Compare(partition, Comparison::Equal, number)),
+            ]));
+        }
+        Self(Expression::Any(alternatives))
     }
 
     /// A search for a regular expression, in the same columns as [`Filter::from_search`].

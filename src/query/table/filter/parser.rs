@@ -326,7 +326,10 @@ impl Parser {
         let right = self.parse_right_term(left.value_type())?;
         // A word on the left that is no literal of the right side's type is probably a misspelled
         // field.
-        let fits = |value_type: &FieldType| !matches!(&left.kind, TermKind::Word(word) if parse_literal(word, *value_type).is_none());
+        let fits = |value_type: &FieldType| match &left.kind {
+            TermKind::Word(word) => parse_literal(word, *value_type).is_some(),
+            _ => true,
+        };
         let value_type = left
             .value_type()
             .or(right.value_type().filter(fits))
@@ -343,7 +346,7 @@ impl Parser {
     fn type_check_term(&self, term: &Term, wanted: FieldType) -> Result<Operand> {
         let fits = term
             .value_type()
-            .is_some_and(|own| own == wanted || own.is_numeric() && wanted.is_numeric());
+            .is_some_and(|actual| actual == wanted || actual.is_numeric() && wanted.is_numeric());
         let mismatch = format!(", but the other side is {}", describe_type(wanted));
         match &term.kind {
             TermKind::Field(field) if fits => Ok(Operand::Field(field)),
@@ -440,7 +443,7 @@ impl Parser {
         let element = field
             .value_type
             .element_type()
-            .or(left.value_type().filter(|own| *own == FieldType::Text));
+            .or(left.value_type().filter(|left_type| *left_type == FieldType::Text));
         let element = element
             .ok_or_else(|| wrong_type_error(field, &left.span, ", neither list nor text"))?;
         let right = self.parse_right_term(Some(element))?;
