@@ -220,7 +220,7 @@ fn lay_out_problem_heading(
     let is_beside = beside.is_none_or(|room| room >= MIN_TEXT_WIDTH);
     let room = if is_beside { beside } else { full_width };
     let mut label = row.label.as_str();
-    let mut beside = Some(name).filter(|_| is_beside);
+    let mut beside = is_beside.then_some(name);
     let mut line = |spans| lines.push(StyledLine { spans, link: row.link.clone() });
     for text in wrap_text(&escape_keeping_shell_quotes(&row.text), room.unwrap_or(usize::MAX)) {
         let mut spans =

@@ -3,14 +3,15 @@
 use super::app::{Action, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::data::inputs::ReadOptions;
+use super::event::Event;
+use super::frame;
 use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
-use super::{Event, frame};
 use crate::base::error::Result;
 use crate::image::State;
 use crate::query::tree::Secrets;
-use crate::tui::app::keymap::{BINDINGS, Command, Key};
-use crate::tui::frame::layout::content_area;
+use crate::tui::keymap::{BINDINGS, Command, Key};
+use crate::tui::widgets::layout::content_area;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
@@ -107,8 +108,7 @@ impl HeadlessApp {
     fn from_loaded(loaded: LoadedState) -> Self {
         let size = (120, 40);
         let (sender, events) = channel();
-        let mut model =
-            Model::new(LoadingState::default(), settings(Executor::Background(sender)), size);
+        let mut model = Model::new(LoadingState::default(), settings(Executor::from(sender)), size);
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         let Ok(screen) = Terminal::new(TestBackend::new(size.0, size.1));
         Self { model, events, screen }

@@ -8,8 +8,10 @@
 mod app;
 mod data;
 mod detail;
+mod event;
 mod frame;
 mod headless;
+mod keymap;
 mod task;
 mod terminal;
 mod theme;
@@ -27,9 +29,10 @@ pub(crate) use theme::Theme;
 use crate::base::error::{Error, ErrorKind, PermissionDenied};
 use crate::base::ids::Timestamp;
 use crate::query::tree::Secrets;
-use app::keymap::{Command, Key};
 use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
+use event::Event;
+use keymap::{Command, Key};
 use std::path::PathBuf;
 use std::sync::mpsc::{Sender, channel};
 use std::time::{Duration, Instant};
@@ -66,23 +69,6 @@ pub(crate) enum BrowseError {
     Panicked(String),
 }
 
-#[derive(Debug)]
-pub(crate) enum Event {
-    Key(Key),
-    Action(Action),
-    Loaded(Result<Box<LoadedState>, Error>),
-    /// A thread in the background panicked.
-    Panicked,
-    /// Text that came at once, not key by key.
-    Paste(String),
-    /// The process was asked to stop for a while.
-    Suspend,
-    /// The process was resumed.
-    Resume,
-    /// The process was asked to end by a signal, or else the terminal is gone.
-    Terminate(Option<i32>),
-}
-
 /// How long nothing is drawn at first, so that a small state appears without a flicker.
 const FIRST_FRAME_DELAY: Duration = Duration::from_millis(60);
 /// How long an answer is waited for before a frame without it is drawn: most work is done by then.
@@ -112,7 +98,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
     let settings = Settings {
         secrets: Secrets::Masked,
         may_reveal_secrets: options.allowed_secrets_mode == Secrets::Revealed,
-        executor: Executor::Background(sender.clone()),
+        executor: Executor::from(sender.clone()),
         read_option_args: options.read_option_args,
         now: Some(Timestamp(chrono::Utc::now().timestamp_millis())),
     };
@@ -149,7 +135,9 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                         LoadingState { paths: other_paths, progress: TaskProgress::default() };
                     spawn_load(loading, copy, reading, sender.clone());
                 }
-                Some(Effect::Suspend) => drop(model.update(screen.suspend()?)),
+                Some(Effect::Suspend) => {
+                    model.update(screen.suspend()?);
+                }
                 Some(Effect::CopyToClipboard) => screen
                     .copy_to_clipboard(model.copied_texts.last().map_or("", String::as_str))?,
             }
@@ -201,7 +189,7 @@ fn spawn_load(
     options: ReadOptions,
     events: Sender<Event>,
 ) {
-    task::spawn_thread(events, move || {
+    event::spawn_thread(events, move || {
         Event::Loaded(
             LoadedState::open(&loading.paths, copy.as_deref(), &options, &loading.progress)
                 .map(Box::new),

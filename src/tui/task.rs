@@ -3,20 +3,22 @@
 //! A view starts a [`Task`] and polls it in `update`, so hidden views cost nothing. Dropping the
 //! task cancels the work.
 
-use super::Event;
-use super::app::Action;
 use crate::image::Progress;
-use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+
+/// What tasks need from the event loop, whose events they do not know.
+pub(crate) trait EventLoop: std::fmt::Debug + Send + Sync {
+    /// Runs `work` on a new thread, and wakes the loop when it returns or panics.
+    fn run_in_background(&self, work: Box<dyn FnOnce() + Send>);
+}
 
 /// Starts work.
 #[derive(Clone, Debug)]
 pub(crate) enum Executor {
     /// On a thread of its own; the event loop is notified when it is done.
-    Background(Sender<Event>),
+    Background(Arc<dyn EventLoop>),
     /// Synchronously, for tests.
     Inline,
 }
@@ -40,27 +42,18 @@ impl Executor {
         let slot = Arc::clone(&task.result);
         let progress = task.progress.clone();
         let run = move || {
-            if let (result, Ok(mut slot)) = (work(&progress), slot.lock()) {
+            let result = work(&progress);
+            if let Ok(mut slot) = slot.lock() {
                 *slot = result;
             }
-            Event::Action(Action::TaskDone)
         };
+
         match self {
-            Self::Background(events) => spawn_thread(events.clone(), run),
-            Self::Inline => drop(run()),
+            Self::Background(event_loop) => event_loop.run_in_background(Box::new(run)),
+            Self::Inline => run(),
         }
         task
     }
-}
-
-/// Runs `work` on a thread of its own, and sends the event that it returns, or reports its panic.
-pub(super) fn spawn_thread(events: Sender<Event>, work: impl FnOnce() -> Event + Send + 'static) {
-    let run: Box<dyn FnOnce() + Send> = Box::new(move || {
-        // Nobody listens any more when the user has left.
-        let _ = events
-            .send(std::panic::catch_unwind(AssertUnwindSafe(work)).unwrap_or(Event::Panicked));
-    });
-    std::thread::spawn(run);
 }
 
 /// The progress and cancellation flag of a task.
@@ -124,36 +117,4 @@ pub(super) fn take_if_finished<T>(task: &mut Option<Task<T>>) -> Option<T> {
     let result = task.as_ref()?.result.lock().ok()?.take()?;
     *task = None;
     Some(result)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use std::sync::mpsc::channel;
-
-    #[test]
-    fn tasks_notify_when_done_and_cancel_on_drop() {
-        let (sender, events) = channel();
-        let work = Executor::Background(sender);
-        let mut task = Some(work.spawn(|progress| {
-            progress.set_total(4);
-            progress.advance(1).then_some(7)
-        }));
-        assert!(matches!(events.recv().unwrap(), Event::Action(Action::TaskDone)));
-        assert_eq!(task.as_ref().unwrap().percent(), 25);
-        assert_eq!((take_if_finished(&mut task), task.is_none()), (Some(7), true));
-
-        let (go, started) = channel::<()>();
-        let task = work.spawn(move |progress| {
-            started.recv().ok();
-            assert!(!progress.advance(1));
-            None::<()>
-        });
-        drop(task);
-        go.send(()).unwrap();
-        assert!(matches!(events.recv().unwrap(), Event::Action(Action::TaskDone)));
-
-        let _task = work.spawn(|_| -> Option<()> { panic!("on purpose") });
-        assert!(matches!(events.recv().unwrap(), Event::Panicked));
-    }
 }

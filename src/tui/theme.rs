@@ -57,7 +57,7 @@ pub(super) fn selection_style(status: Status, focus: PaneFocus) -> Style {
     Style::new().fg(color).remove_modifier(Modifier::DIM).add_modifier(Modifier::REVERSED)
 }
 
-/// The state of the object that a row is about.
+/// The state of the object that a row is about. A more serious status compares greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Status {
     /// Former, stopped or left at its default.

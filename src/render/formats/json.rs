@@ -56,7 +56,8 @@ impl OriginJson {
 
     pub(crate) fn from_record(image: &Image, record: RecordRef) -> Option<Self> {
         let origin = image.log().origin(record)?;
-        let leader = image.quorum().leader_of(origin.epoch).filter(|_| !origin.in_snapshot);
+        // The epoch of a snapshot's batch does not say who wrote the record.
+        let leader = if origin.in_snapshot { None } else { image.quorum().leader_of(origin.epoch) };
         Some(Self::new(&origin, leader.map(|leader| leader.leader)))
     }
 }

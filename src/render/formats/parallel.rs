@@ -33,7 +33,10 @@ pub(crate) fn format_chunks_in_parallel<T: Send>(
                 let from = next;
                 let end = rows.end.min(next + size);
                 let (sender, receiver) = mpsc::sync_channel(1);
-                scope.spawn(move |_| drop(sender.send(format(from..end))));
+                scope.spawn(move |_| {
+                    // Nobody listens any more if the output has failed.
+                    let _ = sender.send(format(from..end));
+                });
                 pending.push_back((from, end, receiver));
                 next = end;
             }

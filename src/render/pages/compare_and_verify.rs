@@ -108,9 +108,9 @@ impl Page {
                     .filter(|p| p.suffix.is_some())
                     .map(|p| &*p.name)
                     .collect();
-                rows.extend(
-                    (!renamed.is_empty()).then(|| Row::new("set aside", join_and(&renamed))),
-                );
+                if !renamed.is_empty() {
+                    rows.push(Row::new("set aside", join_and(&renamed)));
+                }
             }
             self.blank_line();
             self.optional_line(

@@ -302,10 +302,9 @@ impl<'a> DetailsBuilder<'_, 'a> {
         {
             let what =
                 if rows.is_empty() { "everything; the files do not say when" } else { "the rest" };
-            rows.extend(
-                (rows.len() < MAX_CHANGES)
-                    .then(|| row((since, what.to_owned())).with_tone(Tone::Dim)),
-            );
+            if rows.len() < MAX_CHANGES {
+                rows.push(row((since, what.to_owned())).with_tone(Tone::Dim));
+            }
         }
         self.add_section("Last changes", rows, 0);
     }

@@ -21,7 +21,9 @@ use std::sync::Arc;
 fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
     if rows.len() > max {
         let more = rows.split_off(max.saturating_sub(1)).len();
-        rows.extend(Row::and_n_more(more as u64).filter(|_| max > 0));
+        if max > 0 {
+            rows.extend(Row::and_n_more(more as u64));
+        }
     }
 }
 
@@ -225,7 +227,7 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
 fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
-        let start = assessment.next_step().filter(|_| plan.steps.len() == 1);
+        let start = if plan.steps.len() == 1 { assessment.next_step() } else { None };
         let agreement = super::compare_and_verify::describe_agreement(cluster);
         return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
     }
@@ -285,7 +287,7 @@ pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> 
         Some("") => "with an empty id",
         id => id.unwrap_or("id unknown"),
     };
-    let level = image.features().metadata_version().filter(|_| best.has_records());
+    let level = if best.has_records() { image.features().metadata_version() } else { None };
     let level = level.map_or_else(String::new, |(level, _)| {
         format!(", metadata.version {}", metadata_version_name(level))
     });

@@ -202,10 +202,9 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     };
     let mut rows = vec![Row::new("quorum", kind)];
     let voter_ids = quorum.voter_ids();
-    rows.extend(
-        (quorum.voters().is_none() && !voter_ids.is_empty())
-            .then(|| Row::new("voters", join_and(&voter_ids))),
-    );
+    if quorum.voters().is_none() && !voter_ids.is_empty() {
+        rows.push(Row::new("voters", join_and(&voter_ids)));
+    }
     let leader = quorum.leader_history().last();
     rows.extend(leader.map(|last| {
         Row::new(
@@ -285,18 +284,19 @@ fn describe_features(state: &State) -> String {
     let has_data = [state.snapshot_tally(), state.log_tally()]
         .iter()
         .any(|tally| tally.metadata().next().is_some());
-    let formatted = bootstrap_metadata_version(state)
-        .filter(|_| !has_data && !state.defects().has_damage_errors());
+    let is_only_formatted = !has_data && !state.defects().has_damage_errors();
+    let formatted = if is_only_formatted { bootstrap_metadata_version(state) } else { None };
+
     let version = match (features.metadata_version(), formatted) {
-        (Some((own, _)), _) => level(own),
+        (Some((finalized, _)), _) => level(finalized),
         _ if is_missing => {
             "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it"
                 .to_owned()
         }
-        (None, Some(own)) => {
+        (None, Some(bootstrap)) => {
             format!(
                 "not recorded yet: the first leader writes {}, from bootstrap.checkpoint",
-                level(own)
+                level(bootstrap)
             )
         }
         _ if state.open_transaction().is_some() => {
@@ -333,9 +333,9 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         (reporting.clone(), "reported static configs"),
     ] {
         let label = if ids.len() == 1 { "broker" } else { "brokers" };
-        rows.extend(
-            (!ids.is_empty()).then(|| Row::new(label, format!("{}: {status}", join_and(&ids)))),
-        );
+        if !ids.is_empty() {
+            rows.push(Row::new(label, format!("{}: {status}", join_and(&ids))));
+        }
     }
     let partitions = AvailabilityCounts::new(before_shutdown);
     if partitions.partitions > 0 {
@@ -374,7 +374,9 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     let others = others
         .map(|(count, one)| counted(Thousands(count as u64), one, &format!("{one}s")))
         .join(", ");
-    rows.extend((!others.is_empty()).then(|| Row::new("also", others)));
+    if !others.is_empty() {
+        rows.push(Row::new("also", others));
+    }
     rows.extend(state.open_transaction().map(|open| {
         let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
         let pending = counted(Thousands(open.record_count as u64), "record", "records");

@@ -41,10 +41,10 @@ pub(super) fn numbered_steps<'a>(
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let mut label = "fix";
     let rows = assessment.fixes_for_cause(cause_index).flat_map(|(fix, condition)| {
-        let own =
+        let when =
             fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
         let action =
-            Row::new(own.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
+            Row::new(when.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
         [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
     });
     rows.collect()

@@ -147,8 +147,11 @@ impl PreflightPageBuilder<'_> {
         let is_decisive = self.main_verdict.blockers.is_empty()
             || remedy.actions.is_empty()
             || remedy.changes_request_to_downgrade();
-        let mut verdicts = self.main_verdict.verdicts.iter().filter(|_| is_decisive);
-        first.or_else(|| verdicts.find_map(FeatureVerdict::describe_non_node_refusal))
+        if first.is_some() || !is_decisive {
+            return first;
+        }
+
+        self.main_verdict.verdicts.iter().find_map(FeatureVerdict::describe_non_node_refusal)
     }
 
     fn blocked_headline(&self) -> String {
@@ -339,7 +342,7 @@ impl PreflightPageBuilder<'_> {
         let active = &cluster.active_controller;
         let is_assumed = !matches!(active.source, RangeSource::Given | RangeSource::Registration);
         let matters = is_assumed && !are_all_voters_checked && !request.changes.is_empty();
-        if let Some(release) = active.release.filter(|_| matters) {
+        if matters && let Some(release) = active.release {
             let text = format!("the active controller runs Kafka {release}; if not, add --release");
             rows.push(Row::new("assumed", text));
         }
@@ -429,9 +432,9 @@ impl PreflightPageBuilder<'_> {
             Some(Row::new(format_blockers([blocker]), message))
         });
         rows.extend(capped_rows(blockers.collect::<Vec<_>>().into_iter()));
-        rows.extend(
-            (!configs.files.is_empty()).then(|| Row::new("checked", join_and(&configs.files))),
-        );
+        if !configs.files.is_empty() {
+            rows.push(Row::new("checked", join_and(&configs.files)));
+        }
         rows.extend(
             notes
                 .iter()

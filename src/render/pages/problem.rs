@@ -35,11 +35,10 @@ impl Page {
         const MAX_SYMPTOMS: usize = 10;
         let cluster = &assessment.cluster;
         let cause = &assessment.diagnosis.causes[index];
-        let dir = cause
-            .nodes
-            .first()
-            .and_then(|&node| cluster.nodes[node].log.dir())
-            .filter(|_| cluster.nodes.len() == 1);
+        let dir = match cause.nodes.first() {
+            Some(&node) if cluster.nodes.len() == 1 => cluster.nodes[node].log.dir(),
+            _ => None,
+        };
         let mut rows = verbose_rows(&cause.problem, dir);
         rows.extend(cause.symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
             let location_text = if symptom.location == Location::default() {
@@ -151,24 +150,28 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
         Row::new("", format!("{not}without this record the rest {does}"))
     }));
     // The general meaning does not apply to a problem that another one caused.
-    let rule = find_rule(problem.code).filter(|_| problem.caused_by.is_none());
-    rows.extend(rule.map(|rule| Row::new("means", rule.meaning)));
+    if problem.caused_by.is_none()
+        && let Some(rule) = find_rule(problem.code)
+    {
+        rows.push(Row::new("means", rule.meaning));
+    }
     rows
 }
 
 /// The first objects that it is about, each with the record that made it so.
 fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let Some(affected) = &problem.affected else { return Vec::new() };
-    let shown = affected.first_objects.iter().take(max);
-    let mut rows: Vec<Row> = shown
-        .filter(|_| !affected.is_described_by_summary)
-        .map(|object| {
+
+    let mut rows = Vec::new();
+    if !affected.is_described_by_summary {
+        for object in affected.first_objects.iter().take(max) {
             let location_text = describe_log_offset(&object.location)
                 .map_or_else(String::new, |location_text| format!(" ({location_text})"));
-            Row::new(&*object.name, format!("{}{location_text}", object.description))
-                .with_link(&*object.tree_path)
-        })
-        .collect();
+            let text = format!("{}{location_text}", object.description);
+            rows.push(Row::new(&*object.name, text).with_link(&*object.tree_path));
+        }
+    }
+
     rows.extend(Row::and_n_more(affected.count.saturating_sub(max as u64)));
     rows
 }
@@ -206,7 +209,11 @@ fn describe_log_offset(location: &Location) -> Option<String> {
     let in_snapshot = name
         .and_then(|name| FileKind::from_name(&name.to_string_lossy()))
         .is_some_and(FileKind::is_snapshot);
-    location.offset.filter(|_| !in_snapshot).map(|offset| format!("offset {offset}"))
+    if in_snapshot {
+        return None;
+    }
+
+    location.offset.map(|offset| format!("offset {offset}"))
 }
 
 /// A place, with its file by its name in the directory.

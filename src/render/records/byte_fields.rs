@@ -94,7 +94,7 @@ pub(crate) fn record_fields<'a>(
         ByteField {
             position: start + label.span.start as u64,
             length: label.span.len(),
-            unredacted_bytes: field.filter(|_| !hidden),
+            unredacted_bytes: if hidden { None } else { field },
             value_text: if hidden { String::new() } else { describe(&label) },
             has_children: label.has_children,
             field_path: label.path,

@@ -57,9 +57,9 @@ fn write_value(
         Value::Int(n) => n.fmt(f),
         Value::Uint16(n) => n.fmt(f),
         Value::Float(n) => JavaDouble(n).fmt(f),
-        Value::Uuid(id) => match reserved_directory_name(id).filter(|_| is_directory_id) {
-            Some(name) => f.write_str(name),
-            None => id.fmt(f),
+        Value::Uuid(id) => match reserved_directory_name(id) {
+            Some(name) if is_directory_id => f.write_str(name),
+            _ => id.fmt(f),
         },
         Value::Text(text) => QuotedIfNeeded(&text.to_str()).fmt(f),
         Value::Bytes(bytes) => Base64(bytes).fmt(f),

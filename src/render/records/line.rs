@@ -197,9 +197,12 @@ impl<'l> RecordLine<'_, '_, 'l> {
             R::ClientQuota(r) => return write!(f, " = {}", JavaDouble(r.value)),
             R::FeatureLevel(r) => {
                 write!(f, " = {}", r.feature_level)?;
-                let level =
-                    levels::level(r.feature_level).filter(|_| r.name == levels::METADATA_VERSION);
-                return level.map_or(Ok(()), |level| write!(f, " ({})", level.name));
+                if r.name == levels::METADATA_VERSION
+                    && let Some(level) = levels::level(r.feature_level)
+                {
+                    write!(f, " ({})", level.name)?;
+                }
+                return Ok(());
             }
             R::AccessControlEntry(r) => {
                 return write!(
@@ -340,7 +343,9 @@ impl<'l> RecordLine<'_, '_, 'l> {
     fn write_unusual_fields(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let record = self.context.record;
         let hidden = !self.reveal && !self.context.batch.has_valid_crc();
-        if let Some(key) = record.key.filter(|_| !self.context.batch.header.is_control()) {
+        if let Some(key) = record.key
+            && !self.context.batch.header.is_control()
+        {
             write!(f, "  key: {}", hex_or_redacted(key, hidden))?;
         }
         for (key, value) in record.headers() {

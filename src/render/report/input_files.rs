@@ -50,8 +50,12 @@ pub(super) fn to_html(
                 @let (size, hash) = size_and_sha256(path, log, report.shows_checksums).unzip();
                 tr.file {
                     td { (text_to_html(&path.file_name().unwrap_or_default().to_string_lossy())) }
-                    td.number { (size.map_or_else(|| "unknown".to_owned(), |size| Thousands(size).to_string())) }
-                    @if report.shows_checksums { td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) } }
+                    td.number {
+                        @if let Some(size) = size { (Thousands(size)) } @else { "unknown" }
+                    }
+                    @if report.shows_checksums {
+                        td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) }
+                    }
                 }
             }
         }
@@ -59,9 +63,12 @@ pub(super) fn to_html(
     let partitions: usize = cluster.log_dirs().map(|dir| dir.partitions.len()).sum();
     html! {
         p.intro {
-            "Read from " (text_to_html(&join_and(report.input_paths.iter().map(|path| path.display())))) "."
+            "Read from "
+            (text_to_html(&join_and(report.input_paths.iter().map(|path| path.display()))))
+            "."
             @if partitions > 0 {
-                " The names and ids of " (Thousands(partitions as u64)) " partition directories were checked too."
+                " The names and ids of " (Thousands(partitions as u64))
+                " partition directories were checked too."
             }
             " No file was changed."
         }

@@ -45,7 +45,9 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
             b { (row.label) } " " span { (text_to_html(&row.text)) } " " code { (code) }
         },
         Block::Rows(_, all) => (rows_to_html(all)),
-        Block::Table(all) => table { @for cells in all { tr { @for cell in cells { td { (text_to_html(cell)) } } } } },
+        Block::Table(all) => table {
+            @for cells in all { tr { @for cell in cells { td { (text_to_html(cell)) } } } }
+        },
     } } }
 }
 
@@ -53,7 +55,11 @@ pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
     html! { dl { @for row in rows {
         @if !row.label.is_empty() { dt { (text_to_html(&row.label)) } }
         dd.(tone_class(row.tone)) {
-            @if row.is_command { pre { (escape_keeping_shell_quotes(&row.text)) } } @else { (text_to_html(&row.text)) }
+            @if row.is_command {
+                pre { (escape_keeping_shell_quotes(&row.text)) }
+            } @else {
+                (text_to_html(&row.text))
+            }
         }
     } } }
 }
@@ -68,7 +74,10 @@ pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Markup>
 /// Says that a list of `count` entries was cut, and which command has all of them.
 pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
     html! { @if count > MAX_ROWS {
-        p.intro { "These are " (MAX_ROWS) " of " (Thousands(count as u64)) ". " code { (command) } " shows all." }
+        p.intro {
+            "These are " (MAX_ROWS) " of " (Thousands(count as u64)) ". "
+            code { (command) } " shows all."
+        }
     } }
 }
 
@@ -96,13 +105,19 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
         let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
         html! { tr { @for (_, value) in shown { @match value {
             Value::Time(time) if time.0 >= 0 => td.time { (UtcNoSuffix(*time)) },
-            Value::TimeAtOrBefore(time) if time.0 >= 0 => td.time { "before " (UtcNoSuffix(*time)) },
+            Value::TimeAtOrBefore(time) if time.0 >= 0 => td.time {
+                "before " (UtcNoSuffix(*time))
+            },
             _ if value.is_empty() => td { "–" },
             _ => td { (value.format(ValueFormat::Inline)) },
         } } } }
     };
     html! {
-        @if rows.is_empty() { p.empty { "None found." } } @else { (table(&head, rows.iter().map(row))) }
+        @if rows.is_empty() {
+            p.empty { "None found." }
+        } @else {
+            (table(&head, rows.iter().map(row)))
+        }
         (truncation_note(objects.rows().len(), &format!("kraftlens list {}", kind.plural())))
     }
 }

@@ -74,15 +74,19 @@ impl Report<'_> {
                 head {
                     meta charset="utf-8";
                     meta name="viewport" content="width=device-width, initial-scale=1";
-                    meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
+                    meta http-equiv="Content-Security-Policy"
+                        content="default-src 'none'; style-src 'unsafe-inline'";
                     title { (escape(&title)) ": metadata report" }
                     style { (PreEscaped(include_str!("style.css"))) }
                 }
                 body {
                     @if self.clusters.len() > 1 { (self.verdict_table(&title)) }
-                    @for (index, cluster) in self.clusters.iter().enumerate() { (cluster.article(index + 1, self)) }
+                    @for (index, cluster) in self.clusters.iter().enumerate() {
+                        (cluster.article(index + 1, self))
+                    }
                     footer {
-                        "Written by kraftlens " (env!("CARGO_PKG_VERSION")) " from files, without connecting to Kafka."
+                        "Written by kraftlens " (env!("CARGO_PKG_VERSION"))
+                        " from files, without connecting to Kafka."
                         " Passwords and keys are left out."
                     }
                 }
@@ -164,13 +168,17 @@ impl ClusterReport<'_> {
         let unknown_configs = describe_unknown_configs(&derived());
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
+        let lineages = self.histories_by_lineage.iter().zip(&timelines);
+        let first_fork = cluster.forks.iter().map(|fork| fork.offset).min();
         let sections = [
             self.problems_section(),
-            html! { @for (index, ((nodes, history), timeline)) in self.histories_by_lineage.iter().zip(&timelines).enumerate() {
+            html! { @for (index, ((nodes, history), timeline)) in lineages.enumerate() {
                 // What all copies have is listed once.
-                @let fork = cluster.forks.iter().map(|fork| fork.offset).min().filter(|_| index > 0);
+                @let fork = if index > 0 { first_fork } else { None };
                 (self.source_nodes_note(nodes, fork))
-                @if let Some(timeline) = timeline { (timeline.outage_table(fork)) (event_table(history, fork)) }
+                @if let Some(timeline) = timeline {
+                    (timeline.outage_table(fork)) (event_table(history, fork))
+                }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
             html! {
@@ -189,11 +197,16 @@ impl ClusterReport<'_> {
                 (self.access_changes(timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 @for (kind, name) in ACCESS_CONTROL_KINDS {
-                    @if !derived().ids(kind).is_empty() { h3 { (name) " at the end of the log" } (objects(kind)) }
+                    @if !derived().ids(kind).is_empty() {
+                        h3 { (name) " at the end of the log" } (objects(kind))
+                    }
                 }
             },
             html! { ul {
-                @for gap in caveats.iter().chain(&unknown_configs).chain(&self.describe_unknowns()) { li { (text_to_html(gap)) } }
+                @let unknowns = self.describe_unknowns();
+                @for gap in caveats.iter().chain(&unknown_configs).chain(&unknowns) {
+                    li { (text_to_html(gap)) }
+                }
             } },
             input_files::to_html(cluster, &self.server_properties, report),
         ];
@@ -202,14 +215,18 @@ impl ClusterReport<'_> {
                 p.kicker { "Metadata report" }
                 h1 { (text_to_html(&self.title())) }
                 p.intro {
-                    @if end.time.0 > 0 { "State on " (UtcNoSuffix(end.time)) ", up to offset " (end.offset) ". " }
+                    @if end.time.0 > 0 {
+                        "State on " (UtcNoSuffix(end.time)) ", up to offset " (end.offset) ". "
+                    }
                     "All times are UTC."
                 }
             }
             div.verdict.(self.verdict_class(report)) {
                 p.kicker {
                     "Verdict"
-                    @for (count, name) in [(count(Severity::Error), "error"), (count(Severity::Warning), "warning")] {
+                    @let errors = count(Severity::Error);
+                    @let warnings = count(Severity::Warning);
+                    @for (count, name) in [(errors, "error"), (warnings, "warning")] {
                         @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
                     }
                 }
@@ -219,11 +236,19 @@ impl ClusterReport<'_> {
             }
             (markup::rows_to_html(&cluster_summary_rows(self.assessment, 6)))
             @for ((nodes, _), timeline) in self.histories_by_lineage.iter().zip(&timelines) {
-                @if let Some(timeline) = timeline { figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) } }
+                @if let Some(timeline) = timeline {
+                    figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) }
+                }
             }
-            nav { @for (index, name) in (1..).zip(SECTION_TITLES) { a href={ "#c" (cluster_number) "-" (index) } { (name) } } }
+            nav {
+                @for (index, name) in (1..).zip(SECTION_TITLES) {
+                    a href={ "#c" (cluster_number) "-" (index) } { (name) }
+                }
+            }
             @for (index, (name, content)) in SECTION_TITLES.iter().zip(sections).enumerate() {
-                section #{ "c" (cluster_number) "-" (index + 1) } { h2 { span { (index + 1) } (name) } (content) }
+                section #{ "c" (cluster_number) "-" (index + 1) } {
+                    h2 { span { (index + 1) } (name) } (content)
+                }
             }
         } }
     }
@@ -262,10 +287,14 @@ impl ClusterReport<'_> {
             (truncation_note(problems.len(), "kraftlens audit -v"))
             @if !plan_rows.is_empty() {
                 h3 { "Plan" }
-                @if let Some(summary) = plan.do_not_start_warning(cluster) { p { (text_to_html(&summary)) } }
+                @if let Some(summary) = plan.do_not_start_warning(cluster) {
+                    p { (text_to_html(&summary)) }
+                }
                 (markup::rows_to_html(&plan_rows))
             }
-            @if notes.len() > 0 { h3 { "Also worth knowing" } (markup::rows_to_html(&notes.collect::<Vec<_>>())) }
+            @if notes.len() > 0 {
+                h3 { "Also worth knowing" } (markup::rows_to_html(&notes.collect::<Vec<_>>()))
+            }
         }
     }
 
@@ -283,8 +312,12 @@ impl ClusterReport<'_> {
             [..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
-                td.time { (UtcNoSuffix(point.time)) } td.number { (point.offset) } td.what { (text_to_html(&capitalize(summary))) }
-                @if head.len() > 3 { td { (text_to_html(&self.assessment.cluster.node_names(nodes))) } }
+                td.time { (UtcNoSuffix(point.time)) }
+                td.number { (point.offset) }
+                td.what { (text_to_html(&capitalize(summary))) }
+                @if head.len() > 3 {
+                    td { (text_to_html(&self.assessment.cluster.node_names(nodes))) }
+                }
             } }
         });
         html! {
@@ -373,6 +406,8 @@ fn event_table(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup 
         } }
     });
     html! { @if !events.is_empty() {
-        h3 { "Events" } (table(&["Time", "Offset", "Event"], rows)) (truncation_note(events.len(), "kraftlens history"))
+        h3 { "Events" }
+        (table(&["Time", "Offset", "Event"], rows))
+        (truncation_note(events.len(), "kraftlens history"))
     } }
 }

@@ -116,7 +116,8 @@ impl Timeline {
                 IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
                 IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
-            let cause = history.cause(interval).filter(|_| interval.is_partition_problem());
+            let cause =
+                if interval.is_partition_problem() { history.cause(interval) } else { None };
             let span = LaneInterval {
                 severity,
                 interval: interval.clone(),
@@ -180,7 +181,8 @@ impl Timeline {
         let to = UtcNoSuffix(Timestamp(self.to_ms));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
-            div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" aria-label="The outages of section 2" {
+            div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) }
+                role="img" aria-label="The outages of section 2" {
                 (self.draw_axis(height))
                 @for (index, (lane, spans)) in (0..).zip(&lanes) {
                     (self.draw_lane(**lane, spans, AXIS_HEIGHT + index * lane_height, lane_height))
@@ -191,7 +193,9 @@ impl Timeline {
                     span.(severity.name()) { (severity.label()) }
                 }
                 "≥ began before the log, or has not ended"
-                @if omitted > 0 { ". Not drawn: " (counted(omitted, "more broker", "more brokers")) }
+                @if omitted > 0 {
+                    ". Not drawn: " (counted(omitted, "more broker", "more brokers"))
+                }
             }
         }
     }
@@ -214,11 +218,15 @@ impl Timeline {
             .filter(|time| *time >= self.from_ms && self.x_of_time(*time) < WIDTH - 24)
             .collect();
         html! { @for (index, &time) in ticks.iter().enumerate() {
-            @let (x, text) = (self.x_of_time(time), UtcNoSuffix(Timestamp(time)).to_string());
+            @let x = self.x_of_time(time);
+            @let text = UtcNoSuffix(Timestamp(time)).to_string();
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
-            @if index == 0 || time / DAY_MS != ticks[index - 1] / DAY_MS { text.tick x=(x.min(WIDTH - 36)) y="12" { (day) } }
-            text.tick x=(x) y="27" { (clock.get(..5).filter(|_| step >= 60_000).unwrap_or(clock)) }
+            @if index == 0 || time / DAY_MS != ticks[index - 1] / DAY_MS {
+                text.tick x=(x.min(WIDTH - 36)) y="12" { (day) }
+            }
+            @let without_seconds = clock.get(..5).unwrap_or(clock);
+            text.tick x=(x) y="27" { @if step >= 60_000 { (without_seconds) } @else { (clock) } }
         } }
     }
 
@@ -259,9 +267,12 @@ impl Timeline {
             };
             let inside = Some((bar.left + bar.right - width) / 2)
                 .filter(|x| *x >= bar.left && (!is_up || is_free(x)));
-            if let Some(x) = inside.or_else(|| {
-                [bar.right, bar.left - width].into_iter().filter(|_| !is_up).find(is_free)
-            }) {
+            let mut position = inside;
+            if position.is_none() && !is_up {
+                position = [bar.right, bar.left - width].into_iter().find(is_free);
+            }
+
+            if let Some(x) = position {
                 taken.push((x, x + width));
                 labels.push((x + width / 2, label, inside.is_some() && !is_up));
             }
@@ -279,15 +290,21 @@ impl Timeline {
         html! { g {
             text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
             @for bar in bars.values().flatten() {
-                @let (span, width) = (bar.longest, bar.right - bar.left);
-                rect.(span.severity.name()) x=(bar.left) y=(top + margin) width=(width) height=(height - 2 * margin) {
+                @let span = bar.longest;
+                @let width = bar.right - bar.left;
+                rect.(span.severity.name()) x=(bar.left) y=(top + margin)
+                    width=(width) height=(height - 2 * margin) {
                     title {
                         (UtcNoSuffix(span.interval.start.time)) " " (escape(&span.title))
-                        @if span.severity != BarSeverity::AccessChange { " (" (span.duration_text()) ")" }
+                        @if span.severity != BarSeverity::AccessChange {
+                            " (" (span.duration_text()) ")"
+                        }
                     }
                 }
             }
-            @for (x, label, is_inside) in labels { text.label.inside[is_inside] x=(x) y=(baseline) { (label) } }
+            @for (x, label, is_inside) in labels {
+                text.label.inside[is_inside] x=(x) y=(baseline) { (label) }
+            }
         } }
     }
 
@@ -306,9 +323,15 @@ impl Timeline {
         sort_by_key(&mut outages, |span| (span.interval.start.offset, span.cause.is_some()));
         let rows = outages.iter().map(|span| {
             html! { tr.(span.severity.name()) {
-                td.time { @if span.interval.began_before_log { "before " } (UtcNoSuffix(span.interval.start.time)) }
+                td.time {
+                    @if span.interval.began_before_log { "before " }
+                    (UtcNoSuffix(span.interval.start.time))
+                }
                 td.number { (span.interval.start.offset) }
-                td.what { (text_to_html(&capitalize(&span.title))) @if span.interval.is_ongoing { ", until the log ends" } }
+                td.what {
+                    (text_to_html(&capitalize(&span.title)))
+                    @if span.interval.is_ongoing { ", until the log ends" }
+                }
                 td.time { (span.duration_text()) }
                 td { (text_to_html(span.cause.as_deref().unwrap_or_default())) }
             } }

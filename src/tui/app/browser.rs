@@ -6,20 +6,20 @@ use crate::base::ids::Offset;
 use crate::base::text::shell_quote;
 use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
-use crate::tui::frame::layout::{Layout, LayoutRequest, content_area};
+use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{
     Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview,
 };
+use crate::tui::widgets::layout::{Layout, LayoutRequest, content_area};
 use crate::tui::widgets::page_view::wrap_line;
 use crate::tui::widgets::text_filter::Syntax;
 use ratatui::layout::Rect;
@@ -155,8 +155,11 @@ impl Browser {
             *offset == ctx.log_position.offset && self.time_travel.following.is_none()
         };
         let cached = self.end_of_log_diagnosis.clone().filter(is_current);
-        let reused = self.ctx.diagnosis.clone().filter(|_| self.reuses_stale_diagnosis);
-        ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis)).or(reused);
+        ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis));
+        if ctx.diagnosis.is_none() && self.reuses_stale_diagnosis {
+            ctx.diagnosis.clone_from(&self.ctx.diagnosis);
+        }
+
         self.history_is_stale |= self.time_travel.following.is_some();
         self.ctx = ctx;
         self.detail = None;
@@ -413,7 +416,9 @@ impl Browser {
     /// Goes to the previous screen. Returns false if there is none.
     pub(crate) fn try_go_back(&mut self) -> bool {
         match self.visited_stacks.as_mut_slice() {
-            [.., stack] if stack.screens.len() > 1 => drop(stack.screens.pop()),
+            [.., stack] if stack.screens.len() > 1 => {
+                stack.screens.pop();
+            }
             [_, _, ..] => self.closed_stacks.extend(self.visited_stacks.pop()),
             _ => return false,
         }
@@ -509,33 +514,41 @@ impl Browser {
         let mut commands = vec![Command::Open];
         if self.focus == Focus::Detail {
             commands.push(Command::Back);
-            commands.extend(is_object.then_some(Command::ToggleShowAll));
+            if is_object {
+                commands.push(Command::ToggleShowAll);
+            }
             commands.push(Command::CopyValue);
         } else {
-            commands
-                .extend((screen.panels.len() > 1).then_some(Command::CycleFocus { forward: true }));
-            commands.extend(view.filter().map(|_| Command::Filter));
+            if screen.panels.len() > 1 {
+                commands.push(Command::CycleFocus { forward: true });
+            }
+            if view.filter().is_some() {
+                commands.push(Command::Filter);
+            }
+
             commands.extend(view.own_commands());
         }
-        commands.extend((!self.time_travel.log_position.is_end).then_some(Command::EndOfLog));
+        if !self.time_travel.log_position.is_end {
+            commands.push(Command::EndOfLog);
+        }
         if self.shows_main_screen(ScreenId::Overview) {
-            commands.extend(
-                (self.ctx.input.copies_if_several.len() > 1).then_some(Command::NextLogCopy),
-            );
-            commands.extend(self.ctx.has_log_history().then_some(Command::LastHealthy));
+            if self.ctx.input.copies_if_several.len() > 1 {
+                commands.push(Command::NextLogCopy);
+            }
+            if self.ctx.has_log_history() {
+                commands.push(Command::LastHealthy);
+            }
         }
         if self.time_travel.shows_time_bar {
             commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
             commands.extend([Command::Diff, Command::ToggleMark]);
         }
-        commands.extend(
-            (self.detail.is_some() && self.focus == Focus::View).then_some(Command::Details),
-        );
-        commands.extend(
-            [Command::History, Command::GoToRecord, Command::Bytes]
-                .into_iter()
-                .filter(|_| is_object),
-        );
+        if self.detail.is_some() && self.focus == Focus::View {
+            commands.push(Command::Details);
+        }
+        if is_object {
+            commands.extend([Command::History, Command::GoToRecord, Command::Bytes]);
+        }
         commands
     }
 
@@ -543,7 +556,9 @@ impl Browser {
     /// `cd`.
     pub(crate) fn working_directory(&self) -> Node {
         let tree = self.ctx.tree();
-        match self.selected_node().filter(|_| self.shows_main_screen(ScreenId::Tree)) {
+        let selected =
+            if self.shows_main_screen(ScreenId::Tree) { self.selected_node() } else { None };
+        match selected {
             Some(node) if node.is_directory() => node,
             Some(node) => tree.parent(&node),
             None => self
@@ -584,7 +599,7 @@ impl Browser {
     /// The command line that prints what is shown, quoted for a shell and safe for a terminal.
     pub(crate) fn command_line(&self, cli_args: &[String]) -> String {
         let ctx = &self.ctx;
-        let detail = self.detail.as_ref().filter(|_| self.focus == Focus::Detail);
+        let detail = if self.focus == Focus::Detail { self.detail.as_ref() } else { None };
         let mut arguments = match detail.and_then(|detail| detail.command_args(ctx)) {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ScreenId::Overview) => vec!["info".to_owned()],
@@ -611,20 +626,16 @@ impl Browser {
         {
             arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
         }
-        for file in ctx
-            .input
-            .options
-            .server_properties
-            .iter()
-            .filter(|_| matches!(&*command, "info" | "audit" | "list"))
-        {
-            arguments.extend([
-                "--server-properties".to_owned(),
-                file.path.to_string_lossy().into_owned(),
-            ]);
+        if matches!(&*command, "info" | "audit" | "list") {
+            for file in &ctx.input.options.server_properties {
+                arguments.push("--server-properties".to_owned());
+                arguments.push(file.path.to_string_lossy().into_owned());
+            }
         }
         arguments.extend_from_slice(cli_args);
-        arguments.extend((ctx.secrets == Secrets::Revealed).then(|| "--reveal".to_owned()));
+        if ctx.secrets == Secrets::Revealed {
+            arguments.push("--reveal".to_owned());
+        }
         let mut line = arguments
             .iter()
             .fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg));

@@ -1,7 +1,6 @@
 //! What is on the screen, and what each action does to it. Nothing here knows a terminal.
 
 pub(crate) mod browser;
-pub(crate) mod keymap;
 pub(crate) mod prompt_commands;
 pub(crate) mod prompt_suggestions;
 pub(crate) mod text_input;
@@ -10,15 +9,15 @@ pub(crate) mod tree_paths;
 use super::data::context::{Context, LoadedState, Settings};
 use super::data::time_travel::{Destination, TimeTravel};
 use super::frame::{footer, header, help, time_bar};
+use super::keymap::{self, Command, Key, line_delta};
 use super::task::TaskProgress;
 use super::terminal::clipboard;
 use super::views::{SCREENS, ScreenId};
 use super::widgets::cursor::ListCursor;
 use crate::base::text::escape;
 use crate::query::tree::Secrets;
-use crate::tui::frame::layout::{Layout, content_area};
+use crate::tui::widgets::layout::{Layout, content_area};
 use browser::{Browser, content_size};
-use keymap::{Command, Key, line_delta};
 use prompt_suggestions::PromptSearch;
 use ratatui::layout::{Position, Rect};
 use std::path::PathBuf;
@@ -180,7 +179,9 @@ impl Model {
             // There is no prompt on the screen yet that it could cancel.
             Some(Command::Quit) if self.browser.is_none() => {}
             _ => {
-                self.type_ahead.extend((self.type_ahead.len() < MAX_TYPE_AHEAD).then_some(key));
+                if self.type_ahead.len() < MAX_TYPE_AHEAD {
+                    self.type_ahead.push(key);
+                }
                 return None;
             }
         }
@@ -255,9 +256,9 @@ impl Model {
     /// Whether the pane with the focus has loaded its rows.
     fn has_loaded_rows(&self) -> bool {
         self.browser.as_ref().is_some_and(|browser| {
-            let detail = browser.detail.as_ref().filter(|_| browser.focus == Focus::Detail);
-            detail.is_none_or(|detail| !detail.is_loading_page())
-                && browser.active_view().is_loaded()
+            let waits_for_details = browser.focus == Focus::Detail
+                && browser.detail.as_ref().is_some_and(|detail| detail.is_loading_page());
+            !waits_for_details && browser.active_view().is_loaded()
         })
     }
 
@@ -313,7 +314,8 @@ impl Model {
             return self.browser = Some(Browser::new(ctx, time));
         };
         // A mark survives a reload and a switch to another copy, so that D can compare them.
-        ctx.mark = browser.ctx.mark.take().filter(|_| ctx.input.paths == browser.ctx.input.paths);
+        let mark = browser.ctx.mark.take();
+        ctx.mark = if ctx.input.paths == browser.ctx.input.paths { mark } else { None };
         browser.time_travel = time;
         browser.time_travel.shows_time_bar |= ctx.mark.is_some();
         self.status_message =
@@ -362,30 +364,8 @@ impl Model {
         let message = &mut self.status_message;
         match command {
             Command::OpenPrompt => self.open_prompt(),
-            Command::Filter => {
-                browser.close_details();
-                let (view, _) = browser.active_view_mut();
-                view.begin_filter();
-                match view.filter() {
-                    Some(filter) => {
-                        self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) }
-                    }
-                    None => {
-                        *message = Some("nothing to filter here; : finds any object".to_owned())
-                    }
-                }
-            }
-            Command::Sort => match browser.active_view().sort_columns_and_current() {
-                (columns, _) if columns.is_empty() => {
-                    *message = Some("nothing to sort here".to_owned())
-                }
-                (columns, current) => {
-                    let mut list = ListCursor::default();
-                    list.resize(columns.len(), 0);
-                    list.select(current);
-                    self.mode = Mode::SortMenu { columns, list };
-                }
-            },
+            Command::Filter => self.open_filter(),
+            Command::Sort => self.open_sort_menu(),
             Command::SelectTab(index) => browser.show_or_cycle_tab(SCREENS[index].id),
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
             Command::StepInTime { forward } => browser.travel(Destination::Step { forward }),
@@ -413,7 +393,9 @@ impl Model {
                 view.begin_filter();
                 view.end_filter(false);
             }
-            Command::Back => _ = browser.try_go_back(),
+            Command::Back => {
+                browser.try_go_back();
+            }
             Command::Reload | Command::NextLogCopy => {
                 let input = browser.ctx.input.clone();
                 let is_next = command == Command::NextLogCopy;
@@ -475,6 +457,33 @@ impl Model {
         None
     }
 
+    fn open_filter(&mut self) {
+        let Some(browser) = &mut self.browser else { return };
+        browser.close_details();
+
+        let (view, _) = browser.active_view_mut();
+        view.begin_filter();
+        let Some(filter) = view.filter() else {
+            self.status_message = Some("nothing to filter here; : finds any object".to_owned());
+            return;
+        };
+        self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) };
+    }
+
+    fn open_sort_menu(&mut self) {
+        let Some(browser) = &self.browser else { return };
+        let (columns, current) = browser.active_view().sort_columns_and_current();
+        if columns.is_empty() {
+            self.status_message = Some("nothing to sort here".to_owned());
+            return;
+        }
+
+        let mut list = ListCursor::default();
+        list.resize(columns.len(), 0);
+        list.select(current);
+        self.mode = Mode::SortMenu { columns, list };
+    }
+
     fn copy_selection(&mut self, command: Command) -> Option<Effect> {
         let browser = self.browser.as_ref()?;
         let text = browser.detail.as_ref().map(|detail| match command {
@@ -499,7 +508,11 @@ impl Model {
             self.mode = Mode::Panes;
             return None;
         }
-        let layout = self.layout().filter(|_| matches!(self.mode, Mode::Panes))?;
+        if !matches!(self.mode, Mode::Panes) {
+            return None;
+        }
+
+        let layout = self.layout()?;
         let browser = self.browser.as_mut()?;
         let relative = |area: Rect| {
             let area = content_area(area);

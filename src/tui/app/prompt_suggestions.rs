@@ -68,10 +68,14 @@ impl PromptSearch {
 
     /// Selects another one. Returns whether there are any.
     pub(crate) fn try_move_selection(&mut self, by: isize) -> bool {
-        match (self.results.is_empty(), self.has_user_selection) {
-            (true, _) => return false,
-            (false, true) => self.result_cursor.step(by),
-            (false, false) => self.result_cursor.select(if by < 0 { usize::MAX } else { 0 }),
+        if self.results.is_empty() {
+            return false;
+        }
+
+        if self.has_user_selection {
+            self.result_cursor.step(by);
+        } else {
+            self.result_cursor.select(if by < 0 { usize::MAX } else { 0 });
         }
         self.has_user_selection = true;
         true

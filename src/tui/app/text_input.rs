@@ -2,7 +2,7 @@
 
 use super::prompt_commands::PromptOutcome;
 use super::{Effect, Mode, Model};
-use crate::tui::app::keymap::Command;
+use crate::tui::keymap::Command;
 use tui_input::{Input, InputRequest};
 
 const PROMPT_EXAMPLES: &str =
@@ -38,7 +38,9 @@ impl Model {
                 line.handle(request);
                 view.set_filter(line.value());
             }
-            _ => drop(view.handle(command, ctx, 1)),
+            _ => {
+                view.handle(command, ctx, 1);
+            }
         }
     }
 

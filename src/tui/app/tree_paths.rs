@@ -65,7 +65,9 @@ pub(crate) fn complete(tree: &Tree<'_>, from: &Node, path: &str) -> Option<Compl
         [] => return None,
         [(name, is_directory)] => {
             text.push_str(&quote(name));
-            text.extend(is_directory.then_some('/'));
+            if *is_directory {
+                text.push('/');
+            }
         }
         // An open quote would have to be closed at once, so the common prefix stays without one.
         _ => text.push_str(&found.common_prefix),

@@ -276,7 +276,9 @@ impl OwnedTable {
         // Warm the shared caches here, off the UI thread.
         owned.with_dependent(|_, table| {
             if let Some(object) = table.cursor().seek(0) {
-                kind.fields().for_each(|field| drop(table.comparable_value(field, object)));
+                for field in kind.fields() {
+                    table.comparable_value(field, object);
+                }
             }
         });
         owned

@@ -94,7 +94,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
         rows.extend(fix_rows(assessment, index));
     } else {
         rows.extend(loss_on_start_rows(assessment));
-        rows.extend(step_rows(assessment, &|own| own == index));
+        rows.extend(step_rows(assessment, &|candidate| candidate == index));
     }
     rows.extend(find_rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
     let objects = problem.affected.iter().flat_map(|evidence| &evidence.first_objects);

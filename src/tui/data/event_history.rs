@@ -49,13 +49,13 @@ pub(crate) struct EventRow {
 impl EventHistory {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
     pub(crate) fn load(state: &State, secrets: Secrets, progress: &TaskProgress) -> Option<Self> {
-        let own = state.image().log();
-        if own.segments().is_empty() && !own.may_have_unread_history() {
+        let state_log = state.image().log();
+        if state_log.segments().is_empty() && !state_log.may_have_unread_history() {
             return Some(Self::default());
         }
         // If the files are gone, the history begins where the state does.
-        let longest = own.reopen(None, BaseSnapshot::EarliestWithDeleted);
-        let log = Arc::new(longest.unwrap_or_else(|_| own.with_cutoff(None)));
+        let longest = state_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
+        let log = Arc::new(longest.unwrap_or_else(|_| state_log.with_cutoff(None)));
         let options = HistoryOptions {
             reveals_secrets: secrets == Secrets::Revealed,
             ..HistoryOptions::default()
@@ -112,10 +112,10 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         ..plain_row(depth, 0, event.summary())
     });
     // The details of a topic's event repeat its children.
-    for detail in
-        event.details().into_iter().filter(|_| event.is_aggregate() || event.children.is_empty())
-    {
-        rows.push(plain_row(depth + 1, rows.len() + 1, detail));
+    if event.is_aggregate() || event.children.is_empty() {
+        for detail in event.details() {
+            rows.push(plain_row(depth + 1, rows.len() + 1, detail));
+        }
     }
     event.children.iter().for_each(|child| append_event_rows(child, depth + 1, rows));
     rows[index].subtree_end = rows.len();

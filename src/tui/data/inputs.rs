@@ -103,7 +103,9 @@ impl Inputs {
             .flat_map(|cluster| &cluster.nodes)
             .filter_map(|node| node.config.clone());
         server_properties.extend(
-            found.filter(|file| options.server_properties.iter().all(|own| own.path != file.path)),
+            found.filter(|file| {
+                options.server_properties.iter().all(|given| given.path != file.path)
+            }),
         );
         let timeline = Some(Arc::new(Mutex::new(timeline)));
         let preloaded_cluster = Mutex::new(cluster);

@@ -324,7 +324,9 @@ fn apply_moves(
             }
         }
     }
-    if let Some(blocked) = blocked.filter(|_| target == from.offset) {
+    if let Some(blocked) = blocked
+        && target == from.offset
+    {
         return Err(blocked.to_owned());
     }
     let mut load = |offset, stride| {

@@ -18,7 +18,7 @@ use crate::query::tree::Secrets;
 use crate::render::records::byte_fields::{ByteField, record_fields};
 use crate::render::records::redaction::REDACTED;
 use crate::source::RecordRef;
-use crate::tui::app::keymap::{Command, line_delta};
+use crate::tui::keymap::{Command, line_delta};
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;

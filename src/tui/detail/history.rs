@@ -32,10 +32,10 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
                 omitted += 1;
             }
             let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
-            let time = event
-                .time
-                .filter(|_| is_in_log)
-                .map(|time| short_time(time, ctx.log_position.time));
+            let time = match event.time {
+                Some(time) if is_in_log => Some(short_time(time, ctx.log_position.time)),
+                _ => None,
+            };
             let row = Row::new(
                 time.unwrap_or_default(),
                 event_summary(event, ctx.secrets == Secrets::Revealed),
@@ -45,7 +45,8 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
                 ..row.with_tone(event_tone(event))
             });
         });
-    drop(history.skip_unselected_partitions().read(&log, progress)?);
+    history.skip_unselected_partitions().read(&log, progress)?;
+
     let mut page = Page::default();
     if events.is_empty() {
         page.line("No record mentions it.", Tone::Dim);

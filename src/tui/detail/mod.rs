@@ -18,7 +18,7 @@ use crate::record::Text;
 use crate::render::records::with_record;
 use crate::render::{Page, Tone};
 use crate::source::RecordRef;
-use crate::tui::app::keymap::Command;
+use crate::tui::keymap::Command;
 use bytes::HexView;
 
 /// What the pane shows.
@@ -90,7 +90,7 @@ impl DetailPane {
         };
         let revealed = node_value
             .map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
-        let selected = self.page_view.selected_value().filter(|_| focused);
+        let selected = if focused { self.page_view.selected_value() } else { None };
         selected
             .or_else(|| revealed.map(|value| escape(&value.to_line()).into_owned()))
             .unwrap_or_else(|| PageView::new(summary::describe(&self.selection, false, ctx)).text())

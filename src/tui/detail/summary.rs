@@ -26,7 +26,7 @@ pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Cont
         Selection::Record(record) => *record,
     };
     let mut fields = decode_fields(&ctx.state, record, ctx.secrets).unwrap_or_default();
-    if let Some(origin) = origin_fields(ctx.state.image(), record).filter(|_| shows_all_fields) {
+    if shows_all_fields && let Some(origin) = origin_fields(ctx.state.image(), record) {
         fields.add("position", origin);
     }
     let mut page = Page::default();

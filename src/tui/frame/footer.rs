@@ -3,11 +3,11 @@
 
 use crate::base::text::{display_width, escape, truncate_start};
 use crate::tui::app::browser::Browser;
-use crate::tui::app::keymap::{Command, non_typing_binding};
 use crate::tui::app::{Focus, Mode, Model};
-use crate::tui::frame::layout::Layout;
+use crate::tui::keymap::{Command, non_typing_binding};
 use crate::tui::theme;
 use crate::tui::widgets::canvas::LineWriter;
+use crate::tui::widgets::layout::Layout;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Text;

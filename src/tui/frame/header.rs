@@ -1,7 +1,7 @@
 //! The header: which cluster, when, and how it is; and the tabs.
 //!
 //! ```text
-//!  kraftlens  demo · controller 3002, newest of 3 · 2026-03-02 17:45:10 UTC     ✗ 1 error  ! 1 warning
+//!  kraftlens  demo · controller 3002, newest of 3 · 2026-03-02 17:45:10 UTC  ✗ 1 error  ! 1 warning
 //!  1 Overview  2 Timeline  3 Topics  4 Nodes  5 Configs  6 Security  7 Tree  8 Records  9 Problems
 //! ```
 
@@ -11,10 +11,10 @@ use crate::base::text::{UtcNoSuffix, counted, display_width, escape};
 use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
-use crate::tui::frame::layout::Layout;
 use crate::tui::theme::{self, Status};
 use crate::tui::views::{SCREENS, ScreenId, TAB_COUNT, round_duration};
 use crate::tui::widgets::canvas::LineWriter;
+use crate::tui::widgets::layout::Layout;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
@@ -54,11 +54,9 @@ pub(super) fn draw(
 fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
     if let Some(diagnosis) = &browser.ctx.diagnosis {
-        parts.extend(
-            diagnosis
-                .lacks_newer_kafka_records
-                .then(|| ("✗ incomplete".to_owned(), Status::Error.symbol_style())),
-        );
+        if diagnosis.lacks_newer_kafka_records {
+            parts.push(("✗ incomplete".to_owned(), Status::Error.symbol_style()));
+        }
         for (severity, one, many) in
             [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
         {
@@ -166,7 +164,7 @@ pub(crate) fn tab_at(current: ScreenId, width: u16, column: u16) -> Option<Scree
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::frame::layout::MIN_WIDTH;
+    use crate::tui::widgets::layout::MIN_WIDTH;
 
     /// Whatever the width, each main view can be seen and clicked; at 80 columns all have their
     /// names.

@@ -1,8 +1,8 @@
 //! The help, made from the keymap: first the keys that work here, then all of them.
 
 use crate::base::text::PadRight;
-use crate::tui::app::keymap::{BINDINGS, Command, HelpGroup, Key, non_typing_binding};
 use crate::tui::app::{Mode, Model};
+use crate::tui::keymap::{BINDINGS, Command, HelpGroup, Key, non_typing_binding};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::SCREENS;
 use itertools::Itertools as _;
@@ -36,12 +36,17 @@ const GLOBAL_COMMANDS: [Command; 7] = [
 
 /// The keys of a group, each with its help. The tabs come first.
 pub(crate) fn group_help(group: HelpGroup) -> Vec<(Vec<Key>, &'static str)> {
-    let tabs = ('1'..='9')
-        .zip(SCREENS)
-        .filter(|_| group == HelpGroup::Go)
-        .map(|(key, tab)| (vec![Key::Char(key)], tab.about));
-    let bindings = BINDINGS.iter().filter(|binding| binding.group == group);
-    tabs.chain(bindings.map(|binding| (binding.keys.to_vec(), binding.help))).collect()
+    let mut entries = Vec::new();
+    if group == HelpGroup::Go {
+        for (key, tab) in ('1'..='9').zip(SCREENS) {
+            entries.push((vec![Key::Char(key)], tab.about));
+        }
+    }
+
+    for binding in BINDINGS.iter().filter(|binding| binding.group == group) {
+        entries.push((binding.keys.to_vec(), binding.help));
+    }
+    entries
 }
 
 fn lines(model: &Model) -> Vec<Line<'static>> {

@@ -4,7 +4,6 @@
 pub(super) mod footer;
 pub(super) mod header;
 pub(super) mod help;
-pub(crate) mod layout;
 mod loading;
 pub(super) mod time_bar;
 
@@ -15,7 +14,7 @@ use super::theme::{self, PaneFocus, Theme};
 use super::views::View;
 use super::widgets::canvas::{Canvas, LineWriter};
 use crate::base::text::{display_width, truncate_end, truncate_start};
-use crate::tui::frame::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
+use crate::tui::widgets::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
@@ -74,11 +73,10 @@ fn draw_browser(
         let is_alone = index == 0 && screen.panels.len() == 1;
         let title = if is_alone { browser.breadcrumbs() } else { view.title() };
         // The path of the selection is below its details, if those are shown.
-        let path = browser
-            .detail
-            .as_ref()
-            .filter(|_| is_alone && layout.detail.is_empty())
-            .map_or("", |detail| &detail.path);
+        let path = match &browser.detail {
+            Some(detail) if is_alone && layout.detail.is_empty() => detail.path.as_str(),
+            _ => "",
+        };
         draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area, focus });
     }
     let area = layout.detail;

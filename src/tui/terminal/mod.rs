@@ -4,10 +4,9 @@
 pub(crate) mod clipboard;
 pub(crate) mod signals;
 
-use super::Event;
 use super::app::Action;
-use super::task::spawn_thread;
-use crate::tui::app::keymap::Key;
+use super::event::{Event, spawn_thread};
+use crate::tui::keymap::Key;
 use crossterm::event::{
     self, EnableBracketedPaste, EnableMouseCapture, KeyCode, KeyEvent, KeyModifiers, MouseButton,
     MouseEvent, MouseEventKind,

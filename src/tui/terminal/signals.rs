@@ -3,7 +3,8 @@
 //! The UI thread handles them between frames. If it does not respond in time, the terminal is
 //! restored and the process exits anyway.
 
-use crate::tui::{Event, terminal};
+use crate::tui::event::Event;
+use crate::tui::terminal;
 use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 use signal_hook::low_level::emulate_default_handler;
 use std::io;

@@ -20,7 +20,7 @@ use super::theme::Theme;
 use super::{FuzzDriver, frame};
 use crate::image::Progress as _;
 use crate::query::tree::Secrets;
-use crate::tui::app::keymap::{HelpGroup, Key};
+use crate::tui::keymap::{HelpGroup, Key};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Cell;

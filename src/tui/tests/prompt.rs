@@ -5,9 +5,9 @@ use super::{
     selection, settings, summary,
 };
 use crate::query::tree::Secrets;
-use crate::tui::app::keymap::Key;
 use crate::tui::app::{Action, Effect, LoadingState, Mode, Model};
 use crate::tui::data::context::Settings;
+use crate::tui::keymap::Key;
 use crate::tui::task::Executor;
 use std::sync::mpsc::channel;
 
@@ -211,8 +211,7 @@ fn enter_waits_for_background_search() {
         ("8kk", "records", "offset 231"),
     ] {
         let (events, answers) = channel();
-        let settings =
-            Settings { executor: Executor::Background(events), ..settings(Secrets::Masked) };
+        let settings = Settings { executor: Executor::from(events), ..settings(Secrets::Masked) };
         let mut model = Model::new(LoadingState::default(), settings, (80, 24));
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
         for c in typed.chars() {

@@ -20,8 +20,8 @@ use crate::model::effective_configs::{
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
 use crate::render::{self, Page, Tone};
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
+use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;

@@ -31,13 +31,12 @@ pub(super) fn describe_event_time(since: EventTime, ctx: &Context) -> String {
 }
 
 fn describe_time_with_prefix(since: EventTime, inexact_prefix: &str, ctx: &Context) -> String {
-    match (since.time.0 < 0, since.is_exact) {
-        (true, _) => "unknown".to_owned(),
-        (false, true) => short_time(since.time, ctx.log_position.time),
-        (false, false) => {
-            format!("{inexact_prefix} {}", short_time(since.time, ctx.log_position.time))
-        }
+    if since.time.0 < 0 {
+        return "unknown".to_owned();
     }
+
+    let time = short_time(since.time, ctx.log_position.time);
+    if since.is_exact { time } else { format!("{inexact_prefix} {time}") }
 }
 
 fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
@@ -88,10 +87,16 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
 fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
     let copies = &ctx.input.copies_if_several;
     let newest = copies.first()?;
-    let own = copies.iter().find(|copy| copy.node_id == Some(id))?;
-    let records =
-        newest.last_record.as_ref().ok()?.0.0.saturating_sub(own.last_record.as_ref().ok()?.0.0);
-    let is_behind = records > 0 && ctx.log_position.is_end && own.cluster_id == newest.cluster_id;
+    let node_copy = copies.iter().find(|copy| copy.node_id == Some(id))?;
+    let records = newest
+        .last_record
+        .as_ref()
+        .ok()?
+        .0
+        .0
+        .saturating_sub(node_copy.last_record.as_ref().ok()?.0.0);
+    let is_behind =
+        records > 0 && ctx.log_position.is_end && node_copy.cluster_id == newest.cluster_id;
     is_behind.then(|| format!("{} behind", Thousands(records.unsigned_abs())))
 }
 

@@ -4,9 +4,9 @@ use super::list_view::{ListRow, ListView, Listing};
 use super::{Target, View, render_bar};
 use crate::base::text::{HumanDuration, Thousands, UtcNoSuffix, counted};
 use crate::render::{self, Page};
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::LogCopy;
+use crate::tui::keymap::Command;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 

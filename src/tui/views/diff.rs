@@ -9,9 +9,9 @@ use crate::base::text::{Thousands, counted, truncate_start};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_defects};
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::{self, Page, Tone, action_mark, field_rows};
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::log_position::{LogPosition, MarkedState};
+use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
@@ -113,9 +113,9 @@ impl DiffSource {
         let (lines, totals) = if shows_all {
             let mut lines = Vec::new();
             let totals = comparison.run(&mut |change| {
-                lines.extend(
-                    (lines.len() < MAX_LISTED_CHANGES).then(|| comparison.row(change, reveal)),
-                );
+                if lines.len() < MAX_LISTED_CHANGES {
+                    lines.push(comparison.row(change, reveal));
+                }
                 progress.advance(0).then_some(()).ok_or(())
             });
             (lines, totals.ok()?)

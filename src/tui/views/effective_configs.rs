@@ -124,7 +124,13 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     // them counts.
     let mut groups: BTreeMap<String, (Vec<i32>, Vec<Setting>)> = BTreeMap::new();
     let brokers = image.cluster().brokers();
-    for broker in brokers.keys().copied().chain(brokers.is_empty().then_some(-1)) {
+    let mut broker_ids: Vec<i32> = brokers.keys().copied().collect();
+    if broker_ids.is_empty() {
+        // The topic's settings and the cluster's defaults apply even without a broker.
+        const NO_NODE: i32 = -1;
+        broker_ids.push(NO_NODE);
+    }
+    for broker in broker_ids {
         let file = ctx.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
         let chain = EffectiveConfigs::new(image, file).topic_settings(topic, broker, key);
         let value = chain.first().map_or("-".to_owned(), show);
@@ -145,7 +151,8 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
         };
         details.rows(chain.iter().enumerate().map(row).collect());
     }
-    let only = groups.first_key_value().filter(|_| groups.len() == 1);
+
+    let only = if groups.len() == 1 { groups.first_key_value() } else { None };
     match only
         .and_then(|(value, (brokers, chain))| Some((value, *brokers.first()?, chain.first()?)))
     {
@@ -161,9 +168,9 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
 }
 
 fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
-    let own = ctx.state.image().configs().for_topic(topic);
+    let overrides = ctx.state.image().configs().for_topic(topic);
     let mut keys: BTreeSet<&str> =
-        own.iter().flat_map(|own| own.keys()).map(|key| &**key).collect();
+        overrides.iter().flat_map(|overrides| overrides.keys()).map(|key| &**key).collect();
     let known = configs::all()
         .iter()
         .filter(|config| config.scope == Scope::Topic && config.is_in_latest_release());

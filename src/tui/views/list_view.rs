@@ -5,14 +5,14 @@ use super::{CustomDetails, Response, Selection, Target, View, split_args};
 use crate::base::text::{Thousands, escape};
 use crate::query::tree::Node;
 use crate::render::Page;
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::frame::layout::DetailPlacement;
+use crate::tui::keymap::Command;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Line;
 use std::sync::Arc;
@@ -188,9 +188,13 @@ impl View for ListView {
             .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
         // The listing's own summary may say that the rows are incomplete, so it stays beside a
         // filter.
-        let own = self.listing.title_summary.clone().or(filter.is_none().then_some(all));
+        let mut summary = self.listing.title_summary.clone();
+        if summary.is_none() && filter.is_none() {
+            summary = Some(all);
+        }
+
         let parts: Vec<String> =
-            filter.into_iter().chain(own).filter(|part| !part.is_empty()).collect();
+            filter.into_iter().chain(summary).filter(|part| !part.is_empty()).collect();
         (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
     }
 
@@ -210,7 +214,10 @@ impl View for ListView {
     }
 
     fn selected(&self, _: &Context) -> Option<Selection> {
-        self.row_at_line(self.list.cursor()).filter(|_| !self.is_stale)?.detail_subject.clone()
+        if self.is_stale {
+            return None;
+        }
+        self.row_at_line(self.list.cursor())?.detail_subject.clone()
     }
 
     fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
@@ -230,7 +237,9 @@ impl View for ListView {
             (Command::Left | Command::Right, _) => {
                 self.grid.scroll_columns(command == Command::Right)
             }
-            _ => drop(self.list.try_handle_movement(command, height)),
+            _ => {
+                self.list.try_handle_movement(command, height);
+            }
         }
         Response::Handled
     }
@@ -268,15 +277,16 @@ impl View for ListView {
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
-        match (self.matching_rows.is_empty(), self.listing.rows.is_empty()) {
-            (false, _) => {
-                let rows =
-                    (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row));
-                self.grid.draw(rows, &self.list, canvas);
-            }
-            _ if self.is_stale => Grid::draw_empty("reading …", canvas),
-            (true, true) => Grid::draw_empty(&escape(&self.listing.empty_message), canvas),
-            (true, false) => Grid::draw_empty("no match", canvas),
+        if !self.matching_rows.is_empty() {
+            let rows =
+                (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row));
+            self.grid.draw(rows, &self.list, canvas);
+        } else if self.is_stale {
+            Grid::draw_empty("reading …", canvas);
+        } else if self.listing.rows.is_empty() {
+            Grid::draw_empty(&escape(&self.listing.empty_message), canvas);
+        } else {
+            Grid::draw_empty("no match", canvas);
         }
     }
 

@@ -211,10 +211,15 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
     let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
     for topic in topics.iter() {
         progress.continue_unless_canceled()?;
-        let counted_partitions = topic.partitions().iter().filter(|_| !ctx.is_cluster_stopped());
-        let offline = counted_partitions.clone().filter(|partition| partition.is_offline()).count();
-        let lagging =
-            counted_partitions.filter(|partition| partition.is_under_replicated()).count();
+
+        let mut offline = 0;
+        let mut lagging = 0;
+        if !ctx.is_cluster_stopped() {
+            for partition in topic.partitions().iter() {
+                offline += usize::from(partition.is_offline());
+                lagging += usize::from(partition.is_under_replicated());
+            }
+        }
         ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
     }
     if ranked.len() > MAX_TOPICS {

@@ -4,8 +4,8 @@ use super::View;
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::problem::Severity;
 use crate::base::text::counted;
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
+use crate::tui::keymap::Command;
 use crate::tui::theme;
 use crate::tui::widgets::grid::Column;
 
@@ -14,9 +14,11 @@ const MAX_ROWS_TO_SHOW_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
 pub(super) fn open(shows_codes_and_notes: bool) -> Box<dyn View> {
-    let columns = std::iter::once(Column::untruncated(""))
-        .chain(shows_codes_and_notes.then(|| Column::text("")))
-        .collect();
+    let mut columns = vec![Column::untruncated("")];
+    if shows_codes_and_notes {
+        columns.push(Column::text(""));
+    }
+
     let commands: &[Command] = if shows_codes_and_notes { &[Command::ToggleShowAll] } else { &[] };
     ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {
         Some(load(ctx, shows_codes_and_notes, expands_notes).with_command_line("audit"))

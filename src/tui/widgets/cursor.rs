@@ -1,6 +1,6 @@
 //! The cursor in a list of lines, and the window over it.
 
-use crate::tui::app::keymap::{Command, line_delta};
+use crate::tui::keymap::{Command, line_delta};
 
 /// A cursor and the first line on the screen. Heights are those of the whole view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

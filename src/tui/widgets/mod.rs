@@ -3,5 +3,6 @@
 pub(crate) mod canvas;
 pub(crate) mod cursor;
 pub(crate) mod grid;
+pub(crate) mod layout;
 pub(crate) mod page_view;
 pub(crate) mod text_filter;

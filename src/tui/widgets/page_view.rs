@@ -65,7 +65,10 @@ impl PageView {
 
     /// The value of the selected row, escaped, joined again if it was wrapped.
     pub(crate) fn selected_value(&self) -> Option<String> {
-        let is_continuation = |line: &render::StyledLine| matches!(&*line.spans, [(_, label), _] if label.trim().is_empty());
+        let is_continuation = |line: &render::StyledLine| match &*line.spans {
+            [(_, label), _] => label.trim().is_empty(),
+            _ => false,
+        };
         let selected = self.screen_lines.get(self.list.cursor())?.0;
         let first = self
             .page_lines
@@ -114,11 +117,10 @@ pub(crate) fn tone_style(tone: Option<Tone>) -> Style {
 
 /// Breaks a line that is too wide, so that no part of a path or an id is lost.
 pub(crate) fn wrap_line(line: &render::StyledLine, width: usize) -> Vec<Line<'static>> {
-    let label = line
-        .spans
-        .first()
-        .filter(|_| line.spans.len() > 1)
-        .map_or(0, |(_, label)| display_width(label));
+    let label = match &*line.spans {
+        [(_, label), _, ..] => display_width(label),
+        _ => 0,
+    };
     let indent = if label > width / 2 { 0 } else { label };
     let mut lines = Vec::new();
     let mut current = Line::default();

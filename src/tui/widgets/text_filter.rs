@@ -47,7 +47,7 @@ impl Matcher {
         let is_regex =
             pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
         if !pattern.is_empty() {
-            let regex = is_regex.then(|| compile(pattern)).flatten().map(Syntax::Regex);
+            let regex = if is_regex { compile(pattern).map(Syntax::Regex) } else { None };
             let syntax = regex.or_else(|| GlobPattern::new(pattern).map(Syntax::Glob));
             matcher.syntax = syntax
                 .or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal))

@@ -48,6 +48,30 @@ fn modules_import_only_from_rows_above_their_own() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
+/// The parts of the browser below `app`. Each may use only those before it.
+const TUI_LAYERS: &[&str] = &["keymap", "theme", "task", "widgets", "data", "views", "detail"];
+
+#[test]
+fn views_and_what_they_use_do_not_import_the_app() {
+    let tui = project().join("src/tui");
+    let mut broken = Vec::new();
+    for path in walk(&tui) {
+        let relative = path.strip_prefix(&tui).unwrap();
+        let (part, depth) = module(relative);
+        let Some(layer) = TUI_LAYERS.iter().position(|name| *name == part) else { continue };
+
+        // Treat `tui` as the root, so that `imports` finds its parts and nothing else.
+        let text = std::fs::read_to_string(&path).unwrap();
+        let text = text.replace("crate::", "outside::").replace("outside::tui::", "crate::");
+        for (line, used) in imports(&text, depth) {
+            if !TUI_LAYERS[..=layer].contains(&used.as_str()) {
+                broken.push(format!("src/tui/{}:{line} uses `{used}`", relative.display()));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
 /// Prose may name a tool, but its subcommands and options come from `AdminCommand`.
 #[test]
 fn only_kafka_tools_builds_admin_command_lines() {

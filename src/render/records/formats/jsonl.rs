@@ -95,7 +95,8 @@ impl RecordFormatter for JsonlFormatter {
     fn write_record_error(&mut self, batch: &Batch<'_>, fault: &RecordError, out: &mut String) {
         let position = if batch.is_decompressed() { batch.position() } else { fault.position };
         out.push_str(&format!(
-            "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\"index\":{},\"length\":{},\"fault\":",
+            "{{\"kind\":\"fault\",\"file\":{},\"position\":{position},\"batchPosition\":{},\
+             \"index\":{},\"length\":{},\"fault\":",
             self.file_path_json,
             batch.position(),
             fault.index,
@@ -170,9 +171,10 @@ impl RecordJson<'_, '_, '_> {
             .add_number(batch.origin_offset(record).0)
             .add(",\"offsetInFile\":")
             .add_number(record.offset.0);
-        let cache_key = frame
-            .filter(|_| !is_control)
-            .map(|frame| (record.timestamp, frame.api_key, frame.version));
+        let cache_key = match frame {
+            Some(frame) if !is_control => Some((record.timestamp, frame.api_key, frame.version)),
+            _ => None,
+        };
         out.push_str(
             cache
                 .common_keys_json

@@ -133,10 +133,10 @@ impl TextFormatter {
         if batch.is_truncated() {
             add(format_args!("{}", self.paint.colorize(Tone::Error, "cut!")));
         }
-        match (batch.is_trusted(), batch.may_be_applied()) {
-            (false, true) => add(format_args!("applied anyway")),
-            (true, false) => add(format_args!("ignored: Kafka truncates it")),
-            _ => {}
+        if !batch.is_trusted() && batch.may_be_applied() {
+            add(format_args!("applied anyway"));
+        } else if batch.is_trusted() && !batch.may_be_applied() {
+            add(format_args!("ignored: Kafka truncates it"));
         }
         line
     }
@@ -163,11 +163,13 @@ impl RecordFormatter for TextFormatter {
 
     fn write_record(&self, context: &RecordContext<'_, '_>, _: &mut LineCache, out: &mut String) {
         let last = context.batch.header.last_offset().to_string();
-        let mark = match (context.batch.is_trusted(), context.batch.may_be_applied()) {
-            (true, true) => " ",
-            (false, true) => "+",
-            (false, false) => "?",
-            (true, false) => "-",
+        let is_applied = context.batch.may_be_applied();
+        let mark = if context.batch.is_trusted() {
+            if is_applied { " " } else { "-" }
+        } else if is_applied {
+            "+"
+        } else {
+            "?"
         };
         let offset = context.record.offset;
         let line = RecordLine {

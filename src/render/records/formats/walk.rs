@@ -302,7 +302,8 @@ impl<'l> FormatContext<'_, 'l> {
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
         for (row, (_, transaction)) in rows.clone().zip(pending) {
-            if matches!(chunk.parts.last(), Some(ChunkPart::Lines(lines)) if lines.len() >= CHUNK_BYTES)
+            if let Some(ChunkPart::Lines(lines)) = chunk.parts.last()
+                && lines.len() >= CHUNK_BYTES
             {
                 return (chunk, row);
             }

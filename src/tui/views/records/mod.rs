@@ -8,14 +8,14 @@ use crate::base::ids::Offset;
 use crate::base::text::escape;
 use crate::log::Log;
 use crate::source::RecordRef;
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::frame::layout::DetailPlacement;
+use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Span;
 use reader::{
@@ -147,17 +147,22 @@ impl RecordsView {
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
             let offset = record.map(|record| record.offset);
             let in_log = log.batch(row.position.batch_index).is_some_and(|b| !b.in_snapshot());
-            let style = match offset.filter(|_| in_log && !ctx.log_position.is_end) {
+            let style = match offset {
+                _ if !in_log || ctx.log_position.is_end => theme::TEXT,
                 Some(offset) if offset == ctx.log_position.offset => theme::CHANGED_BY_STEP,
                 // It is not written yet.
                 Some(offset) if offset > ctx.log_position.offset => theme::DIM,
                 _ => theme::TEXT,
             };
-            let dimmed = [true, true, false, false, false, true];
-            let cell = |(text, is_dim)| {
-                Span::styled(text, if is_dim { theme::DIM } else { theme::TEXT }).into()
-            };
-            GridRow { status, style, cells: texts.into_iter().zip(dimmed).map(cell).collect() }
+
+            let column_styles =
+                [theme::DIM, theme::DIM, theme::TEXT, theme::TEXT, theme::TEXT, theme::DIM];
+            let cell = |(text, style)| Span::styled(text, style).into();
+            GridRow {
+                status,
+                style,
+                cells: texts.into_iter().zip(column_styles).map(cell).collect(),
+            }
         });
         self.visible_rows = lines.collect();
         // One long name must not push the values out of sight for the rest of the log.
@@ -231,7 +236,9 @@ impl View for RecordsView {
             Command::Last if self.resume_below.is_some() => {
                 self.go_to(RecordPosition::batch_start(log(ctx).batch_count()));
             }
-            _ => drop(self.list.try_handle_movement(command, height)),
+            _ => {
+                self.list.try_handle_movement(command, height);
+            }
         }
         Response::Handled
     }
@@ -322,8 +329,9 @@ impl View for RecordsView {
         if !keep {
             self.set_filter("");
         }
-        self.pre_filter_position =
-            self.pre_filter_position.filter(|_| !self.filter.matcher.is_empty());
+        if self.filter.matcher.is_empty() {
+            self.pre_filter_position = None;
+        }
         Response::Handled
     }
 
@@ -353,14 +361,15 @@ impl View for RecordsView {
         let here = Some(ctx.log_position.offset);
         let has_moved = std::mem::replace(&mut self.last_state_offset, here) != here;
         let wanted = if has_moved {
-            here.filter(|_| !ctx.log_position.is_end)
+            if ctx.log_position.is_end { None } else { here }
         } else {
             self.selected_offset
         };
         let record_ref = wanted.and_then(|offset| record_at_or_after(log, offset));
         let position = record_ref.and_then(|record_ref| RecordPosition::find(log, record_ref));
         // A snapshot has no offsets: the same place in it.
-        let position = position.or_else(|| self.selected_position().filter(|_| !has_moved));
+        let position =
+            if position.is_none() && !has_moved { self.selected_position() } else { position };
         self.go_to(position.unwrap_or(RecordPosition::batch_start(log.batch_count())));
     }
 

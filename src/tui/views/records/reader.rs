@@ -172,15 +172,18 @@ pub(super) fn read_chunk(
             let before = rows.len();
             rows.extend(wanted.take(remaining));
             let is_full = rows.len() - before == remaining;
-            let last = rows.last().filter(|_| is_full);
-            let after = RecordPosition::batch_start(batch_index + 1);
-            Some(last.map_or(after, |row| row.position.next()))
+            match rows.last() {
+                Some(last) if is_full => Some(last.position.next()),
+                _ => Some(RecordPosition::batch_start(batch_index + 1)),
+            }
         } else {
             let found: Vec<RecordRow> = wanted.collect();
             let first = found.len().saturating_sub(remaining);
             rows.extend(found.iter().skip(first).rev());
-            let earliest = found.get(first).filter(|_| first > 0);
-            Some(earliest.map_or(RecordPosition::batch_start(batch_index), |row| row.position))
+            match found.get(first) {
+                Some(earliest) if first > 0 => Some(earliest.position),
+                _ => Some(RecordPosition::batch_start(batch_index)),
+            }
         };
         progress.advance(1).then_some(())?;
     }
@@ -272,13 +275,14 @@ pub(super) fn status_and_cells(
                     RecordContent::Metadata(DecodedRecord::Undecodable(_))
                         | RecordContent::Control(Err(_))
                 );
-                let status =
-                    match (record.batch.is_trusted() && is_read, record.batch.may_be_applied()) {
-                        (false, _) => Status::Error,
-                        // Kafka would truncate it.
-                        (true, false) => Status::Warning,
-                        (true, true) => Status::Plain,
-                    };
+                let status = if !record.batch.is_trusted() || !is_read {
+                    Status::Error
+                } else if record.batch.may_be_applied() {
+                    Status::Plain
+                } else {
+                    // Kafka would truncate it.
+                    Status::Warning
+                };
                 (status, format_cells(record, ctx.secrets))
             },
         )

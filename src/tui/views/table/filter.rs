@@ -159,13 +159,16 @@ fn starts_with_comparison(text: &str) -> bool {
 
 /// Turns `RF = 1`, as the table's heading suggests it, into `replicationFactor = 1`.
 fn replace_column_title(text: &str, kind: Kind) -> String {
+    if Filter::parse(text, kind).is_ok() {
+        return text.to_owned();
+    }
+
     let with_name = |field: &Field| {
         let rest =
             text.strip_prefix(&column_title(field)).filter(|rest| starts_with_comparison(rest))?;
         Some(format!("{}{rest}", field.name))
     };
-    let is_valid = Filter::parse(text, kind).is_ok();
-    kind.fields().filter(|_| !is_valid).find_map(with_name).unwrap_or_else(|| text.to_owned())
+    kind.fields().find_map(with_name).unwrap_or_else(|| text.to_owned())
 }
 
 #[cfg(test)]

@@ -12,8 +12,8 @@ use crate::image::Image;
 use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat, ValueWriter};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
+use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
@@ -300,7 +300,9 @@ impl View for TableView {
                 self.shows_all_fields = !self.shows_all_fields;
                 self.set_columns();
             }
-            _ => drop(self.list.try_handle_movement(command, height)),
+            _ => {
+                self.list.try_handle_movement(command, height);
+            }
         }
         Response::Handled
     }
@@ -313,8 +315,9 @@ impl View for TableView {
         if let Some(result) = take_if_finished(&mut self.task) {
             self.set_result(result, ctx);
         }
-        self.pre_filter_row =
-            self.pre_filter_row.filter(|_| self.is_typing_filter || self.task.is_some());
+        if !self.is_typing_filter && self.task.is_none() {
+            self.pre_filter_row = None;
+        }
         self.grid.sort_column_and_descending =
             self.sort_field_and_descending.and_then(|(by, descending)| {
                 Some((self.column_fields.iter().position(|field| *field == by)?, descending))
@@ -397,7 +400,10 @@ impl View for TableView {
             self.set_filter("");
         }
         self.is_typing_filter = false;
-        error.filter(|_| keep).map_or(Response::Handled, Response::Message)
+        match error {
+            Some(error) if keep => Response::Message(error),
+            _ => Response::Handled,
+        }
     }
 
     fn filter_hint(&self) -> String {

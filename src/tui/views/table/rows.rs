@@ -63,9 +63,14 @@ impl TableView {
         let sorted = self.sort_field_and_descending;
         let typed = self.filter_input.to_filter(self.kind);
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
-        let scope = self.scope.iter().filter(|_| topic.is_none());
-        let mut filters: Vec<Filter> =
-            scope.filter_map(|scope| Filter::parse(&scope.condition, kind).ok()).collect();
+        let mut filters = Vec::new();
+        if topic.is_none()
+            && let Some(scope) = &self.scope
+            && let Ok(filter) = Filter::parse(&scope.condition, kind)
+        {
+            filters.push(filter);
+        }
+
         self.task = ctx.spawn(move |ctx, progress| {
             let owned_table = ctx.table(kind);
             let advance = |done| progress.advance(done);
@@ -101,10 +106,11 @@ impl TableView {
     /// Shows a result, and stays at the selected row if that is still there.
     pub(super) fn set_result(&mut self, result: QueryResult, ctx: &Context) {
         let selects_first = std::mem::take(&mut self.should_select_first_row);
-        let before = self
-            .pre_filter_row
-            .or_else(|| self.row_at_line(self.list.cursor()))
-            .filter(|_| !selects_first);
+        let before = if selects_first {
+            None
+        } else {
+            self.pre_filter_row.or_else(|| self.row_at_line(self.list.cursor()))
+        };
         let row = self.saved_selection.as_ref().map_or(before, |saved| {
             let id = ctx.tree().find(&saved.path).first()?.object_id()?;
             result.owned_table.with_dependent(|_, table| table.find_row(&id))
@@ -117,9 +123,11 @@ impl TableView {
             found.or(self.saved_selection.as_ref().map(|saved| saved.fallback_line)).unwrap_or(0),
         );
         // An object that does not exist in this state is looked for again in the next one.
-        let missing = self.saved_selection.take().filter(|_| found.is_none());
-        self.saved_selection =
-            missing.map(|saved| SavedSelection { fallback_line: self.list.cursor(), ..saved });
+        if found.is_some() {
+            self.saved_selection = None;
+        } else if let Some(saved) = &mut self.saved_selection {
+            saved.fallback_line = self.list.cursor();
+        }
     }
 
     /// The selection to restore in another state.

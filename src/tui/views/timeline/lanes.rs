@@ -76,7 +76,8 @@ impl TimeWindow {
 
     /// The columns that a stretch of time touches, so that even the shortest outage gets one.
     fn column_range(self, start: PointInTime, end: PointInTime) -> Option<RangeInclusive<usize>> {
-        let (start, end) = (start.time.0, end.time.0.max(start.time.0));
+        let start = start.time.0;
+        let end = end.time.0.max(start);
         let is_visible =
             end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
         is_visible.then(|| self.column_at(start)..=self.column_at(end))

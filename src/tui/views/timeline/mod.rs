@@ -11,15 +11,15 @@ use super::{CustomDetails, Response, Selection, Target, View, round_duration, sp
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape};
 use crate::render::{Page, Row, Tone};
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
 use crate::tui::data::time_travel::Destination;
-use crate::tui::frame::layout::DetailPlacement;
+use crate::tui::keymap::Command;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
+use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use lanes::{LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use ratatui::layout::Rect;
@@ -117,12 +117,13 @@ impl TimelineView {
             .map_or(usize::MAX, |(index, _)| *index);
         // How many rows before each index match, to tell at once whether a descendant does.
         let mut hits = vec![0];
-        for row in history.rows.iter().filter(|_| !self.matcher.is_empty()) {
-            hits.push(
-                hits.last().unwrap_or(&0)
-                    + usize::from(self.matcher.accepts_row([&row.folded_text])),
-            );
+        if !self.matcher.is_empty() {
+            for row in &history.rows {
+                let is_hit = self.matcher.accepts_row([&row.folded_text]);
+                hits.push(hits.last().unwrap_or(&0) + usize::from(is_hit));
+            }
         }
+
         let has_hit =
             |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
         self.listed_and_unfolded.clear();
@@ -135,7 +136,9 @@ impl TimelineView {
             let is_unfolded = is_shown
                 && row.subtree_end > index + 1
                 && matches == self.fold_toggled_rows.contains(&index);
-            self.listed_and_unfolded.extend(is_shown.then_some((index, is_unfolded)));
+            if is_shown {
+                self.listed_and_unfolded.push((index, is_unfolded));
+            }
             inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
             index = if is_unfolded { index + 1 } else { row.subtree_end };
         }
@@ -330,7 +333,9 @@ impl View for TimelineView {
             (Command::Diff, _, Some((first, last))) => {
                 return Response::Go(Target::DiffBetween(first.plus(-1), last));
             }
-            (Command::ToggleFold, ..) => drop(self.toggle_fold(height)),
+            (Command::ToggleFold, ..) => {
+                self.toggle_fold(height);
+            }
             (Command::Left, Some((window, time)), _) => {
                 self.move_to_column(window.column_at(time) as isize - 1);
             }
@@ -363,9 +368,8 @@ impl View for TimelineView {
         if self.history.as_ref().map(Arc::as_ptr) != ctx.event_history.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log
             // is followed.
-            let selected = self
-                .row_at_line(self.list.cursor())
-                .filter(|_| self.list.cursor() + 1 < self.listed_and_unfolded.len());
+            let is_last = self.list.cursor() + 1 >= self.listed_and_unfolded.len();
+            let selected = if is_last { None } else { self.row_at_line(self.list.cursor()) };
             self.offset_to_select = self
                 .offset_to_select
                 .or(selected.map(|row| row.start.offset))
@@ -427,10 +431,12 @@ impl View for TimelineView {
         }
         let area = Rect { y: area.y + upper, height: area.height - upper, ..area };
         let mut lower = Canvas { buffer: canvas.buffer, area, focus };
-        match (self.visible_rows.is_empty(), self.matcher.is_empty()) {
-            (false, _) => self.grid.draw(&self.visible_rows, &self.list, &mut lower),
-            (true, true) => Grid::draw_empty(empty_message(ctx), &mut lower),
-            (true, false) => Grid::draw_empty("no match", &mut lower),
+        if !self.visible_rows.is_empty() {
+            self.grid.draw(&self.visible_rows, &self.list, &mut lower);
+        } else if self.matcher.is_empty() {
+            Grid::draw_empty(empty_message(ctx), &mut lower);
+        } else {
+            Grid::draw_empty("no match", &mut lower);
         }
     }
 

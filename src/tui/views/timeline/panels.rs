@@ -4,8 +4,8 @@
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use super::{empty_message, short_time};
 use crate::model::Kind;
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
+use crate::tui::keymap::Command;
 use crate::tui::theme;
 use crate::tui::views::list_view::{ListRow, ListView, Listing};
 use crate::tui::views::{Response, Selection, Target, View, round_duration};
@@ -107,8 +107,10 @@ impl View for TimelineStrip {
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         match ctx.event_history.as_ref().and_then(|log| Some((log, log.log_range?))) {
             Some((log, range)) => {
-                let cursor =
-                    ctx.log_position.time.filter(|_| !ctx.log_position.is_end).map(|time| time.0);
+                let cursor = match ctx.log_position.time {
+                    Some(time) if !ctx.log_position.is_end => Some(time.0),
+                    _ => None,
+                };
                 lanes::draw(log, TimeWindow::new(range, 0, 0, self.width), cursor, canvas);
             }
             None => Grid::draw_empty(empty_message(ctx), canvas),

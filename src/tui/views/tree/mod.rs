@@ -13,13 +13,13 @@ mod rows;
 use super::{Response, Selection, Target, View};
 use crate::base::text::{escape, truncate_end};
 use crate::query::tree::Node;
-use crate::tui::app::keymap::Command;
 use crate::tui::data::context::Context;
-use crate::tui::frame::layout::DetailPlacement;
+use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use rows::{TreeQuery, TreeRow, TreeRows};
 
@@ -165,7 +165,9 @@ impl View for TreeView {
                         .unwrap_or(0),
                 );
             }
-            Command::ToggleFold => drop(self.try_expand()),
+            Command::ToggleFold => {
+                self.try_expand();
+            }
             Command::ExpandDirectory => {
                 self.try_expand();
                 self.should_put_selection_at_top = true;
@@ -184,7 +186,9 @@ impl View for TreeView {
                 };
                 self.list.select(next.unwrap_or(cursor));
             }
-            _ => drop(self.list.try_handle_movement(command, height)),
+            _ => {
+                self.list.try_handle_movement(command, height);
+            }
         }
         Response::Handled
     }

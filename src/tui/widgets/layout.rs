@@ -4,7 +4,7 @@
 //! header   which cluster, when, how many problems
 //! tabs     1 Overview  2 Timeline  3 Topics              (not on a low screen)
 //! banner   the verdict and the next step                 (if the screen has one)
-//! panels   ╭ Topics ──────────╮╭ Details ──────╮         (the details beside or below, as there is room)
+//! panels   ╭ Topics ──────────╮╭ Details ──────╮         (details beside or below, as they fit)
 //! fillers  ╭ Related events ───────────────────╮         (where those leave room)
 //! time     2026-01-01 00:00:03 …                         (once another moment was visited)
 //! keys     the prompt, or the keys that work here
@@ -146,7 +146,10 @@ fn split_body(
     request: &LayoutRequest,
 ) -> (Rect, Rect, Rect) {
     let details = bordered_height(request.detail_lines);
-    let is_beside = matches!(request.detail_placement, DetailPlacement::Beside { min_width, .. } if body.width >= min_width);
+    let is_beside = matches!(
+        request.detail_placement,
+        DetailPlacement::Beside { min_width, .. } if body.width >= min_width
+    );
     let spare = body.height.saturating_sub(if is_beside {
         panels_height.max(details)
     } else {
