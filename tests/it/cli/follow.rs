@@ -16,9 +16,6 @@ use std::time::Duration;
 /// Much longer than any step takes, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How long to sleep when the follower prints nothing that the test could wait for.
-const SILENT_STEP_TIME: Duration = Duration::from_secs(3);
-
 /// Simulates a node that appends one record per batch.
 struct Writer {
     dir: tempfile::TempDir,
@@ -133,11 +130,14 @@ fn appended_records_are_printed() {
     let mut node = Writer::new(&[topic("orders", 1)]);
     let follower = Follower::start(&["records"], node.dir.path());
     follower.wait_for("topic orders");
-    // The follower waits for the rest of a half-written batch.
+
+    // The follower waits for the rest of a half-written batch. One write adds both, so it has seen
+    // the half once it prints the batch before.
+    let complete = node.batch(&topic("refunds", 3));
     let batch = node.batch(&config("orders", "1000"));
     let (begin, rest) = batch.split_at(30);
-    node.append(begin);
-    std::thread::sleep(Duration::from_millis(600));
+    node.append(&[&complete, begin].concat());
+    follower.wait_for("refunds");
     node.append(rest);
     assert!(follower.wait_for("retention.ms").contains("1000"));
     node.write(&no_op());
@@ -147,33 +147,36 @@ fn appended_records_are_printed() {
     let line = follower.wait_for("remove topic");
     assert!(line.contains("orders"), "{line}");
     node.write(&no_op());
-    node.write(&topic("payments", 2));
+
+    // A NoOp prints nothing yet, so it too is written together with a record that does.
+    let batches = [node.batch(&topic("payments", 2)), node.batch(&no_op())];
+    node.append(&batches.concat());
     follower.wait_for("payments");
-    node.write(&no_op());
-    std::thread::sleep(SILENT_STEP_TIME);
     let (rest, status) = follower.interrupt();
     // NoOp records are folded into one line, and pending ones are printed on exit.
     assert_eq!(status, Some(0));
-    assert!(rest.starts_with("NoOp x 1, offset 6"), "{rest}");
+    assert!(rest.starts_with("NoOp x 1, offset 7"), "{rest}");
 }
 
 #[test]
 fn follow_ends_at_to_offset() {
     let mut node = Writer::new(&[topic("orders", 1), no_op()]);
-    let args = ["records", "--format", "jsonl", "--from", "end", "--to", "3"];
+    let args = ["records", "--format", "csv", "--from", "end", "--to", "3"];
     let mut follower = Follower::start(&args, node.dir.path());
-    std::thread::sleep(SILENT_STEP_TIME);
-    for value in ["1", "2", "3"] {
-        node.write(&config("orders", value));
-        std::thread::sleep(Duration::from_millis(300));
-    }
+
+    // The header shows that the follower has found the end of the log.
+    follower.wait_for("offset,");
+    node.write(&config("orders", "1"));
+    let first = follower.lines.recv_timeout(TIMEOUT).unwrap();
+    assert!(first.starts_with("2,"), "{first}");
+
+    let batches = [node.batch(&config("orders", "2")), node.batch(&config("orders", "3"))];
+    node.append(&batches.concat());
     assert_eq!(follower.child.wait().unwrap().code(), Some(0));
+
     let lines: Vec<_> = follower.lines.iter().collect();
-    let records = lines.iter().filter(|line| line.contains("\"kind\":\"record\""));
-    let offsets: Vec<_> = records
-        .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap()["offset"].as_i64())
-        .collect();
-    assert_eq!(offsets, [Some(2), Some(3)], "{lines:#?}");
+    let offsets: Vec<_> = lines.iter().filter_map(|line| line.split(',').next()).collect();
+    assert_eq!(offsets, ["3"], "{lines:#?}");
 }
 
 #[test]
@@ -191,7 +194,8 @@ fn history_follows_and_reports_truncation() {
     assert_eq!((&changed["offset"], &changed["fields"][0]["before"]), (&2.into(), &"1".into()));
     // A new leader did not have that record, so the log is truncated.
     std::fs::write(&node.segment, &kept).unwrap();
-    (node.next, node.epoch) = (2, 2);
+    node.next = 2;
+    node.epoch = 2;
     node.write(&config("orders", "3"));
     assert_eq!(event("\"cut\"")["offset"], 2);
     let changed = event("changed");

@@ -126,11 +126,6 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// The memory limit of a run.
 const MAX_MEMORY_KIB: u64 = 64 << 10;
 
-/// The CPU time limit per run in optimized builds. The target is two seconds, which
-/// benches/hostile.rs measures. A busy machine can take several times as long, so this limit only
-/// catches unbounded growth.
-const MAX_CPU_TIME: Duration = Duration::from_secs(20);
-
 /// All files and archives. The compressed files have up to `records` records.
 fn all(records: u64) -> Vec<files::HostileFile> {
     let mut all = files::all(records);
@@ -138,13 +133,14 @@ fn all(records: u64) -> Vec<files::HostileFile> {
     all
 }
 
-/// Runs the commands on a file. Returns the failures, the peak memory in KiB, and the longest CPU
-/// time with its command.
+/// Runs the commands on a file. Returns the failures, the peak memory in KiB if measured, and the
+/// longest CPU time with its command.
 fn read(
     hostile: &files::HostileFile,
     dir: &Path,
     commands: &[&[&str]],
-) -> (Vec<String>, u64, (Duration, String)) {
+    max_cpu_time: Duration,
+) -> (Vec<String>, Option<u64>, (Duration, String)) {
     let path = dir.join(&hostile.name).join(hostile.file);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     let bytes = hostile.bytes();
@@ -152,7 +148,7 @@ fn read(
     // The file is mapped. VmHWM already includes it, but RssAnon does not.
     let mapped = if IS_OPTIMIZED { 0 } else { bytes.len() as u64 >> 10 };
     let mut failures = Vec::new();
-    let mut max_memory = 0;
+    let mut max_memory = None;
     let mut longest = (Duration::ZERO, String::new());
     for args in commands {
         let result = run(&path, args);
@@ -170,10 +166,12 @@ fn read(
             failures.push(format!("{what} took {} MiB", peak >> 10));
         }
         let time = result.time.unwrap_or_default();
-        if time > MAX_CPU_TIME && IS_OPTIMIZED {
+        if time > max_cpu_time {
             failures.push(format!("{what} took {time:.1?}"));
         }
-        max_memory = max_memory.max(peak);
+        if result.peak.is_some() {
+            max_memory = max_memory.max(Some(peak));
+        }
         if time > longest.0 {
             longest = (time, args.join(" "));
         }
@@ -183,41 +181,62 @@ fn read(
 }
 
 /// Runs the commands on the files and returns the failures.
-fn check(files: &[files::HostileFile], commands: &[&[&str]]) -> Vec<String> {
+fn check(
+    files: &[files::HostileFile],
+    commands: &[&[&str]],
+    max_cpu_time: Duration,
+) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
-    let read = |hostile: &files::HostileFile| {
-        let (failures, peak, (time, command)) = read(hostile, dir.path(), commands);
-        let seconds = time.as_secs_f64();
-        println!("{:3} MiB {seconds:5.2} s {} ({command})", peak >> 10, hostile.name);
-        failures
-    };
-    let failures: Vec<_> = files.par_iter().flat_map_iter(read).collect();
+    let results: Vec<_> =
+        files.par_iter().map(|hostile| read(hostile, dir.path(), commands, max_cpu_time)).collect();
+
+    let mut failures = Vec::new();
+    let mut has_memory = false;
+    let mut has_time = false;
+    for (hostile, (of_file, peak, (time, command))) in files.iter().zip(results) {
+        let mebibytes = peak.unwrap_or(0) >> 10;
+        println!("{mebibytes:3} MiB {:5.2} s {} ({command})", time.as_secs_f64(), hostile.name);
+        failures.extend(of_file);
+        has_memory |= peak.is_some();
+        has_time |= !time.is_zero();
+    }
+
+    // A short run can end before it is sampled, but not all of them.
+    assert!(has_memory, "memory was not measured: this needs /proc/PID/status");
+    if IS_OPTIMIZED {
+        assert!(has_time, "CPU time was not measured: this needs /proc/PID/schedstat");
+    }
+
     println!("{} files with {} commands each", files.len(), commands.len());
     failures
 }
 
 /// Runs every command on every file and returns the failures.
 #[cfg(feature = "exhaustive")]
-pub(crate) fn check_all() -> Vec<String> {
+pub(crate) fn check_all(max_cpu_time: Duration) -> Vec<String> {
     // This many records fill the decompression budget of a file of this size.
-    check(&all(300_000), COMMANDS)
+    check(&all(300_000), COMMANDS, max_cpu_time)
 }
 
 #[cfg(feature = "exhaustive")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "measures memory through /proc")]
 fn no_1_mib_file_takes_64_mib() {
-    let failures = check_all();
+    // benches/hostile.rs checks the target of two seconds. A busy machine can take several times as
+    // long, so this limit only catches unbounded growth.
+    let failures = check_all(Duration::from_secs(20));
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 /// Only the worst files, with one command that reads everything: the full set takes minutes.
 #[cfg(not(feature = "exhaustive"))]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "measures memory through /proc")]
 fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
     let worst = |file: &files::HostileFile| WORST.contains(&file.name.as_str());
     let files: Vec<_> = all(65_000).into_iter().filter(worst).collect();
     assert_eq!(files.len(), WORST.len());
-    let failures = check(&files, &[&["info"]]);
+    let failures = check(&files, &[&["info"]], Duration::MAX);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 

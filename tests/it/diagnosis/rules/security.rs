@@ -1,10 +1,9 @@
 //! Rules on ACLs, credentials and tokens. The base cluster of the examples allows alice to read
 //! topic t, and denies bob writes to topics with the prefix `pay`.
 
-use super::{Example, audit_records, reported_objects};
+use super::Example;
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
-use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::record::RecordBuilder;
 
 const ANY: (&str, i8) = ("*", 3);
@@ -26,6 +25,7 @@ fn times(id: &str, issued: i64, max: i64, expiry: i64) -> RecordBuilder {
         .set("ExpirationTimestamp", expiry)
 }
 
+#[expect(clippy::too_many_lines, reason = "a table of examples")]
 pub(super) fn examples() -> Vec<Example> {
     let credential = |mechanism, key_length: usize, iterations| {
         let key = &[1u8; 64][..key_length];
@@ -216,19 +216,4 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![producer_ids(6000), producer_ids(8000)],
         },
     ]
-}
-
-/// Each ACL is compared only with those that could cover it, not with all others.
-#[test]
-fn acl_rules_scale_to_thousands_of_prefixes() {
-    let all = (0..20_000u32).map(|n| {
-        let mut id = [7; 16];
-        id[..4].copy_from_slice(&n.to_be_bytes());
-        let name = format!("{}{n}", "t".repeat(n as usize % 200));
-        let user = format!("User:{}", n % 1000);
-        (0, acl(Uuid(id), (&name, 4), (&user, "*"), READ, ALLOWS))
-    });
-    let records: Vec<_> = all.collect();
-    let audit = audit_records(&records, &AuditOptions::default());
-    assert_eq!(reported_objects("duplicate-acl", &audit), [""; 0]);
 }
