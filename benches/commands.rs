@@ -2,10 +2,10 @@
 //! docs/performance.md:
 //!
 //!     cargo bench --bench commands                 # inputs by our own encoder
-//!     cargo bench --bench commands -- --kafka      # inputs by Kafka's writers; also times Kafka's tools; needs Java
+//!     cargo bench --bench commands -- --kafka      # Kafka's writers and tools; needs Java
 //!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
 //!     cargo bench --bench commands -- --export     # only `export`
-//!     cargo bench --bench commands -- --count      # instructions, compared with those in instructions.txt
+//!     cargo bench --bench commands -- --count      # instructions, against instructions.txt
 //!
 //! Output is read from a pipe and dropped.
 

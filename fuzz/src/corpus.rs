@@ -392,7 +392,12 @@ fn schemas() -> Vec<Vec<u8>> {
     {"name": "Note", "type": "string", "versions": "1+", "nullableVersions": "1+",
      "default": "null", "taggedVersions": "1+", "tag": 0}]},
   {"name": "Level", "type": "int16", "versions": "0+", "default": "-1", "ignorable": true}]}"#,
-        r#"{"apiKey":2,"type":"metadata","name":"TopicRecord","validVersions":"0-1","flexibleVersions":"0+","fields":[{"name":"Name","type":"string","versions":"0+","entityType":"topicName"},{"name":"TopicId","type":"uuid","versions":"0+"},{"name":"Owner","type":"bytes","versions":"1+"}]}"#,
+        concat!(
+            r#"{"apiKey":2,"type":"metadata","name":"TopicRecord","validVersions":"0-1","#,
+            r#""flexibleVersions":"0+","fields":[{"name":"Name","type":"string","#,
+            r#""versions":"0+","entityType":"topicName"},{"name":"TopicId","type":"uuid","#,
+            r#""versions":"0+"},{"name":"Owner","type":"bytes","versions":"1+"}]}"#
+        ),
     ];
     // "ab", and a level or an id, then no tags
     let bodies: [&[u8]; 2] = [b"\x03ab\0\x07\0", b"\x03ab0123456789abcdef\0"];

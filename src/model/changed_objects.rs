@@ -53,11 +53,8 @@ pub(crate) fn for_each_changed_object<'a>(
             emit(Id::Controller(*id), before.map(Data::Controller), after.map(Data::Controller));
         }
         Change::Topic { before, after } => {
-            emit(
-                Id::Topic(after.id()),
-                before.as_deref().map(Data::Topic),
-                Some(Data::Topic(after)),
-            );
+            let before = before.as_deref().map(Data::Topic);
+            emit(Id::Topic(after.id()), before, Some(Data::Topic(after)));
         }
         Change::TopicRemoved { before, configs } => {
             emit(Id::Topic(before.id()), Some(Data::Topic(before)), None);

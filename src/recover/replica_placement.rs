@@ -69,6 +69,7 @@ impl ReplicaPlacer<'_, '_, '_> {
         }
     }
 
+    #[expect(clippy::too_many_lines, reason = "about to be rewritten")]
     fn place_partition(
         &mut self,
         topic: &TopicDefinition,

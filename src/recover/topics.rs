@@ -126,6 +126,7 @@ impl<'a> CandidateTopic<'a> {
 
 /// Returns the topics of the repaired cluster, by name, and plans what happens to each partition
 /// directory.
+#[expect(clippy::too_many_lines, reason = "about to be rewritten")]
 pub(super) fn reconcile_with_disks(
     copies: &MetadataCopies<'_>,
     dirs: &PartitionDirs<'_>,

@@ -157,7 +157,8 @@ impl Scenario {
             (1..=self.voters).map(|id| format!(r#"{{"voterId":{id}}}"#)).collect();
         let voters = voters.join(",");
         format!(
-            r#"{{"clusterId":"",{leader},"appliedOffset":0,"currentVoters":[{voters}],"data_version":0}}"#
+            "{{\"clusterId\":\"\",{leader},\"appliedOffset\":0,\
+             \"currentVoters\":[{voters}],\"data_version\":0}}"
         )
     }
 

@@ -70,6 +70,7 @@ const REFUSES_TO_START: &str = "Kafka refuses to start.";
 
 impl Code {
     /// The detailed explanation; `None` for audit rules, which provide their own.
+    #[expect(clippy::too_many_lines, reason = "a table with one row for each code")]
     pub(crate) fn help(self) -> Option<CodeHelp> {
         Some(match self {
             Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY)

@@ -133,13 +133,13 @@ impl Timeline {
             let older = self
                 .reopen_with_deleted_files()
                 .and_then(|log| log.available_offsets().first().copied());
-            if let Some((first, older)) =
-                ranges.first_mut().zip(older).filter(|(first, old)| old.last >= first.first)
+            if let Some(first) = ranges.first_mut()
+                && let Some(older) = older
+                && older.last >= first.first
+                && (older.first, older.first_time) < (first.first, first.first_time)
             {
-                if (older.first, older.first_time) < (first.first, first.first_time) {
-                    first.first = older.first;
-                    first.first_time = older.first_time;
-                }
+                first.first = older.first;
+                first.first_time = older.first_time;
             }
             ranges
         })

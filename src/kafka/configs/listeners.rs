@@ -15,6 +15,16 @@ const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const INTER_BROKER: [&str; 2] = ["inter.broker.listener.name", "security.inter.broker.protocol"];
 const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
+/// Whether every entry of the protocol map ends in a security protocol.
+fn maps_only_to_protocols(file: &ServerProperties) -> bool {
+    let entries = file.get(PROTOCOL_MAP).unwrap_or_default().trim_end().trim_end_matches(',');
+    entries.split_terminator(',').all(|entry| {
+        entry
+            .rsplit_once(':')
+            .is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()))
+    })
+}
+
 /// Returns the key to change and why, if a node of `release` does not start with the listeners of
 /// this file. An excerpt, or a file with unknown values, passes.
 pub(crate) fn listener_error(
@@ -27,6 +37,7 @@ pub(crate) fn listener_error(
     if keys.any(|key| is_masked_or_from_provider(file.get(key))) {
         return None;
     }
+
     // An entry of each of these settings begins with the name of a listener.
     let names = |key| -> Option<Vec<String>> {
         let name = |entry: &str| {
@@ -49,18 +60,14 @@ pub(crate) fn listener_error(
             return Some((key, format!("{key} has {name} twice")));
         }
     }
+
     // An IPv4 and an IPv6 address may share a port.
     let ports = file.addresses(LISTENERS).map(|(_, host, port)| (port, host.starts_with('[')));
     if let Some((port, _)) = ports.duplicates().find(|(port, _)| *port != 0) {
         return Some((LISTENERS, format!("two {LISTENERS} have the port {port}")));
     }
-    let has_protocol = |entry: &str| {
-        entry
-            .rsplit_once(':')
-            .is_some_and(|(_, last)| PROTOCOLS.contains(&&*last.trim().to_uppercase()))
-    };
-    let protocols = file.get(PROTOCOL_MAP).unwrap_or_default().trim_end().trim_end_matches(',');
-    if !protocols.split_terminator(',').all(has_protocol) {
+
+    if !maps_only_to_protocols(file) {
         return Some((
             PROTOCOL_MAP,
             format!("an entry of {PROTOCOL_MAP} ends in none of {}", PROTOCOLS.join(", ")),
@@ -78,6 +85,7 @@ pub(crate) fn listener_error(
             format!("{PROTOCOL_MAP} has no protocol for the listener {name:?}"),
         ));
     }
+
     let is_broker = roles.contains(&"broker");
     let is_controller = roles.contains(&"controller");
     // Here Kafka compares the names as they are written with the upper-case names of the listeners.
@@ -98,6 +106,7 @@ pub(crate) fn listener_error(
             format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"),
         ));
     }
+
     let (public_key, public) = if file.get(ADVERTISED).is_none() {
         (LISTENERS, &bound)
     } else {
@@ -111,6 +120,7 @@ pub(crate) fn listener_error(
             format!("0.0.0.0 is advertised, so {ADVERTISED} needs a reachable address"),
         ));
     }
+
     match &INTER_BROKER.into_iter().filter_map(|key| Some(names(key)?.concat())).collect_vec()[..] {
         [_, _, ..] => {
             Some((INTER_BROKER[1], format!("both {} are set", INTER_BROKER.join(" and "))))

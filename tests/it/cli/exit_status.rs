@@ -128,10 +128,21 @@ fn exit_status_and_stderr() {
             assert_eq!(ran.err, "", "{args:?}");
         }
     }
-    // A missing node gives status 2, but the nodes that exist are still printed.
+}
+
+#[test]
+fn missing_tree_node_does_not_hide_others() {
+    let temp = tempfile::tempdir().unwrap();
+    let intact = temp.path().join("whole");
+    write_raw_segment(&intact, &[level(), topic("orders")]);
+
     let mixed = kraftlens(["cat", arg(&intact), "/nope", "/image/features/metadataVersion"]);
     assert_eq!(mixed.status, 2);
     assert!(mixed.out.contains("4.0-IV3"), "{}", mixed.out);
+}
+
+#[test]
+fn help_and_version_succeed() {
     for args in [["--help"], ["--version"]] {
         let ran = kraftlens(args);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{args:?}");

@@ -103,10 +103,12 @@ fn field_reference_is_current() {
 #[test]
 fn table_schema_is_current() {
     let counts = json!({
-        "description": "With --count-by: a value under the name of the field, and how many rows have \
+        "description": "With --count-by: a value under the name of the field, \
+            and how many rows have \
              it.",
         "type": "array",
-        "items": {"type": "object", "properties": {"count": {"type": "integer"}}, "required": ["count"]},
+        "items": {"type": "object", "properties": {"count": {"type": "integer"}},
+            "required": ["count"]},
     });
     let mut page = format!(
         r#"{{
@@ -156,7 +158,10 @@ fn table_schema_is_current() {
 
 /// The JSON schema of a field type.
 fn json_type(kind: FieldType) -> Value {
-    let levels = json!({"type": "object", "properties": {"min": {"type": "integer"}, "max": {"type": "integer"}}});
+    let levels = json!({
+        "type": "object",
+        "properties": {"min": {"type": "integer"}, "max": {"type": "integer"}}
+    });
     let list = |element: &str| json!({"type": ["array", "null"], "items": {"type": element}});
     match kind {
         FieldType::Number | FieldType::Size => json!({"type": ["integer", "null"]}),

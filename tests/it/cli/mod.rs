@@ -34,8 +34,9 @@ pub(super) fn command() -> Command {
 /// Runs a command. Starting the binary takes longer than most commands, so read-only commands run
 /// in this process.
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
-    const IN_PROCESS: &str = "info audit verify compare list diff history ls cat tree find preflight explain \
-         records whatif growth recover report export";
+    const IN_PROCESS: &str = "\
+        info audit verify compare list diff history ls cat tree find preflight explain records \
+        whatif growth recover report export";
     let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().into()).collect();
     let is_pipe = |arg: &OsString| {
         arg == "-" || Path::new(arg).metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())

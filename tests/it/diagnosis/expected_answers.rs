@@ -223,9 +223,10 @@ fn fuller_of_two_unfinished_snapshots_is_used() {
         let moves = |offset: &str| {
             let has_offset =
                 |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().starts_with(offset);
-            edits(&answer)
-                .iter()
-                .any(|(_, edit)| matches!(edit, FileEdit::MoveAway { paths } if paths.iter().any(has_offset)))
+            edits(&answer).iter().any(|(_, edit)| {
+                matches!(edit, FileEdit::MoveAway { paths }
+                    if paths.iter().any(has_offset))
+            })
         };
         assert!(!moves("00000000000000000500"), "{message}");
         assert!(!loads_fewer || answer.plan.safety == Safety::DoNotStart, "{message}");
@@ -378,7 +379,8 @@ fn misnamed_log_is_renamed_back() {
                 }
             });
         assert_eq!(alarms(&answer)[0], (Error, code), "{log:?}{}", describe(&answer));
-        let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })] if to.ends_with(EXPECTED));
+        let renames = matches!(edits(&answer)[..], [(3001, FileEdit::Rename { to, .. })]
+            if to.ends_with(EXPECTED));
         assert_eq!(renames, is_renamed, "{log:?}{}", describe(&answer));
         // The other voter cannot elect a leader without this one.
         assert_eq!(relies_on_others(&answer), !is_renamed, "{log:?}{}", describe(&answer));

@@ -84,7 +84,10 @@ fn no_step_needs_leader_without_quorum() {
             _ => false,
         })
     };
-    let state = r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"currentVoters":[],"data_version":0}"#;
+    let state = concat!(
+        r#"{"clusterId":"","leaderId":-1,"leaderEpoch":900,"votedId":-1,"appliedOffset":0,"#,
+        r#""currentVoters":[],"data_version":0}"#
+    );
     for name in ["partitions/offline", "configs/values-that-brokers-ignore"] {
         assert!(needs_leader(&assess_path(&case(name))), "{name}");
         let answer = assess_changed(&case(name), |node| {
@@ -370,9 +373,10 @@ fn restored_wiped_and_reformatted_voters_are_not_started() {
     };
     let gets_log = |answer: &Assessment, id: i32, source: &str| {
         let is_from = |path: &Path| path.iter().any(|name| name == source);
-        edits(answer)
-            .iter()
-            .any(|edit| matches!(edit, (own, FileEdit::CopyLog { from, .. }) if *own == id && is_from(from)))
+        edits(answer).iter().any(|edit| {
+            matches!(edit, (owner, FileEdit::CopyLog { from, .. })
+                if *owner == id && is_from(from))
+        })
     };
     let both = restored(&[3001, 3002]);
     assert!(

@@ -388,7 +388,8 @@ fn csv_matches_jsonl_rows() {
     assert_eq!(
         csv.lines().nth(1),
         Some(
-            "added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,min.insync.replicas,value,,1"
+            "added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,\
+             min.insync.replicas,value,,1"
         )
     );
     let csv = kraftlens(["records", &path, "--from", "104", "--to", "104", "-o", "csv"]).out;

@@ -154,7 +154,8 @@ fn git_shows_snapshots_as_text() {
     };
     let copy = |end: i64| {
         let name = format!(
-            "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/{end:020}-0000000001.checkpoint"
+            "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/\
+                 {end:020}-0000000001.checkpoint"
         );
         let bytes = std::fs::read(samples().join(name)).unwrap();
         std::fs::write(temp.path().join("cluster.checkpoint"), bytes).unwrap();

@@ -424,8 +424,10 @@ fn ongoing_intervals_match_final_state() {
             "{seed}"
         );
         for (id, broker) in image.cluster().brokers() {
-            let broker_intervals =
-                open().filter(|one| matches!(one.kind, IntervalKind::Broker { id: broker_id, .. } if broker_id == *id));
+            let broker_intervals = open().filter(|one| {
+                matches!(one.kind, IntervalKind::Broker { id: broker_id, .. }
+                    if broker_id == *id)
+            });
             let is_up = !broker.fenced && !broker.in_controlled_shutdown;
             assert_eq!(
                 Vec::from_iter(broker_intervals.map(|one| one.kind_name() == "broker-up")),

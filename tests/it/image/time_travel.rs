@@ -146,8 +146,10 @@ fn time_resolves_to_last_offset_not_after_it() {
     };
     // As Kafka reads the segment, the batch at offset 12 was appended at 1796018686613, and the
     // batch of 13 to 15 at 1796018686650.
-    let golden = crate::support::goldens()
-        .join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000000.log.records.jsonl");
+    let golden = crate::support::goldens().join(
+        "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/\
+             00000000000000000000.log.records.jsonl",
+    );
     let golden = std::fs::read_to_string(golden).unwrap();
     for (offset, last, time) in [(12, 12, 1_796_018_686_613i64), (13, 15, 1_796_018_686_650)] {
         let line =
@@ -164,8 +166,10 @@ fn time_resolves_to_last_offset_not_after_it() {
 
 #[test]
 fn lone_snapshot_is_available_only_from_its_end() {
-    let file = samples()
-        .join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
+    let file = samples().join(
+        "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0/\
+             00000000000000000158-0000000001.checkpoint",
+    );
     let early = open(&file, Some(Moment::Offset(Offset(156)))).unwrap_err();
     assert!(early.to_string().ends_with("offset 157"), "{early}");
     let full = lines(open(&file, None).unwrap());

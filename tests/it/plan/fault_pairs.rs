@@ -156,7 +156,9 @@ fn plans_match_real_node_outcomes() {
             let root = Path::new(&out).join(scenario.name());
             scenario.write(&root, PORT);
             let started = follow(&assess_dir(&root)).started;
-            let row = serde_json::json!({"scenario": scenario.name(), "checksum": checksum(&root), "started": started});
+            let row = serde_json::json!({
+                "scenario": scenario.name(), "checksum": checksum(&root), "started": started
+            });
             fs::write(root.with_extension("json"), row.to_string()).unwrap();
         }
     }

@@ -99,6 +99,7 @@ fn after(change: Vec<RecordBuilder>) -> Vec<RecordBuilder> {
 
 /// Reverts each kind of change. The expected calls are written as a person would type them.
 #[test]
+#[expect(clippy::too_many_lines, reason = "a table of changes")]
 fn each_change_is_undone_by_right_tool() {
     let gone = record("RemoveTopicRecord", 0).set("TopicId", T);
     let bootstrap = ["--bootstrap-server", "host:9092"];

@@ -491,7 +491,9 @@ fn dynamic_quorum_needs_4_1_on_every_voter() {
     for input in ["one-runs-3.7", "one-runs-3.9"] {
         let actions =
             &answer(&case.join(input), &["kraft.version=1"])["variants"][0]["remedy"]["actions"];
-        let upgrade = json!({"action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"});
+        let upgrade = json!({
+            "action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"
+        });
         assert_eq!(*actions, json!([upgrade]), "{input}");
     }
     let ready = kraftlens(["preflight", arg(&case.join("all-run-4.2")), "kraft.version=1"]);

@@ -75,7 +75,8 @@ fn views_and_what_they_use_do_not_import_the_app() {
 /// Prose may name a tool, but its subcommands and options come from `AdminCommand`.
 #[test]
 fn only_kafka_tools_builds_admin_command_lines() {
-    let subcommands = "unregister|decommission|upgrade|downgrade|describe|format|random-uuid|(add|remove)-controller";
+    let subcommands = "unregister|decommission|upgrade|downgrade|describe|format|\
+     random-uuid|(add|remove)-controller";
     let command = regex::Regex::new(&format!(
         r#""kafka-[a-z-]+\.sh"|kafka-[a-z-]+\.sh[\s\\]+(--|\{{|({subcommands})\b)"#
     ))
@@ -111,9 +112,10 @@ fn only_plan_builds_steps_and_edits() {
 /// Readers record defects. Whatever is downstream of the diagnosis only reads its problems.
 #[test]
 fn only_diagnosis_builds_or_changes_problems() {
-    let writes = regex::Regex::new(
-        r"\bProblems?::(new|from|default|without_advice)\b|[(=,\[] ?Problem \{|&mut (\[|Vec<)?Problems?\b|\.problem\.\w+ = ",
-    )
+    let writes = regex::Regex::new(concat!(
+        r"\bProblems?::(new|from|default|without_advice)\b|[(=,\[] ?Problem \{|&mut (\[|",
+        r"Vec<)?Problems?\b|\.problem\.\w+ = "
+    ))
     .unwrap();
     assert!(
         writes.is_match("cause.problem.severity = worst")

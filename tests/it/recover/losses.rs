@@ -8,7 +8,10 @@ use kraftlens::{Code, Severity};
 use kraftlens::{Kind, Object, Value, ids};
 
 fn topic_config(state: &State, topic: &str, key: &str) -> Option<String> {
-    let is_meant = |id: &kraftlens::Id| matches!(id, kraftlens::Id::Config(own, name) if *own.name == *topic && **name == *key);
+    let is_meant = |id: &kraftlens::Id| {
+        matches!(id, kraftlens::Id::Config(owner, name)
+        if *owner.name == *topic && **name == *key)
+    };
     match Object::find(state, ids(state, Kind::Config).into_iter().find(is_meant)?)?.get("value")? {
         Value::Text(text) => Some(text.to_string()),
         other => panic!("{other:?}"),

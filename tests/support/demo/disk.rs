@@ -107,7 +107,8 @@ impl MetadataLog {
             epoch_file += &format!("{epoch} {offset}\n");
         }
         let quorum_state = format!(
-            r#"{{"leaderId":{leader},"leaderEpoch":{},"votedId":-1,"votedDirectoryId":"{}","data_version":1}}"#,
+            "{{\"leaderId\":{leader},\"leaderEpoch\":{},\"votedId\":-1,\
+             \"votedDirectoryId\":\"{}\",\"data_version\":1}}",
             self.builder.epoch,
             Uuid([0; 16]),
         );

@@ -108,6 +108,7 @@ fn round_robin(generators: Vec<Values>) -> Values {
 }
 
 /// Kinds of records, each meant to fill one part of the image, the transactions or the problems.
+#[expect(clippy::too_many_lines, reason = "a table of records")]
 fn kinds() -> Vec<(&'static str, Values)> {
     let named = |n: u64| format!("{n:08x}");
     let config = move |kind: i32, resource: String, name: String| {

@@ -336,7 +336,8 @@ fn tokens_are_listed() {
     };
     assert_eq!(
         list_as("jsonl"),
-        "{\"tokenId\":\"token-1\",\"owner\":\"User:alice\",\"renewers\":[\"User:bob\",\"User:a,b\"],\"expires\":\"2023-11-15T22:13:20Z\"}\n\
+        "{\"tokenId\":\"token-1\",\"owner\":\"User:alice\",\"renewers\":[\"User:bob\",\
+         \"User:a,b\"],\"expires\":\"2023-11-15T22:13:20Z\"}\n\
          "
     );
     assert_eq!(

@@ -59,7 +59,10 @@ fn batch_commands_match_kafka() {
 
 /// A snapshot with topics, quotas and configs.
 fn snapshot() -> PathBuf {
-    samples().join("kafka-3.9.2-static/controller-3001/__cluster_metadata-0/00000000000000000152-0000000001.checkpoint")
+    samples().join(
+        "kafka-3.9.2-static/controller-3001/__cluster_metadata-0/\
+         00000000000000000152-0000000001.checkpoint",
+    )
 }
 
 fn run_shell(args: &[&str]) -> (String, String, i32) {

@@ -21,8 +21,10 @@ fn damage_is_reported_with_location_and_loss() {
     let cluster = only_cluster(&["verify", arg(&path)]);
     let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
     let expected = json!({
-        "code": "crc-mismatch", "damage": true, "position": 432, "offset": 6, "expected": "1531973259",
-        "found": "3200845775", "lostRecords": 2, "lostFrom": 6, "lostTo": 7, "lostBytes": 169, "effect": "truncates",
+        "code": "crc-mismatch", "damage": true, "position": 432, "offset": 6,
+            "expected": "1531973259",
+        "found": "3200845775", "lostRecords": 2, "lostFrom": 6, "lostTo": 7, "lostBytes": 169,
+            "effect": "truncates",
     });
     for (key, value) in expected.as_object().unwrap() {
         assert_eq!(&problem[key], value, "{key}");

@@ -39,6 +39,7 @@ fn voters_up_to(level: i16) -> RecordBuilder {
     record("VotersRecord", 0).set("Voters", vec![voter])
 }
 
+#[expect(clippy::too_many_lines, reason = "a table of examples")]
 pub(super) fn examples() -> Vec<Example> {
     let without_3 = |id| partition_change(id).set("Isr", vec![1, 2]).set("Leader", 1);
     let begin = || record("BeginTransactionRecord", 0).set("Name", "bootstrap");

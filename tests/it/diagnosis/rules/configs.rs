@@ -23,6 +23,7 @@ const THREADS: &str = "num.io.threads";
 const POLICY: &str = "client.configs.policy.class.name";
 const SIZE: &str = "client.configs.max.bytes";
 
+#[expect(clippy::too_many_lines, reason = "a table of examples")]
 pub(super) fn examples() -> Vec<Example> {
     let eight: Configs<'_> = &[(THREADS, Some("8")), ("node.id", Some("1"))];
     let four: Configs<'_> = &[(THREADS, Some("4")), ("node.id", Some("3"))];

@@ -152,9 +152,9 @@ fn side_files_show_whether_shutdown_finished() {
             "without {lost}"
         );
     }
-    assert!(
-        matches!(situation("brokers/unfinished-shutdown/started-again"), Situation::Starting { since } if since.offset == Offset(41))
-    );
+    assert!(matches!(situation("brokers/unfinished-shutdown/started-again"),
+            Situation::Starting { since }
+            if since.offset == Offset(41)));
 }
 
 #[test]
@@ -194,7 +194,8 @@ fn started_node_is_not_never_started() {
         Situation::NoLeader { last: None }
     );
     assert!(
-        matches!(situation("brokers/never-comes-up/dies-at-once"), Situation::Running { last, .. } if last.offset == Offset(7))
+        matches!(situation("brokers/never-comes-up/dies-at-once"), Situation::Running { last, .. }
+            if last.offset == Offset(7))
     );
 }
 
@@ -238,9 +239,8 @@ fn leader_without_followers_names_connection_to_check() {
     let named: Vec<_> =
         fixes(problem(&audit, "leader-without-followers")).lines().map(numbers).collect();
     assert_eq!(named, [vec![2, 1], vec![3]]);
-    assert!(
-        matches!(Situation::from_audit(&audit), Situation::NoLeader { last: Some(last) } if last.offset == Offset(41))
-    );
+    assert!(matches!(Situation::from_audit(&audit), Situation::NoLeader { last: Some(last) }
+            if last.offset == Offset(41)));
 }
 
 #[test]

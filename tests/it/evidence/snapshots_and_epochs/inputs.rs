@@ -153,7 +153,9 @@ fn epochs_agree_with_leader_epoch_checkpoint() {
 fn quorum_state_is_checked_against_log_leaders() {
     let state = |epoch: i32, leader: i32, voters: &str| {
         format!(
-            r#"{{"clusterId":"","leaderId":{leader},"leaderEpoch":{epoch},"votedId":-1,"appliedOffset":0,"currentVoters":[{voters}],"data_version":0}}"#
+            "{{\"clusterId\":\"\",\"leaderId\":{leader},\"leaderEpoch\":{epoch},\
+             \"votedId\":-1,\"appliedOffset\":0,\"currentVoters\":[{voters}],\
+             \"data_version\":0}}"
         )
     };
     let both = r#"{"voterId":2},{"voterId":1}"#;

@@ -17,15 +17,8 @@ fn contains(bytes: &[u8], word: &str) -> bool {
     encodings(word).iter().any(|form| memchr::memmem::find(bytes, form.as_bytes()).is_some())
 }
 
-/// Writes a node with a secret in each place, and returns the secrets.
-fn write_hiding_places(node: &Path) -> Vec<String> {
-    let dir = node.join(METADATA);
-    let mut planted = Vec::new();
-    write_secrets(&dir);
-    let mut plant = |place: &str| {
-        planted.push(format!("canary-{place}-99"));
-        planted.last().unwrap().clone()
-    };
+/// Batches with a valid CRC, each with a secret in another place.
+fn valid_batches_with_secrets(plant: &mut impl FnMut(&str) -> String) -> Vec<u8> {
     let new = || BatchWriter::new(Offset(100), Epoch(1), WRITE_TIME);
     let password = |text: &str| config(4, "1", "ssl.key.password", Some(text)).to_bytes().unwrap();
     let valid = [
@@ -60,6 +53,20 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
     ];
     let mut log = Vec::new();
     valid.iter().for_each(|batch| batch.write(&mut log));
+    log
+}
+
+/// Writes a node with a secret in each place, and returns the secrets.
+fn write_hiding_places(node: &Path) -> Vec<String> {
+    let dir = node.join(METADATA);
+    let mut planted = Vec::new();
+    write_secrets(&dir);
+    let mut plant = |place: &str| {
+        planted.push(format!("canary-{place}-99"));
+        planted.last().unwrap().clone()
+    };
+
+    let mut log = valid_batches_with_secrets(&mut plant);
     let mut batch = |place| {
         batch_bytes(
             Offset(101),

@@ -465,7 +465,10 @@ fn broker_6() -> Vec<u8> {
 fn assume_compatible_applies_unknown_version_without_leftover() {
     let schema = schema_file(
         Schemas::builtin().metadata(0).unwrap(),
-        r#"{ "name": "Zone", "type": "string", "versions": "6+", "taggedVersions": "6+", "tag": 3 }"#,
+        concat!(
+            r#"{ "name": "Zone", "type": "string", "versions": "6+","#,
+            r#" "taggedVersions": "6+", "tag": 3 }"#
+        ),
     )
     .replace("\"validVersions\": \"0-5\"", "\"validVersions\": \"0-6\"");
     let fixture = Fixture::new(&[("r.json", &schema)], &[LEVEL.to_vec(), broker_6()]);

@@ -42,14 +42,17 @@ fn all_generator_keys_and_types_are_accepted() {
         { "name": "U32", "type": "uint32", "versions": "0+", "default": "4294967295" },
         { "name": "I64", "type": "int64", "versions": "0+", "default": "-9223372036854775808" },
         { "name": "F", "type": "float64", "versions": "0+", "default": "1.5" },
-        { "name": "S", "type": "string", "versions": "0+", "default": "some", "flexibleVersions": "0+" },
+        { "name": "S", "type": "string", "versions": "0+", "default": "some",
+            "flexibleVersions": "0+" },
         { "name": "Id", "type": "uuid", "versions": "0+", "default": "AAAAAAAAAAAAAAAAAAAAAQ" },
         { "name": "By", "type": "bytes", "versions": "0+", "zeroCopy": true },
         { "name": "R", "type": "records", "versions": "0+", "nullableVersions": "0+" },
         { "name": "Pairs", "type": "[]Pair", "versions": "0+" },
-        { "name": "One", "type": "Pair", "versions": "1+", "nullableVersions": "1+", "default": "null" },
+        { "name": "One", "type": "Pair", "versions": "1+", "nullableVersions": "1+",
+            "default": "null" },
         { "name": "Gone", "type": "int8", "versions": "5+" },
-        { "name": "LaterTagged", "type": "int32", "versions": "0+", "taggedVersions": "2+", "tag": "0" }
+        { "name": "LaterTagged", "type": "int32", "versions": "0+", "taggedVersions": "2+",
+            "tag": "0" }
       ] // behind
     }"#;
     let all = record(text);
