@@ -3,6 +3,7 @@
 pub mod bytes;
 pub mod error;
 pub mod ids;
+pub mod offset_set;
 pub mod problem;
 pub(crate) mod sort;
 pub mod text;

@@ -36,7 +36,7 @@ impl Diagnosis {
 
     /// What is worth saying instead of "No problem found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
-        let mut events = self.startups.iter().flat_map(|startup| &startup.events);
+        let mut events = self.outcome.nodes.iter().flat_map(|start| &start.metadata.events);
         let all_down =
             self.audited_state.image().cluster().brokers().values().all(|broker| broker.fenced);
         let refusal =

@@ -12,6 +12,7 @@ mod headline;
 mod json_schema;
 mod node_files;
 mod not_seen;
+mod replicas;
 pub mod rule_runner;
 pub(crate) mod rules;
 mod situation;
@@ -22,12 +23,11 @@ pub(crate) use causes::filter::{CauseFilter, to_baseline};
 pub use situation::Situation;
 
 use crate::base::problem::{Code, Problems, Severity};
-use crate::base::sort::{sort_by_key, sorted_by_key};
+use crate::base::sort::sorted_by_key;
 use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::{Progress, State};
-use crate::predict::partition_dirs::ReplicaInventory;
-use crate::predict::{QuorumElection, StartupPrediction};
+use crate::predict::{Outcome, QuorumElection, Scenario, StartCondition, has_majority};
 use causes::{cause, links, severity_ranking};
 use node_files::metadata_files;
 use rule_runner::{Audit, AuditOptions};
@@ -62,10 +62,8 @@ pub struct Diagnosis {
     pub causes: Vec<Cause>,
     /// What the files could not show, each as a phrase.
     pub evidence_gaps: Vec<String>,
-    /// How each node would start, by [`NodeIndex`].
-    pub startups: Vec<StartupPrediction>,
-    /// What is in each node's log directories, by [`NodeIndex`].
-    pub inventories: Vec<ReplicaInventory>,
+    /// What happens if all nodes are started as they are.
+    pub outcome: Outcome,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
     /// were before.
     pub audited_state: State,
@@ -85,70 +83,93 @@ pub fn diagnose(
     let (mut audit, replayed) =
         audit_longest_replay(best, &audit_options_for(best, options), progress)?;
     let election = QuorumElection::new(cluster);
-    let mut causes = Vec::new();
-    let mut inventories = Vec::new();
-    for (index, (report, mut dir_problems)) in
-        node_files::check_log_dirs(cluster).into_iter().enumerate()
-    {
-        let node = &cluster.nodes[index];
+    let mut outcome = Outcome::new(&election, &Scenario::default());
 
-        // The audit has replayed the best node's log already.
-        let file_problems = if index == cluster.best_node_index {
-            metadata_files::check_files(node, replayed.as_ref(), options)
+    let mut causes = check_nodes(&election, &outcome, &mut audit, replayed.as_ref(), options);
+    for problem in audit.rule_problems.iter().cloned() {
+        if rule_runner::is_node_rule(problem.code) {
+            causes.push(Cause::new(problem, Scope::Node, [cluster.best_node_index]));
         } else {
-            let state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
-            metadata_files::check_files(node, state.as_ref(), options)
-        };
-
-        if index == cluster.best_node_index {
-            audit.read_problems = file_problems.clone();
-            audit.read_problems.extend(dir_problems.clone());
-        } else if node.config.is_some()
-            && (cluster.one_copy_per_node().contains(&index) || node.has_foreign_config())
-        {
-            let problem = rule_runner::check_server_properties(
-                node.state(),
-                &audit_options_for(node, options),
-            );
-            dir_problems.push_all(problem);
+            causes.push(Cause::new(problem, Scope::State, []));
         }
-        causes.extend(node_causes(&election, index, &file_problems, &dir_problems));
-        inventories.push(report);
     }
-    let situation = Situation::from_audit(&audit);
-    causes.extend(audit.rule_problems.iter().cloned().map(|problem| {
-        let node = rule_runner::is_node_rule(problem.code).then_some(cluster.best_node_index);
-        Cause::new(problem, if node.is_some() { Scope::Node } else { Scope::State }, node)
-    }));
     let misaddressed = cross_node::voter_addresses::check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
+    record_config_checks(&mut outcome, &election, &causes);
+
+    let situation = Situation::from_audit(&audit);
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
+    causes.splice(0..0, replicas::describe_incomplete_replicas(&outcome));
     causes.splice(0..0, cross_node::check_quorum(&election));
-    causes
-        .iter_mut()
-        .for_each(|cause| severity_ranking::adjust_severity(cause, cluster, &situation));
+    for cause in &mut causes {
+        severity_ranking::adjust_severity(cause, cluster, &situation);
+    }
     let mut causes = links::move_symptoms_under_causes(causes);
-    sort_by_key(&mut causes, |cause| {
-        (
-            Reverse(severity_ranking::severity_for_sorting(cause)),
-            severity_ranking::rank_within_severity(cause),
-        )
-    });
-    let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &causes);
+    severity_ranking::sort_by_harm(&mut causes, &outcome);
+
+    let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &outcome);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
     }
     let audited_state = audit.audited_state().clone();
     let baselined_count = audit.baselined_count;
-    Some(Diagnosis {
-        situation,
-        causes,
-        evidence_gaps,
-        startups: election.startups,
-        inventories,
-        audited_state,
-        baselined_count,
-    })
+    Some(Diagnosis { situation, causes, evidence_gaps, outcome, audited_state, baselined_count })
+}
+
+/// The problems of each node's own files. `replayed` is the longest replay of the best node's log.
+fn check_nodes(
+    election: &QuorumElection<'_>,
+    outcome: &Outcome,
+    audit: &mut Audit,
+    replayed: Option<&State>,
+    options: &DiagnoseOptions,
+) -> Vec<Cause> {
+    let cluster = election.cluster;
+    let current = cluster.one_copy_per_node();
+    let mut causes = Vec::new();
+    for (index, mut in_dirs) in node_files::check_log_dirs(cluster, outcome).into_iter().enumerate()
+    {
+        let node = &cluster.nodes[index];
+        let start = &outcome.nodes[index];
+
+        let in_files;
+        if index == cluster.best_node_index {
+            in_files = metadata_files::check_files(node, start, replayed, options);
+            audit.read_problems = in_files.clone();
+            audit.read_problems.extend(in_dirs.clone());
+        } else {
+            let state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
+            in_files = metadata_files::check_files(node, start, state.as_ref(), options);
+            if node.config.is_some() && (current.contains(&index) || node.has_foreign_config()) {
+                let audit_options = audit_options_for(node, options);
+                in_dirs
+                    .push_all(rule_runner::check_server_properties(node.state(), &audit_options));
+            }
+        }
+        causes.extend(node_causes(election, index, &in_files, &in_dirs));
+    }
+    causes
+}
+
+/// Adds to an outcome what the rules have found out about each node's configuration.
+fn record_config_checks(outcome: &mut Outcome, election: &QuorumElection<'_>, causes: &[Cause]) {
+    let has_fatal_config = causes.iter().any(|cause| cause.fatal_config().is_some());
+    for (start, node) in outcome.nodes.iter_mut().zip(&election.cluster.nodes) {
+        if node.config.is_some() && !has_fatal_config {
+            start.set_checked(StartCondition::Configuration);
+        }
+    }
+
+    for cause in causes {
+        let problem = &cause.problem;
+        if problem.code == Code::SERVER_PROPERTIES && problem.severity == Severity::Error {
+            for &node in &cause.nodes {
+                outcome.nodes[node]
+                    .set_failed(StartCondition::Configuration, problem.defect.clone());
+            }
+        }
+    }
+    outcome.quorum.has_majority = has_majority(election, &outcome.nodes);
 }
 
 fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {

@@ -1,13 +1,14 @@
 //! What the files could not show, so that "no problem found" claims no more than was checked.
 
-use super::Cause;
 use super::rule_runner::Audit;
-use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
+
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{bundle_masks_config, is_masked_or_from_provider};
+use crate::log::ReadDepth;
+use crate::predict::Outcome;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -25,7 +26,7 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
 pub(super) fn find_evidence_gaps(
     cluster: &Cluster,
     audit: &Audit,
-    causes: &[Cause],
+    outcome: &Outcome,
 ) -> Vec<String> {
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
@@ -45,7 +46,7 @@ pub(super) fn find_evidence_gaps(
         return phrases;
     }
 
-    phrases.extend(unseen_nodes_and_log_dirs(cluster, audit, causes));
+    phrases.extend(unseen_nodes_and_log_dirs(cluster, audit, outcome));
     phrases.extend(unseen_partition_files(cluster));
     if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none())
     {
@@ -80,7 +81,7 @@ fn unknown_config_keys(cluster: &Cluster) -> BTreeSet<&str> {
     unknown
 }
 
-fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, causes: &[Cause]) -> Vec<String> {
+fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
 
@@ -92,7 +93,8 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, causes: &[Cause])
     let has_partitions = |id: i32| {
         let mut nodes =
             cluster.nodes.iter().filter(|node| node.id().is_some_and(|node_id| node_id.0 == id));
-        nodes.any(|node| node.log_dirs.iter().any(|dir| !dir.partitions.is_empty()))
+        nodes.any(|node| node.partition_dirs().next().is_some())
+            || outcome.incomplete_replicas().any(|(_, replica)| replica.broker == id)
     };
     let brokers: Vec<i32> =
         image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
@@ -102,8 +104,7 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, causes: &[Cause])
 
     let lacks_dirs = |index: &NodeIndex| {
         let node = &cluster.nodes[*index];
-        let of_node = causes.iter().filter(|cause| cause.nodes.contains(index));
-        of_node.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogDir)
+        outcome.nodes[*index].may_have_more_disks
             || node
                 .config
                 .as_ref()
@@ -158,8 +159,16 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
         phrases.push(
             "the segments of some partitions (run `verify` with read access to them)".to_owned(),
         );
-    } else if with_messages().next().is_some() {
-        phrases.push("the topics' messages, except the last few of each partition".to_owned());
+    } else {
+        let depth = with_messages().filter_map(|dir| Some(dir.loaded_summary()?.depth)).min();
+        match depth {
+            Some(ReadDepth::Listing | ReadDepth::NewestSegment) => phrases
+                .push("the older segments on running brokers, which `verify` reads".to_owned()),
+            Some(ReadDepth::SegmentEnds) => {
+                phrases.push("the inside of the topics' segments, which --deep reads".to_owned())
+            }
+            Some(ReadDepth::EveryBatch) | None => {}
+        }
     }
     phrases
 }

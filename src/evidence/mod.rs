@@ -12,9 +12,11 @@ mod copies;
 mod copy_identity;
 mod divergence;
 mod incomplete_state;
+pub mod inventory;
 pub mod log_dirs;
 mod node;
 mod node_names;
+pub mod partition_assessment;
 pub mod snapshots_and_epochs;
 
 pub(crate) use bundle_manifest::{Manifest, open_unless_damaged_bundle, sha256_hex};
@@ -31,5 +33,5 @@ pub use divergence::overlap::overlap;
 pub use divergence::snapshot_mismatch::compare_snapshots;
 pub(crate) use incomplete_state::IncompleteState;
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
-pub use node::{Node, NodeIndex};
+pub use node::{Node, NodeIndex, RunState};
 pub(crate) use node_names::strip_common_prefix;

@@ -3,8 +3,9 @@
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};
-use crate::evidence::log_dirs::LogDir;
+use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
+use crate::history::shutdown::NodeExit;
 use crate::image::State;
 use crate::log::{Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
 use crate::source::FilePermissions;
@@ -16,6 +17,21 @@ pub type NodeIndex = usize;
 
 /// The epoch of a log's last record, and the offset after it. Raft compares logs in this order.
 pub(crate) type LogEnd = (Epoch, Offset);
+
+/// Whether a node runs, or how it ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum RunState {
+    /// Kafka holds the lock of one of its log directories.
+    Running,
+    /// It was shut down cleanly.
+    Stopped,
+    /// Its files were not closed: it was killed, or they were copied while it ran.
+    KilledOrCopied,
+    /// The files that would show it are not here.
+    Unknown,
+}
 
 /// One node's files at one time. Two backups of a node are two `Node`s.
 #[derive(Debug)]
@@ -98,6 +114,57 @@ impl Node {
             }
             (None, dir) => dir.unwrap_or(self.log.path()),
         }
+    }
+
+    /// Whether it runs, or how it ended.
+    pub fn run_state(&self) -> RunState {
+        if self.log_dirs.iter().any(|dir| dir.is_locked) {
+            return RunState::Running;
+        }
+        if self.log_dirs.iter().any(|dir| dir.has_clean_shutdown_file) {
+            return RunState::Stopped;
+        }
+        match NodeExit::detect(&self.log) {
+            NodeExit::CleanlyStopped => RunState::Stopped,
+            NodeExit::RunningOrKilled => RunState::KilledOrCopied,
+            NodeExit::Unknown if self.log_dirs.iter().any(|dir| dir.has_lock_file) => {
+                RunState::KilledOrCopied
+            }
+            NodeExit::Unknown => RunState::Unknown,
+        }
+    }
+
+    /// Each of its partition directories, with the log directory that it is in.
+    pub(crate) fn partition_dirs(&self) -> impl Iterator<Item = (&LogDir, &PartitionDir)> {
+        self.log_dirs.iter().flat_map(|disk| disk.partitions.iter().map(move |dir| (disk, dir)))
+    }
+
+    /// Its partition directory at a path.
+    pub(crate) fn find_partition_dir(&self, path: &Path) -> Option<&PartitionDir> {
+        let disk = self.log_dirs.iter().find(|disk| path.parent() == Some(&disk.path))?;
+        let name = path.file_name()?.to_str()?;
+        let DirName::Partition { topic, partition, .. } = DirName::parse(name) else { return None };
+        disk.dirs_named(topic, partition).iter().find(|dir| *dir.name == *name)
+    }
+
+    /// Whether its files are at the very path that its `server.properties` names, and so no copy.
+    pub(crate) fn is_in_place(&self) -> bool {
+        let Some(config) = &self.config else { return false };
+        let storage = self.log.storage();
+        let place = storage.canonical(self.path());
+        let mut configured = config.metadata_and_log_dirs().into_iter();
+        configured.any(|dir| dir.is_absolute() && storage.canonical(dir) == place)
+    }
+
+    /// Whether one of its log directories has this directory id.
+    pub(crate) fn has_directory(&self, id: Uuid) -> bool {
+        self.log_dirs.iter().any(|dir| dir.directory_id() == Some(id))
+    }
+
+    /// Whether its `server.properties` is here, and names as many directories as were found.
+    pub(crate) fn has_all_configured_disks(&self) -> bool {
+        let configured = self.config.as_ref().map(|file| file.metadata_and_log_dirs().len());
+        configured == Some(self.log_dirs.len())
     }
 
     /// Its further log directories that have no identity, if its first has one.

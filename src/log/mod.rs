@@ -94,11 +94,40 @@ pub struct LogOptions {
     /// since the node may truncate it, and a partial batch at its end is skipped instead of
     /// reported.
     pub follow: bool,
-    /// Whether to read the end of every segment of every partition. Otherwise that is only done in
-    /// small log directories.
-    pub reads_all_partition_tails: bool,
+    /// How much to read of each partition directory.
+    pub partition_depth: ReadDepth,
+    /// Whether to ask if Kafka holds the `.lock` of a log directory, and so is running. A process
+    /// that holds this lock itself must not ask, since that would drop it.
+    pub detects_running_nodes: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
+}
+
+/// How much is read of a partition directory. It depends on what is at stake, never on its size.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    serde::Serialize,
+    serde::Deserialize,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum ReadDepth {
+    /// Its listing and its small files. This is enough to choose a copy of the metadata.
+    Listing,
+    /// Also the end of its newest segment. This spares a running broker: a node that may be started
+    /// next is read as with `SegmentEnds`.
+    NewestSegment,
+    /// The end of every segment, found through its index.
+    #[default]
+    SegmentEnds,
+    /// Every batch.
+    EveryBatch,
 }
 
 /// Which snapshot of a directory the records of the log are applied to.
@@ -149,7 +178,8 @@ impl Default for LogOptions {
             schemas: None,
             accepts_newer_record_versions: false,
             follow: false,
-            reads_all_partition_tails: false,
+            partition_depth: ReadDepth::default(),
+            detects_running_nodes: false,
             overlay: None,
         }
     }

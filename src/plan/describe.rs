@@ -4,7 +4,7 @@ use super::{Action, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::Command;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, shell_quote};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::predict::{Loss, ReplicaFate};
+use crate::predict::{Loss, MessageLoss, ReplicaFate};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -179,7 +179,6 @@ impl Loss {
         }
         for (fate, how) in [
             (ReplicaFate::RenamedToStray, "renamed to -stray"),
-            (ReplicaFate::Truncated, "truncated to match an empty leader"),
             (
                 ReplicaFate::Deleted,
                 "whose deletion Kafka completes; save the -delete directories if that was a \
@@ -193,6 +192,7 @@ impl Loss {
                 phrases.push(format!("the messages in {count} of {}, {how}", join_and(&topics)));
             }
         }
+        phrases.extend(describe_messages_at_risk(&self.messages));
         if self.may_reuse_ids_or_epochs {
             let how = "producer ids and leader epochs may be used again, and brokers then drop or \
                  refuse writes";
@@ -246,4 +246,13 @@ impl Plan {
             }
         })
     }
+}
+
+fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
+    let losses: Vec<_> =
+        all.iter().filter(|loss| loss.is_certain && !loss.at_risk.is_empty()).collect();
+    let count = losses.iter().map(|loss| loss.at_risk.count()).reduce(u64::saturating_add)?;
+    let each =
+        losses.iter().map(|loss| format!("{} ({})", loss.partition, loss.at_risk.describe()));
+    Some(format!("up to {}: {}", counted(Thousands(count), "message", "messages"), join_and(each)))
 }

@@ -12,9 +12,11 @@ use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, Voters};
 use crate::image::State;
 use crate::kafka::admin_commands::AdminCommand;
-use crate::log::Log;
+
 use crate::model::nodes::admin_endpoints;
-use crate::predict::{Loss, QuorumElection, ReplicaFate, StartupPrediction, truncated_ranges};
+use crate::predict::{
+    Loss, Outcome, QuorumElection, ReplicaFate, Scenario, StartupPrediction, truncated_ranges,
+};
 use std::sync::Arc;
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
@@ -183,9 +185,9 @@ impl Planner<'_> {
 
     /// The metadata needs no repair, but a start may still cost partitions.
     fn plan_start_without_repair(&mut self) {
-        let best = self.cluster.best_node();
-        self.plan.loss = self.with_replica_loss(best.state(), Loss::default());
-        if self.forbid_start_if_lossy(best.state()) || self.diagnosis.worst_severity().is_some() {
+        if self.forbid_start_if_lossy(&self.diagnosis.outcome)
+            || self.diagnosis.worst_severity().is_some()
+        {
             return;
         }
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
@@ -227,7 +229,7 @@ impl Planner<'_> {
         {
             let is_complete = election
                 .newest_usable_node()
-                .is_some_and(|node| self.predict_metadata_loss(&election, node).0.is_empty());
+                .is_some_and(|node| self.predict_metadata_loss(&election, node).is_empty());
             if intact.len() < self.voters.majority() || !is_complete {
                 return self.plan_with_absent_voters(&election, &to_refetch);
             }
@@ -354,7 +356,7 @@ impl Planner<'_> {
                 .cluster
                 .nodes
                 .iter()
-                .zip(&self.diagnosis.startups)
+                .zip(self.diagnosis.outcome.nodes.iter().map(|start| &start.metadata))
                 .filter_map(last_known_offset)
                 .max();
             condition = Some(
@@ -506,36 +508,22 @@ impl Planner<'_> {
     fn plan_restart(&mut self, restart: &RestartOrder) {
         let edited = self.simulation.cluster();
         let election = QuorumElection::new(&edited);
-        let mut running = election.voting_nodes();
-        running.retain(|node| {
-            restart.voters_to_start_first.contains(node) && election.has_usable_log(*node)
-        });
-        let leaders = election.possible_leaders(&running);
+        let scenario = Scenario {
+            before_edits: Some(self.cluster),
+            first_voters: Some(&restart.voters_to_start_first),
+        };
+        let outcome = Outcome::new(&election, &scenario);
+        let leaders = &outcome.quorum.possible_leaders;
         // With too few voters here, the others have to join.
         let leader = leaders
             .last()
             .copied()
             .or_else(|| election.newest_usable_node().filter(|_| self.may_have_absent_voters()));
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
-        // A leader that lacks nothing that matters stands for the newest log.
-        let source = election
-            .newest_usable_node()
-            .filter(|&source| election.first_missing_change(leader, source).is_none());
-        let (mut loss, surviving) = self.predict_metadata_loss(&election, source.unwrap_or(leader));
-        let loads_entire_log =
-            |node| election.has_usable_log(node) && self.diagnosis.startups[node].events.is_empty();
-        let is_harmless =
-            |cause: &Cause| cause.problem.lost.is_none() && cause.scope != Scope::Quorum;
-        if source.is_some()
-            && self.cluster.node_indexes().all(loads_entire_log)
-            && self.diagnosis.actionable_causes().all(is_harmless)
-        {
-            loss = Loss::default();
-        }
-        self.plan.loss = self.with_replica_loss(&surviving, loss);
+        let surviving = &outcome.surviving_state;
         let mut remaining_nodes = self.nodes_to_start();
         remaining_nodes.retain(|node| !restart.voters_to_start_first.contains(node));
-        let is_refused = self.forbid_start_if_lossy(&surviving);
+        let is_refused = self.forbid_start_if_lossy(&outcome);
         let has_work = !self.simulation.edits().is_empty()
             || !restart.to_stop.is_empty()
             || self.diagnosis.actionable_causes().any(|cause| cause.problem.lost.is_some());
@@ -560,7 +548,7 @@ impl Planner<'_> {
         let is_copy = |(_, edit): &(NodeIndex, FileEdit)| matches!(edit, FileEdit::CopyLog { .. });
         let copies_log = self.simulation.edits().iter().any(is_copy);
         if copies_log {
-            self.push(Action::AuditWithBrokers { brokers: self.absent_brokers(&surviving) }, None);
+            self.push(Action::AuditWithBrokers { brokers: self.absent_brokers(surviving) }, None);
         }
         let absent = Condition::VotersLost { voters: self.cluster.absent_voters() };
         let condition = match self.plan.safety {
@@ -592,15 +580,15 @@ impl Planner<'_> {
 
     /// The plan if no node has a log to go on from.
     fn plan_without_usable_log(&mut self, election: &QuorumElection<'_>) {
-        let best = election.cluster.best_node_index;
-        let (loss, surviving) = self.predict_metadata_loss(election, best);
-        self.plan.loss = self.with_replica_loss(&surviving, loss);
+        let outcome = Outcome::new(
+            election,
+            &Scenario { before_edits: Some(self.cluster), first_voters: None },
+        );
         let is_lost = |node: NodeIndex| {
             !election.has_usable_log(node)
                 || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
         };
-        if !self.forbid_start_if_lossy(&surviving)
-            && self.present_nodes.iter().copied().any(is_lost)
+        if !self.forbid_start_if_lossy(&outcome) && self.present_nodes.iter().copied().any(is_lost)
         {
             self.plan_do_not_start(self.present_nodes.clone(), true);
         } else if self.plan.safety == Safety::Safe {
@@ -612,55 +600,18 @@ impl Planner<'_> {
         }
     }
 
-    /// What the metadata loses if `leader` is elected, and the state that it then has.
-    fn predict_metadata_loss(
-        &self,
-        election: &QuorumElection<'_>,
-        leader: NodeIndex,
-    ) -> (Loss, State) {
-        let node = &election.cluster.nodes[leader];
-        let startup = &election.startups[leader];
-        let end = startup.applied_end_offset();
-        let as_kafka =
-            (!startup.events.is_empty()).then(|| node.log.reopen_as_kafka().ok()).flatten();
-        let read = |log: Log| State::read(Arc::new(log.with_cutoff(Some(end.plus(-1)))));
-        let surviving = as_kafka.map_or_else(|| node.state().clone(), read);
+    /// What the metadata loses if `leader` is elected.
+    fn predict_metadata_loss(&self, election: &QuorumElection<'_>, leader: NodeIndex) -> Loss {
+        let end = election.startups[leader].applied_end_offset();
         let mut loss = Loss::default();
-        loss.add_lost_records(self.cluster, &surviving, end);
-        (loss, surviving)
-    }
-
-    fn with_replica_loss(&self, surviving: &State, mut loss: Loss) -> Loss {
-        let may_lose_replicas =
-            self.diagnosis.causes.iter().any(|cause| cause.scope == Scope::Node)
-                || !loss.is_empty();
-        if may_lose_replicas || !self.cluster.forks.is_empty() {
-            let is_behind = !loss.is_empty() || self.diagnosis.has_code(Code::MetadataBehindData);
-            loss.add_lost_replicas(
-                self.cluster,
-                surviving,
-                is_behind,
-                &self.brokers_missing_sole_replica(),
-            );
-        }
+        loss.add_lost_records(self.cluster, &election.state_after_start(leader), end);
         loss
     }
 
-    /// Brokers that lack the only complete replica of a partition.
-    fn brokers_missing_sole_replica(&self) -> Vec<NodeIndex> {
-        let is_reported = |node| {
-            self.diagnosis
-                .causes
-                .iter()
-                .any(|cause| is_replica_loss(cause) && cause.nodes.contains(&node))
-        };
-        self.present_nodes_where(|node| {
-            is_reported(node) && !self.diagnosis.inventories[node].lost_last_replicas.is_empty()
-        })
-    }
-
     /// Turns the plan into "do not start" if its loss is one that nobody asked for.
-    fn forbid_start_if_lossy(&mut self, surviving: &State) -> bool {
+    fn forbid_start_if_lossy(&mut self, outcome: &Outcome) -> bool {
+        self.plan.loss = outcome.loss.clone();
+        let surviving = &outcome.surviving_state;
         let brokers = self.diagnosis.audited_state.image().cluster().brokers();
         // A broker that was down may have missed the deletion of a topic, in records that are gone
         // by now.
@@ -679,9 +630,13 @@ impl Planner<'_> {
             .iter()
             .filter(|replica| replica.fate == ReplicaFate::RenamedToStray);
         let has_strays = is_certain && strays.clone().any(|replica| was_up(replica.node));
-        let brokers_missing_data = self.brokers_missing_sole_replica();
+        let brokers_missing_data = self.present_nodes_where(|node| {
+            outcome
+                .incomplete_replicas()
+                .any(|(_, replica)| replica.node == node && replica.makes_start_unsafe())
+        });
         if !self.plan.loss.offsets.is_empty()
-            || self.diagnosis.has_code(Code::MetadataBehindData)
+            || !outcome.data_ahead.is_empty()
             || has_strays && !self.cluster.best_node().has_records()
         {
             self.plan_do_not_start(

@@ -2,21 +2,23 @@
 //! brokers' disks.
 
 use crate::base::ids::Offset;
+use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
-use crate::evidence::log_dirs::{DirSuffix, StateWithDeletedTopics};
+use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use crate::evidence::{
     Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records,
 };
 use crate::image::{DecodedRecord, State};
 use crate::kafka::codes::NO_LEADER_CHANGE;
 use crate::model::{Id, TopicNames};
-use crate::predict::partition_dirs::{DirClass, DirStartupAction, ReplicaInventory};
+use crate::predict::partition_dirs::{
+    DirClass, DirClassification, DirClassifications, DirStartupAction,
+};
 use crate::predict::startup::{StartupPrediction, truncated_ranges};
 use crate::record::MetadataRecord;
-use rayon::prelude::*;
 use serde::Serialize;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// How many lost objects are named.
@@ -34,11 +36,33 @@ pub struct Loss {
     pub objects: Vec<String>,
     /// Partition directories.
     pub replicas: Vec<ReplicaLoss>,
+    /// The partitions that lack committed messages, or may after a start. In `__consumer_offsets`
+    /// these are group offsets.
+    pub messages: Vec<MessageLoss>,
     /// Whether the lost records gave out producer ids or leader epochs, or cannot be read. Kafka
     /// then gives out the same ones again, and brokers may acknowledge new messages but drop them
     /// as duplicates.
     #[serde(rename = "endangersNewMessages")]
     pub may_reuse_ids_or_epochs: bool,
+}
+
+/// The committed messages that one partition loses. Each range is its first and last offset.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct MessageLoss {
+    /// Its name, such as `orders-0`.
+    pub partition: String,
+    /// The offsets that are on none of the disks.
+    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
+    pub gone: OffsetSet,
+    /// The offsets that a disk has now. Whether they are lost depends on which replica leads.
+    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
+    pub at_risk: OffsetSet,
+    /// False if further messages may be gone, and no file shows how many.
+    pub is_end_known: bool,
+    /// False if something harmless may explain it, such as a copy of a running broker.
+    pub is_certain: bool,
 }
 
 /// A partition directory whose messages a start takes out of use.
@@ -67,16 +91,16 @@ pub enum ReplicaFate {
     /// delete it.
     #[serde(rename = "strayed")]
     RenamedToStray,
-    /// It truncates it to follow a leader whose disk is empty.
-    Truncated,
     /// It finishes deleting it: the topic was deleted, but its `-delete` directory is still there.
     Deleted,
 }
 
 impl Loss {
-    /// Whether neither records nor replicas are lost.
+    /// Whether a start loses nothing that is on the disks now. Messages may be gone already.
     pub fn is_empty(&self) -> bool {
-        self.offsets.is_empty() && self.replicas.is_empty()
+        self.offsets.is_empty()
+            && self.replicas.is_empty()
+            && self.messages.iter().all(|loss| loss.at_risk.is_empty() || !loss.is_certain)
     }
 
     /// Compares the metadata of all nodes with `surviving`, the state that the cluster would go on
@@ -147,63 +171,54 @@ impl Loss {
     /// Compares the partition directories of the current nodes with `surviving`.
     /// `is_metadata_stale` says that this metadata is known to be older than the directories, so
     /// that it proves nothing about where replicas belong.
-    pub(crate) fn add_lost_replicas(
+    pub(super) fn add_lost_replicas(
         &mut self,
         cluster: &Cluster,
         surviving: &State,
         is_metadata_stale: bool,
-        emptied_nodes: &[NodeIndex],
     ) {
-        let image = surviving.image();
-        let deleted = StateWithDeletedTopics::new(surviving, cluster.log_dirs()).deleted_topics;
-        let is_in_kraft = |node: &Node| {
-            !node.uses_zookeeper() || node.has_kraft_config() && !cluster.best_node().has_records()
-        };
-        let nodes = cluster
-            .one_copy_per_node()
-            .into_par_iter()
-            .filter(|&node| is_in_kraft(&cluster.nodes[node]));
-        let reports: Vec<_> =
-            nodes.map(|i| (i, ReplicaInventory::new(&cluster.nodes[i], Some(image)))).collect();
-        let empty_leaders = reports.iter().filter(|(node, _)| emptied_nodes.contains(node));
-        let last_copies: HashSet<_> =
-            empty_leaders.flat_map(|(_, report)| &report.lost_last_replicas).collect();
-        for &(node, ref report) in &reports {
-            for (log_dir, dir, classification) in
-                report.classified_dirs(&cluster.nodes[node].log_dirs)
-            {
-                let id = dir.valid_topic_id();
-                let partition = dir.partition;
-                let is_live = id.is_some_and(|id| image.topics().by_id(id).is_some());
-                let has_moved =
-                    matches!(classification.class, DirClass::NotAReplica | DirClass::Future)
-                        && !is_metadata_stale;
-                let is_obsolete = has_moved || id.is_some_and(|id| deleted.contains_key(&id));
-                let follows_empty_leader =
-                    id.is_some_and(|id| last_copies.contains(&(id, partition)));
-                let fate = match dir.suffix {
-                    Some(DirSuffix::Delete) if !is_live && dir.may_have_messages() => {
-                        ReplicaFate::Deleted
-                    }
-                    _ if classification.action == DirStartupAction::RenamesToStray
-                        && is_obsolete =>
-                    {
-                        continue;
-                    }
-                    _ if classification.action == DirStartupAction::RenamesToStray => {
-                        ReplicaFate::RenamedToStray
-                    }
-                    None if follows_empty_leader && !dir.ends_before_checkpoint => {
-                        ReplicaFate::Truncated
-                    }
-                    _ => continue,
-                };
-                let topic = dir.topic().to_owned();
-                let path = log_dir.path.join(&*dir.name);
-                self.replicas.push(ReplicaLoss { node, topic, partition, path, fate });
+        let metadata = StateWithDeletedTopics::new(surviving, cluster.log_dirs());
+        for index in cluster.one_copy_per_node() {
+            let node = &cluster.nodes[index];
+            let starts_empty_cluster =
+                node.has_kraft_config() && !cluster.best_node().has_records();
+            if node.uses_zookeeper() && !starts_empty_cluster {
+                continue;
+            }
+
+            let dirs = DirClassifications::new(node, Some(surviving.image()));
+            for (disk, dir, classification) in dirs.classified_dirs(&node.log_dirs) {
+                if let Some(fate) = find_fate(dir, classification, &metadata, is_metadata_stale) {
+                    let topic = dir.topic().to_owned();
+                    let path = disk.path.join(&*dir.name);
+                    let partition = dir.partition;
+                    self.replicas.push(ReplicaLoss { node: index, topic, partition, path, fate });
+                }
             }
         }
     }
+}
+
+/// `None` if a directory stays in use, or if it is the leftover of a change that was asked for.
+fn find_fate(
+    dir: &PartitionDir,
+    classification: &DirClassification,
+    metadata: &StateWithDeletedTopics,
+    is_metadata_stale: bool,
+) -> Option<ReplicaFate> {
+    let id = dir.valid_topic_id();
+    let has_topic = id.is_some_and(|id| metadata.state.image().topics().by_id(id).is_some());
+    if dir.suffix == Some(DirSuffix::Delete) && !has_topic && dir.may_have_messages() {
+        return Some(ReplicaFate::Deleted);
+    }
+    if classification.action != DirStartupAction::RenamesToStray {
+        return None;
+    }
+
+    let has_moved = matches!(classification.class, DirClass::NotAReplica | DirClass::Future)
+        && !is_metadata_stale;
+    let was_deleted = id.is_some_and(|id| metadata.deleted_topics.contains_key(&id));
+    if has_moved || was_deleted { None } else { Some(ReplicaFate::RenamedToStray) }
 }
 
 /// Whether a node has given out producer ids that `surviving` has not, or leader epochs from offset

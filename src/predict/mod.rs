@@ -4,15 +4,26 @@
 //! The predictions are tested against real nodes (`tests/cases/starts.jsonl`). They contain no
 //! advice.
 
+mod data_ahead;
 mod data_loss;
+mod node_start;
 pub mod outage;
+mod outcome;
 pub mod partition_dirs;
+mod partition_start;
 mod quorum_election;
 mod startup;
 pub mod upgrade;
 
+pub use data_ahead::{DataAhead, UnknownNumber};
 pub(crate) use data_loss::admin_changes_since;
-pub use data_loss::{Loss, ReplicaFate, ReplicaLoss};
+pub use data_loss::{Loss, MessageLoss, ReplicaFate, ReplicaLoss};
+pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartCondition};
+pub use outcome::{Outcome, QuorumOutcome, Scenario, outcome};
+pub(crate) use outcome::{has_majority, metadata_for_node};
+pub use partition_start::{
+    Doubt, IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
+};
 pub use quorum_election::QuorumElection;
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};

@@ -85,7 +85,7 @@ impl ReplicaPlacer<'_, '_, '_> {
         let mut all = all.to_vec();
         let compacted_below = all
             .iter()
-            .filter_map(|own| own.dir.checkpoint_entry_in(&own.disk.dir.cleaner_offsets))
+            .filter_map(|own| own.disk.dir.checkpoints.get(own.dir.topic(), partition_id).cleaned)
             .max();
         for own in &mut all {
             own.unexplained_gaps = if topic.may_be_compacted() {
@@ -269,8 +269,9 @@ impl ReplicaPlacer<'_, '_, '_> {
             self.notes.add(NoteCode::NoReplica, subject, "");
             return true;
         };
-        let recorded =
-            |own: &Replica<'_>| own.dir.checkpoint_entry_in(&own.disk.dir.checkpointed_offsets);
+        let recorded = |own: &Replica<'_>| {
+            own.disk.dir.checkpoints.get(own.dir.topic(), own.dir.partition).reached()
+        };
         let recorded =
             used.iter().filter(|own| own.dir.suffix.is_none()).filter_map(recorded).max();
         if let Some(end) = recorded.filter(|end| *end > leader.summary.end_offset) {

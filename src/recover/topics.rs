@@ -254,7 +254,7 @@ fn note_vanished_partitions(
         .iter()
         .flat_map(|topic| topic.partitions.keys().map(|number| (&*topic.name, *number)));
     let mut seen: HashSet<_> = on_disks.chain(planned).collect();
-    for ((name, number), end) in dirs().flat_map(|dir| &dir.checkpointed_offsets) {
+    for (name, number, ref end) in dirs().flat_map(|dir| dir.checkpoints.reached_offsets()) {
         if end.0 > 0 && seen.insert((name, *number)) {
             notes.add(NoteCode::VanishedPartition, format!("partition:{name}-{number}"), "");
         }

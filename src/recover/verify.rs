@@ -47,7 +47,9 @@ pub(super) fn check_repair(
     }) else {
         return Err(refuse(&"the new snapshot lacks partitions", no_repair_hint));
     };
-    if let Some(event) = diagnosis.startups.iter().flat_map(|startup| &startup.events).next() {
+    if let Some(event) =
+        diagnosis.outcome.nodes.iter().flat_map(|start| &start.metadata.events).next()
+    {
         return Err(refuse(&format!("Kafka {}", event.description), no_repair_hint));
     }
     // Replicas that are behind have their own note, and catch up by themselves.

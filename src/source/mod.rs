@@ -10,6 +10,7 @@
 mod archive;
 mod budget;
 mod growing;
+mod live_files;
 mod pipe;
 mod storage;
 

@@ -228,6 +228,19 @@ impl Storage {
         }
     }
 
+    /// Whether another process has a lock on a file. Asking drops this process's own lock on it.
+    pub(crate) fn is_locked(&self, path: &Path) -> bool {
+        matches!(self.reader(path), Ok(FileReader::Disk(file, _)) if super::live_files::is_locked(&file))
+    }
+
+    /// The free bytes of the file system that has a path. An archive does not show them.
+    pub(crate) fn free_bytes(&self, path: &Path) -> Option<u64> {
+        match self.resolve(path) {
+            ResolvedPath::Disk(path) => super::live_files::free_bytes(&path),
+            _ => None,
+        }
+    }
+
     /// The paths directly in a directory, unordered.
     pub(crate) fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
         Ok(self.entries(dir)?.into_iter().map(|entry| entry.path).collect())
@@ -344,6 +357,13 @@ impl FileReader {
         match self {
             Self::Disk(_, size) => *size,
             Self::Memory(bytes) => bytes.len() as u64,
+        }
+    }
+
+    /// Keeps the reads of this file from pushing a broker's pages out of the cache.
+    pub(crate) fn spare_page_cache(&self) {
+        if let Self::Disk(file, _) = self {
+            super::live_files::spare_page_cache(file);
         }
     }
 

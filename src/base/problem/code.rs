@@ -365,8 +365,16 @@ codes! {
     /// A replica that lacks segments before the end of its log, which neither retention nor
     /// compaction explains.
     MissingSegments = "missing-segments", Warning;
-    /// A replica with a corrupt batch near its end, and valid ones after it.
+    /// A replica with invalid bytes in the place of committed messages.
     CorruptReplica = "corrupt-replica", Warning;
+    /// A log directory from before the last run of its broker.
+    OutdatedDisk = "outdated-disk", Warning;
+    /// A time index that ends long before the messages of its segment.
+    StaleTimeIndex = "stale-time-index", Error;
+    /// A replica with committed messages that a later leader has replaced.
+    DivergedReplica = "diverged-replica", Error;
+    /// A log directory on a file system without free space.
+    DiskFull = "disk-full", Error, ["No space left on device"];
     /// A directory or link that could not be read.
     UnreadableDirectory = "unread-directory", Warning;
 

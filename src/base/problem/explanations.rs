@@ -488,6 +488,36 @@ impl Code {
                 "Unless the topic was once compacted, restore the segments from a backup or from \
                  another replica.",
             ),
+            Self::OutdatedDisk => help(
+                "The disk was restored from a backup or a volume snapshot, or an old copy was \
+                 given together with newer ones of the other nodes.",
+                "Kafka opens the old logs silently. After a cold start it can elect them, and \
+                 the other replicas then truncate their newer messages.",
+                "Mount the current disk if it exists. Otherwise run `kraftlens audit` on all \
+                 nodes together before any of them starts.",
+            ),
+            Self::StaleTimeIndex => help(
+                "The index was damaged, or was copied from a running broker to one that was shut \
+                 down cleanly.",
+                "Kafka takes the age of a segment from its time index, so retention deletes the \
+                 messages at once.",
+                "Move the .index and .timeindex files away while the broker is stopped. Kafka \
+                 rebuilds them.",
+            ),
+            Self::DivergedReplica => help(
+                "A replica that lacked messages became the leader while this broker was down.",
+                "This replica truncates its log to match the leader's as soon as its broker \
+                 starts.",
+                "Save a copy of the partition directory first: it may be the only one with these \
+                 messages.",
+            ),
+            Self::DiskFull => help(
+                "Topics with a long retention, or other files, have filled the volume. Kafka's \
+                 error names the file that it wrote next, which is often the metadata log.",
+                "Kafka takes the log directory offline, and cannot start on it again.",
+                "Enlarge the volume, or move other files off it; then shorten the retention of \
+                 the largest topics. Delete nothing in __cluster_metadata-0.",
+            ),
             Self::CorruptReplica => help(
                 "The disk has damaged the segment.",
                 "After an unclean shutdown the broker cuts the log at that batch. Otherwise \

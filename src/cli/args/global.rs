@@ -5,7 +5,7 @@ use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
 use crate::cli::accepts_flag;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
-use crate::log::{LogOptions, Moment, TrustMode, file_name};
+use crate::log::{LogOptions, Moment, ReadDepth, TrustMode, file_name};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
@@ -43,6 +43,10 @@ pub(crate) struct GlobalArgs {
     /// newest snapshot, finished or not.
     #[arg(long, global = true)]
     pub(crate) as_kafka: bool,
+
+    /// Read every batch of every partition, to find damage inside segments
+    #[arg(long, global = true)]
+    pub(crate) deep: bool,
 
     /// Load the record schemas of a newer or patched Kafka
     ///
@@ -134,6 +138,8 @@ impl GlobalArgs {
             trust: self.trust(),
             schemas: self.schemas.clone(),
             accepts_newer_record_versions: self.assume_compatible,
+            partition_depth: if self.deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds },
+            detects_running_nodes: true,
             ..defaults
         }
     }
@@ -202,6 +208,7 @@ impl GlobalArgs {
         merged.reveal |= command_args.reveal;
         merged.strict |= command_args.strict;
         merged.assume_compatible |= command_args.assume_compatible;
+        merged.deep |= command_args.deep;
         if command_args.untrusted || command_args.as_kafka {
             (merged.untrusted, merged.as_kafka) = (command_args.untrusted, command_args.as_kafka);
         }
@@ -264,6 +271,9 @@ impl GlobalArgs {
             for path in &self.properties_paths {
                 add("--server-properties", Some(path.to_string_lossy().into_owned()));
             }
+        }
+        if self.deep {
+            add("--deep", None);
         }
         if self.untrusted && !has_flag("--as-kafka") {
             add("--untrusted", None);

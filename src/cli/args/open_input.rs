@@ -129,8 +129,14 @@ impl GlobalArgs {
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut read_errors, .. } =
-        collect(paths, &[], &global.with_moment(None).log_options());
+    let Evidence { mut clusters, mut read_errors, .. } = collect(
+        paths,
+        &[],
+        &crate::log::LogOptions {
+            partition_depth: crate::log::ReadDepth::Listing,
+            ..global.with_moment(None).log_options()
+        },
+    );
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }

@@ -37,6 +37,12 @@ pub struct Cause {
     /// How many more problems of its code were counted, but not kept.
     #[serde(rename = "omitted")]
     pub omitted_count: u64,
+    /// If it costs messages, how many are known to be gone or at risk.
+    #[serde(skip)]
+    pub lost_messages: Option<u64>,
+    /// Whether the summary of the problem says itself which nodes it is about.
+    #[serde(skip)]
+    pub summary_names_nodes: bool,
 }
 
 impl Cause {
@@ -51,6 +57,8 @@ impl Cause {
             nodes: nodes.into_iter().collect(),
             symptoms: Vec::new(),
             omitted_count: 0,
+            lost_messages: None,
+            summary_names_nodes: false,
         }
     }
 
@@ -82,6 +90,7 @@ impl Cause {
     pub(crate) fn title(&self, cluster: &Cluster) -> String {
         let summary = &self.problem.summary;
         match self.nodes.as_slice() {
+            _ if self.summary_names_nodes => summary.clone(),
             _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => {
                 summary.clone()
             }

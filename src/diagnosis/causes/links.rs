@@ -64,7 +64,12 @@ const CAUSAL_LINKS: &[CausalLink] = {
                 && cause.nodes.len() > symptom.nodes.len()
         }),
         // Between files, log directories and the state.
-        (&[MissingLogDir], &[NoMetaProperties], |cause, symptom| {
+        (&[MissingLogDir, NoTopicId], &[MissingLogDir, NoTopicId], |cause, symptom| {
+            cause.problem.code == symptom.problem.code
+                && cause.problem.affected.is_some()
+                && covers_symptom_nodes(cause, symptom)
+        }),
+        (&[MissingLogDir], &[NoMetaProperties, UnregisteredDirectory], |cause, symptom| {
             is_error(cause) && covers_symptom_nodes(cause, symptom)
         }),
         (

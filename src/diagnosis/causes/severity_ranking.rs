@@ -1,8 +1,11 @@
 //! The final severity of a problem, and which problem comes first.
 
 use crate::base::problem::{Code, Severity};
+use crate::base::sort::sort_by_key;
 use crate::diagnosis::{Cause, Scope, Situation, rule_runner};
 use crate::evidence::Cluster;
+use crate::predict::Outcome;
+use std::cmp::Reverse;
 
 /// Sets the severity of the problems that matter more or less depending on what else is here.
 pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &Situation) {
@@ -25,7 +28,7 @@ pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
 
 /// Nothing in the state can be fixed without a leader, so even a warning about that stands among
 /// the errors.
-pub(crate) fn severity_for_sorting(cause: &Cause) -> Severity {
+fn severity_for_sorting(cause: &Cause) -> Severity {
     if cause.needs_action() && rule_runner::means_no_quorum_leader(cause.problem.code) {
         Severity::Error
     } else {
@@ -33,16 +36,50 @@ pub(crate) fn severity_for_sorting(cause: &Cause) -> Severity {
     }
 }
 
-/// The order among problems of one urgency.
-pub(crate) fn rank_within_severity(cause: &Cause) -> u8 {
+/// The order among problems of one severity.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    MayExplainAnything,
+    OnlyLossIsMessages,
+    Quorum,
+    LosesRecords,
+    LosesMessages,
+    StopsNode,
+    Files,
+    NoQuorumLeader,
+    State,
+}
+
+/// Puts the largest loss first, then what stops a node, then the rest.
+pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
+    // Lost metadata can cost entire topics. But damage that another node makes up for costs
+    // nothing.
+    let loses_metadata = !outcome.loss.offsets.is_empty() || !outcome.data_ahead.is_empty();
+    sort_by_key(causes, |cause| {
+        (
+            Reverse(severity_for_sorting(cause)),
+            rank(cause, loses_metadata),
+            Reverse(cause.lost_messages),
+        )
+    });
+}
+
+fn rank(cause: &Cause, loses_metadata: bool) -> Rank {
+    let code = cause.problem.code;
+    if matches!(code, Code::BadArchive | Code::PartlyAppliedPlan) {
+        return Rank::MayExplainAnything;
+    }
+    if cause.loses_records() || matches!(code, Code::MetadataBehindData | Code::ForeignMetadata) {
+        return Rank::LosesRecords;
+    }
+    if cause.lost_messages.is_some() {
+        return if loses_metadata { Rank::LosesMessages } else { Rank::OnlyLossIsMessages };
+    }
     match cause.scope {
-        // These may cause any other problem.
-        _ if matches!(cause.problem.code, Code::BadArchive | Code::PartlyAppliedPlan) => 0,
-        _ if cause.loses_records() => 2,
-        Scope::Quorum => 1,
-        Scope::Files | Scope::Node if cause.problem.startup_effect.is_some() => 3,
-        Scope::Files | Scope::Node => 4,
-        _ if rule_runner::means_no_quorum_leader(cause.problem.code) => 5,
-        Scope::State => 6,
+        Scope::Quorum => Rank::Quorum,
+        Scope::Files | Scope::Node if cause.problem.startup_effect.is_some() => Rank::StopsNode,
+        Scope::Files | Scope::Node => Rank::Files,
+        Scope::State if rule_runner::means_no_quorum_leader(code) => Rank::NoQuorumLeader,
+        Scope::State => Rank::State,
     }
 }

@@ -11,7 +11,7 @@ use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_c
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, file_name};
-use crate::predict::{QuorumElection, StartupEvent, admin_changes_since};
+use crate::predict::{NodeStart, QuorumElection, StartupEvent, admin_changes_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -41,6 +41,7 @@ pub(crate) fn has_damaged_records(problems: &Defects) -> bool {
 /// [`reopen_from_earliest`].
 pub(crate) fn check_files(
     node: &Node,
+    start: &NodeStart,
     full_replay: Option<&State>,
     options: &DiagnoseOptions,
 ) -> Problems {
@@ -55,7 +56,8 @@ pub(crate) fn check_files(
     if options.reads_every_record(node) {
         problems.extend(check_every_record(&node.log).without(&problems));
     }
-    for problem in super::owners::check_owners(node) {
+    let obstacles = start.obstacles.iter().map(|obstacle| &obstacle.defect);
+    for problem in obstacles.filter(|defect| defect.code == Code::WrongOwner).cloned() {
         problems.retain_stored(|other| {
             other.code != Code::NotPermitted || other.location != problem.location
         });

@@ -4,224 +4,111 @@
 pub(super) mod defect_fixes;
 mod identity;
 pub(super) mod metadata_files;
-mod missing;
-mod owners;
+mod obstacles;
 mod partitions;
-mod segments;
 
 use crate::base::error::Location;
-use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity, StartupEffect};
+use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity};
 use crate::base::text::{counted, join_with_noun};
-use crate::evidence::log_dirs::{
-    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, StateWithDeletedTopics, is_or_was_controller,
-    registered_dirs,
-};
-use crate::evidence::{Cluster, Node};
-use crate::image::Image;
-use crate::log::file_name;
-use crate::predict::partition_dirs::ReplicaInventory;
+use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
+use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::predict::{DataAhead, Outcome, StartCondition, UnknownNumber, metadata_for_node};
 use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::sync::Arc;
 
-const FAILED_DIR_BEHAVIOR: &str = "treats the log directory as failed, which can stop the broker";
-
-/// Checks the log directories of every node against the metadata to keep, or against its own if
-/// that has diverged.
-pub(super) fn check_log_dirs(cluster: &Cluster) -> Vec<(ReplicaInventory, Problems)> {
-    let load = |node: &Node| StateWithDeletedTopics::new(node.state(), cluster.log_dirs());
-    let best = load(cluster.best_node());
-    let diverged = cluster
-        .node_indexes()
-        .map(|node| (!cluster.agrees_with_best(node)).then(|| load(&cluster.nodes[node])));
-    let diverged: Vec<_> = diverged.collect();
-    // The checks of each broker go through all partitions of the cluster.
-    let nodes = cluster.nodes.par_iter().zip(&diverged).map(|(node, diverged)| {
-        let metadata = Some(diverged.as_ref().unwrap_or(&best))
-            .filter(|metadata| metadata_applies_to(metadata, node));
-        (
-            node,
-            metadata,
-            ReplicaInventory::new(node, metadata.map(|metadata| metadata.state.image())),
-        )
-    });
-    let mut nodes: Vec<_> = nodes.collect();
-    let current = cluster.one_copy_per_node();
-    let running = nodes.iter_mut().enumerate().filter(|(index, _)| current.contains(index));
-    let mut reports: Vec<_> =
-        running.filter_map(|(_, (node, _, report))| Some((node.id()?.0, report))).collect();
-    ReplicaInventory::mark_lost_if_no_source(&mut reports, best.state.image());
-    let checked = nodes.into_par_iter().map(|(node, metadata, report)| {
-        let mut problems = check_node_log_dirs(cluster, node, metadata, &report);
-        if let Some(metadata) = metadata {
-            problems.push_all(check_deleted_topic_data(node, metadata));
-            problems.push_all(segments::check_segments(
-                cluster,
-                node,
-                &report,
-                metadata.state.image(),
-            ));
-        }
-        (report, problems)
+/// The problems of the log directories of each node, by [`NodeIndex`].
+pub(super) fn check_log_dirs(cluster: &Cluster, outcome: &Outcome) -> Vec<Problems> {
+    let best = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());
+    let checked = cluster.node_indexes().into_par_iter().map(|index| {
+        let metadata = match metadata_for_node(cluster, index) {
+            Some(_) if cluster.agrees_with_best(index) => Some(&best),
+            Some(state) => Some(&StateWithDeletedTopics::new(state, cluster.log_dirs())),
+            None => None,
+        };
+        check_node_log_dirs(cluster, index, metadata, outcome)
     });
     checked.collect()
 }
 
 fn check_node_log_dirs(
     cluster: &Cluster,
-    node: &Node,
+    index: NodeIndex,
     metadata: Option<&StateWithDeletedTopics>,
-    inventory: &ReplicaInventory,
+    outcome: &Outcome,
 ) -> Problems {
-    let mut problems = Problems::default();
+    let node = &cluster.nodes[index];
+    let start = &outcome.nodes[index];
     let image = metadata.map(|metadata| metadata.state.image());
-    identity::check_dir_identities(node, image, &mut problems);
-    if let Some(metadata) = metadata {
-        identity::check_registration(&metadata.state, node, inventory, &mut problems);
+    let mut problems = Problems::default();
+
+    for obstacle in &start.obstacles {
+        if obstacle.condition != StartCondition::MetadataLog
+            && !is_reported_with_metadata(node, &obstacle.defect)
+        {
+            problems.push(obstacles::describe_obstacle(&obstacle.defect, node, image));
+        }
     }
-    node.log_dirs.iter().for_each(|dir| check_dir_entries(node, dir, image, &mut problems));
+    for dir in &node.log_dirs {
+        problems.push_all(identity::check_directory_id(dir, image));
+    }
+    if let Some(metadata) = metadata {
+        identity::check_registration(&metadata.state, node, start, &mut problems);
+    }
+
     match metadata
-        .and_then(|metadata| partitions::check_foreign_metadata(node, inventory, metadata))
+        .and_then(|metadata| partitions::check_foreign_metadata(node, &start.dirs, metadata))
     {
         Some(problem) => problems.push(problem),
-        None => problems.push_all(partitions::check_partition_dirs(node, inventory, metadata)),
+        None => problems.push_all(partitions::check_partition_dirs(node, &start.dirs, metadata)),
     }
-    problems.retain_stored(|problem| {
-        let is_same = |read: &Defect| {
-            read.code == problem.code
-                && (read.location.file == problem.location.file
-                    || read.code == Code::NoMetaProperties)
-        };
-        !node.defects().stored().iter().any(is_same)
-    });
-    if let Some((metadata, id)) = metadata.zip(node.id()) {
-        let registered = registered_dirs(metadata.state.image(), id.0);
-        missing::check_missing_replicas(node, inventory, &registered, &mut problems);
-        if cluster.absent_voters().is_empty() && metadata.missing_records_error().is_none() {
-            problems.push_all(check_future_leader_epochs(node, metadata));
-        }
-        // The other disks may be fine elsewhere, unless the configuration has no others.
-        let has_all = node
-            .config
-            .as_ref()
-            .is_some_and(|file| file.metadata_and_log_dirs().len() == node.log_dirs.len());
-        if registered.len() > node.log_dirs.len() && !has_all {
-            problems.downgrade_to_info(&[Code::MissingLogDir, Code::UnregisteredDirectory]);
-        }
-    }
-    if !cluster.nodes.iter().any(|node| node.has_records())
-        && node.log.find_record_loss_defect().is_none()
-    {
+    let ahead = outcome.data_ahead.iter().filter(|ahead| ahead.node == index);
+    problems.push_all(ahead.map(describe_data_ahead));
+    problems.push_all(metadata.and_then(|metadata| check_deleted_topic_data(node, metadata)));
+
+    let has_metadata = cluster.nodes.iter().any(|node| node.has_records());
+    if !has_metadata && node.log.find_record_loss_defect().is_none() {
         problems.push_all(
             check_orphaned_partitions(node).or_else(|| check_formatted_without_log(cluster, node)),
         );
     }
 
-    // A new node has yet to register. Formatting from 3.7 on writes a directory.id.
-    if node.is_blank() && node.directory_id().is_some() {
-        problems.downgrade_to_info(&[Code::UnregisteredNode]);
-    }
     // The broker may have access that this user lacks.
     problems.downgrade_to_info(&[Code::UnreadableDirectory]);
     problems
 }
 
-/// Reports the files and directories that stop a broker.
-fn check_dir_entries(node: &Node, dir: &LogDir, image: Option<&Image>, problems: &mut Problems) {
-    let refuses = |problem: Problem| {
-        problem.startup_effect(StartupEffect::Refuses, "refuses to start while it is there")
-    };
-    for path in dir.misnamed_files() {
-        let summary =
-            format!("{} is not named after its offset, as Kafka requires", file_name(&path));
-        problems.push(refuses(Problem::new(Code::MisnamedFile, Location::file(path), summary)));
-    }
-    for name in &dir.malformed_checkpoints {
-        let problem = Problem::new(
-            Code::BadSideFile,
-            Location::file(dir.path.join(name)),
-            format!("{name} is malformed"),
-        );
-        problems.push(problem.severity(Severity::Error).kafka_behavior(FAILED_DIR_BEHAVIOR));
-    }
-    // Checked with Kafka 4.4.0: a missing or empty file does no harm.
-    for path in dir.malformed_epoch_files() {
-        let summary =
-            format!("{} is malformed", path.strip_prefix(&dir.path).unwrap_or(&path).display());
-        let problem = Problem::new(Code::BadSideFile, Location::file(path), summary)
-            .severity(Severity::Error);
-        problems.push(
-            problem.kafka_behavior(FAILED_DIR_BEHAVIOR).fix(Fix::new(
-                "move each malformed leader-epoch-checkpoint out of the log directory",
-            )),
-        );
-    }
-    // Kafka: only LogManager rejects other directories, and it does not scan a separate
-    // metadata.log.dir.
-    let is_skipped = dir.has_only_metadata()
-        && image.zip(node.id()).is_some_and(|(image, id)| {
-            let registered = registered_dirs(image, id.0);
-            let is_separate = !registered.is_empty()
-                && dir.directory_id().is_some_and(|id| !registered.contains(&id));
-            is_separate
-                || is_or_was_controller(image, id) && !image.cluster().brokers().contains_key(&id.0)
-        });
-    // A renamed metadata directory is reported with its log.
-    let is_other = |name: &&str| {
-        !is_skipped && (dir.metadata_dir.is_some() || !name.starts_with(METADATA_TOPIC))
-    };
-    for name in dir.unexpected_dirs.iter().map(AsRef::as_ref).filter(is_other) {
-        let summary = format!("directory {name} is not named like a partition");
-        problems.push(refuses(Problem::new(
-            Code::UnexpectedDirectory,
-            Location::file(dir.path.join(name)),
-            summary,
-        )));
-    }
+/// Whether [`metadata_files::check_files`] has the same defect.
+fn is_reported_with_metadata(node: &Node, defect: &Defect) -> bool {
+    defect.code == Code::WrongOwner
+        || node.defects().stored().iter().any(|read| {
+            read.code == defect.code
+                && (read.location.file == defect.location.file
+                    || read.code == Code::NoMetaProperties)
+        })
 }
 
-/// Whether the metadata is the one that the node's partitions would be compared with.
-fn metadata_applies_to(metadata: &StateWithDeletedTopics, node: &Node) -> bool {
-    let image = metadata.state.image();
-    let voters = image.quorum().voter_ids();
-    let is_observer =
-        image.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
-    let is_observer = is_observer.is_some_and(|id| !voters.is_empty() && !voters.contains(&id));
-    // A broker catches up with the leader before it looks at its partitions.
-    let is_catching_up = is_observer && image.cluster().brokers().is_empty();
-    let is_migrating = node.uses_zookeeper() && image.topics().is_empty();
-    (image.provenance().offset.0 >= 0 || metadata.missing_records_error().is_some())
-        && !is_catching_up
-        && !is_migrating
-}
-
-/// Finds partitions that have seen leader epochs which the metadata has not handed out yet.
-fn check_future_leader_epochs(node: &Node, metadata: &StateWithDeletedTopics) -> Option<Problem> {
-    let topics = metadata.state.image().topics();
-    let partitions = node
-        .log_dirs
-        .iter()
-        .flat_map(|log_dir| log_dir.partitions.iter().map(move |dir| (log_dir, dir)));
-    let mut ahead = partitions.filter_map(|(log_dir, dir)| {
-        let expected =
-            topics.by_id(dir.valid_topic_id()?)?.partition(dir.partition)?.leader_epoch();
-        let epoch = dir.leader_epoch.filter(|epoch| dir.suffix.is_none() && *epoch > expected)?;
-        Some((log_dir.path.join(&*dir.name), epoch, expected))
-    });
-    let (path, epoch, expected) = ahead.next()?;
-    let count = counted(ahead.count() + 1, "partition has", "partitions have");
-    let summary = "the metadata is older than the partitions on the disks, as after restoring it \
-         from a backup";
-    let problem = Problem::new(Code::MetadataBehindData, Location::file(path), summary)
-        .expected_found(
-            format!("leader epoch {expected} at most"),
-            format!("leader epoch {epoch}; {count} such an epoch"),
-        )
+fn describe_data_ahead(ahead: &DataAhead) -> Problem {
+    let summary = "the metadata is older than the partitions on the disks, as after restoring it from a \
+         backup";
+    let problem = Problem::new(Code::MetadataBehindData, Location::file(&*ahead.path), summary)
         .kafka_behavior(
             "starts without a warning, strays all newer topics, and may refuse or silently drop \
              new messages",
-        );
-    Some(problem.fix(Fix::new("copy them again").when("if the nodes were copied while they ran")))
+        )
+        .fix(Fix::new("copy them again").when("if the nodes were copied while they ran"));
+
+    let count = counted(ahead.count, "partition is", "partitions are");
+    match ahead.unknown {
+        UnknownNumber::LeaderEpoch { found, current } => problem.expected_found(
+            format!("leader epoch {current} at most"),
+            format!("leader epoch {found}; {count} newer than the metadata"),
+        ),
+        UnknownNumber::ProducerId { found, next } => problem.expected_found(
+            format!("producer ids below {next}"),
+            format!("producer id {found}; {count} newer than the metadata"),
+        ),
+    }
 }
 
 /// Reports partitions of which no metadata is here.

@@ -2,44 +2,40 @@
 
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Fix, Problem, Severity, StartupEffect};
+use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::base::text::{Rfc3339, Thousands, join_and};
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{
-    LogDir, PartitionDir, PartitionSummary, StateWithDeletedTopics, TopicIdFile,
-};
+use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, TopicIdFile};
 use crate::image::record_location;
 use crate::log::Origin;
-use crate::predict::partition_dirs::{
-    DirClass, DirClassification, DirStartupAction, ReplicaInventory,
-};
+use crate::predict::partition_dirs::{DirClass, DirClassification, DirClassifications};
 use std::collections::HashSet;
 
 const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before \
                               3.7 may delete it): copy it first if its data matters";
 
-/// Reports every partition directory that is not as expected.
+/// Reports every partition directory that is not as expected, and does not stop the broker.
 pub(super) fn check_partition_dirs<'a>(
     node: &'a Node,
-    inventory: &'a ReplicaInventory,
+    dirs: &'a DirClassifications,
     metadata: Option<&'a StateWithDeletedTopics>,
 ) -> impl Iterator<Item = Problem> {
-    inventory.classified_dirs(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
-        let mut problem = check_partition_dir(node, log_dir, dir, classification)
-            .or_else(|| {
-                (classification.class == DirClass::Stray).then(|| check_stray_dir(dir, metadata))
-            })
-            .or_else(|| check_non_replica_dir(dir, classification.class, node.id()?, metadata?))?;
+    dirs.classified_dirs(&node.log_dirs).filter_map(move |(log_dir, dir, classification)| {
+        let mut problem = match classification.class {
+            DirClass::Expected => return None,
+            DirClass::Stray => check_stray_dir(dir, metadata),
+            DirClass::NoTopicId | DirClass::Unreadable | DirClass::WrongLogDir => {
+                check_partition_dir(log_dir, dir, classification)?
+            }
+            class => check_non_replica_dir(dir, class, node.id()?, metadata?)?,
+        };
         problem.location = Location::file(log_dir.path.join(&*dir.name));
-        problem.startup_effect = (classification.action == DirStartupAction::RefusesToStart)
-            .then_some(StartupEffect::Refuses);
         Some(problem)
     })
 }
 
 /// The problems that need nothing from the metadata but the classification.
 fn check_partition_dir(
-    node: &Node,
     log_dir: &LogDir,
     dir: &PartitionDir,
     classification: &DirClassification,
@@ -62,68 +58,10 @@ fn check_partition_dir(
                 )),
             )
         }
-        (_, TopicIdFile::Malformed(reason), _) => {
-            let fix = "restore the file from another partition of the same topic; without it Kafka \
-                 treats the partition as a stray";
-            Problem::without_location(
-                Code::BadSideFile,
-                format!("partition.metadata of {name} cannot be parsed: {reason}"),
-            )
-            .severity(Severity::Error)
-            .kafka_behavior(
-                "treats the whole log directory as failed, with all its replicas, or refuses to \
-                 start",
-            )
-            .fix(Fix::new(fix))
-        }
-        // Checked with Kafka 4.4.0: it cannot create the directory where the link is, but ignores a
-        // leftover one.
-        (_, TopicIdFile::BrokenLink, _)
-            if dir.suffix.is_none()
-                && dir.checkpoint_entry_in(&log_dir.checkpointed_offsets).is_some() =>
-        {
-            Problem::without_location(
-                Code::MissingReplica,
-                format!("{name} is a link that leads to no directory"),
-            )
-            .severity(Severity::Error)
-            .kafka_behavior(super::FAILED_DIR_BEHAVIOR)
-            .fix(Fix::new(
-                "mount the disk that the link points to; if this is a copy, copy the link's target",
-            ))
-        }
         (_, TopicIdFile::Unreadable(reason), _) => Problem::without_location(
             Code::UnreadableDirectory,
             format!("{name} was not read: {reason}"),
         ),
-        (DirClass::Duplicate, ..) => {
-            let choice = find_complete_copy(node, dir).map_or_else(
-                || {
-                    format!(
-                        "compare the copies of {name} with kafka-dump-log, since each may have \
-                     messages that the others lack, and keep one"
-                    )
-                },
-                |disk| {
-                    format!(
-                        "keep {}, unless kafka-dump-log finds an invalid batch or a jump in its \
-                     offsets",
-                        disk.path.join(&**name).display()
-                    )
-                },
-            );
-            let partition = dir.partition;
-            let topic = dir.topic();
-            let summary = format!(
-                "partition {partition} of topic {topic} has another directory in these log \
-                 directories"
-            );
-            Problem::without_location(Code::DuplicateDirectory, summary)
-                .kafka_behavior("refuses to start while there is more than one")
-                .fix(Fix::new(
-                    choice + "; move the rest out of the log directories, and delete nothing",
-                ))
-        }
         (DirClass::WrongLogDir, _, Some(assigned)) => Problem::without_location(
             Code::WrongLogDir,
             format!("the metadata has {name} in another directory"),
@@ -158,29 +96,6 @@ fn check_stray_dir(dir: &PartitionDir, metadata: Option<&StateWithDeletedTopics>
         Problem::without_location(Code::StrayDirectory, summary)
     };
     problem.kafka_behavior("does not serve it, and never deletes it")
-}
-
-/// Of a node's disks with the partition of `dir`, one whose segment ends cover those of the others.
-/// The assignment in the metadata says nothing about that: a move between disks may have been
-/// interrupted at any point.
-fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogDir> {
-    let copies = node.log_dirs.iter().filter_map(|disk| Some((disk, disk.find_replica_of(dir)?)));
-    let logs: Vec<_> = copies
-        .map(|(disk, copy)| Some((disk, copy.summarize(disk).ok()?)))
-        .collect::<Option<_>>()?;
-    if logs.len() < 2 || dir.suffix.is_some() {
-        return None;
-    }
-
-    let is_complete = |candidate: &PartitionSummary| {
-        let mut others = logs.iter().map(|(_, log)| log).filter(|log| log.last_epoch.is_some());
-        candidate.end_after_corrupt_batch.is_none()
-            && others.all(|log| {
-                candidate.last_epoch >= log.last_epoch
-                    && candidate.has_all_offsets_in(&(log.start_offset..log.end_offset))
-            })
-    };
-    logs.iter().find(|(_, log)| is_complete(log)).map(|(disk, _)| *disk)
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its
@@ -297,10 +212,10 @@ fn describe_origin(origin: Option<&Origin>) -> String {
 /// of them, even as deleted. The metadata then belongs to another cluster, or to a reformatted one.
 pub(super) fn check_foreign_metadata(
     node: &Node,
-    inventory: &ReplicaInventory,
+    dirs: &DirClassifications,
     metadata: &StateWithDeletedTopics,
 ) -> Option<Problem> {
-    let in_use = inventory.classified_dirs(&node.log_dirs);
+    let in_use = dirs.classified_dirs(&node.log_dirs);
     let in_use = in_use.filter(|(.., classification)| {
         !matches!(classification.class, DirClass::Stray | DirClass::Delete)
     });

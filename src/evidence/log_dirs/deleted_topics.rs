@@ -55,11 +55,7 @@ impl StateWithDeletedTopics {
 
     /// The error that reports missing records, which may contain topics.
     pub(crate) fn missing_records_error(&self) -> Option<&Defect> {
-        self.state
-            .image()
-            .log()
-            .find_record_loss_defect()
-            .filter(|problem| problem.severity == Severity::Error)
+        missing_records_error(&self.state)
     }
 }
 
@@ -75,4 +71,10 @@ fn has_full_history(state: &State) -> bool {
         return false;
     }
     log.snapshot().is_none() && first.is_some_and(|batch| batch.header.base_offset == Offset(0))
+}
+
+/// The error that reports records which `state` lacks.
+pub(crate) fn missing_records_error(state: &State) -> Option<&Defect> {
+    let defect = state.image().log().find_record_loss_defect();
+    defect.filter(|defect| defect.severity == Severity::Error)
 }

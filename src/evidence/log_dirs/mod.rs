@@ -1,22 +1,25 @@
 //! A node's log directories as they are on disk, and what the metadata says about their owner.
 //!
-//! Of the messages, only the last few batches of each segment are read, into a
-//! [`PartitionSummary`].
+//! The segments of each partition are read into a [`PartitionSummary`].
 
+mod checkpoints;
 mod deleted_topics;
 mod dir_name;
 mod log_dir;
 mod ownership;
+mod partition_dir;
 mod partition_summary;
+mod segment_scan;
 
-pub(crate) use deleted_topics::StateWithDeletedTopics;
+pub use checkpoints::Checkpointed;
+pub(crate) use checkpoints::{OFFSET_CHECKPOINTS, parse_offset_checkpoint};
+pub(crate) use deleted_topics::{StateWithDeletedTopics, missing_records_error};
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
-pub(crate) use log_dir::{
-    LogDir, MetaPropertiesError, OFFSET_CHECKPOINTS, PartitionDir, TopicIdFile,
-    parse_offset_checkpoint,
-};
+pub(crate) use log_dir::{LogDir, MetaPropertiesError};
 pub(crate) use ownership::WrongOwner;
+pub(crate) use partition_dir::{PartitionDir, TopicIdFile};
 pub use partition_summary::PartitionSummary;
+pub use segment_scan::{DamageKind, SegmentDamage};
 
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::Image;

@@ -2,21 +2,18 @@
 //! grow with the number of messages: the offset index of each segment leads to its last few
 //! batches.
 
+use super::segment_scan::{DamageKind, Segment, SegmentDamage, SegmentScan};
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::sort::sort_by;
-use crate::log::{
-    BatchHeader, HEADER_SIZE, LeaderEpochs, LogOptions, SideFileError, parse_log_file_offset,
-};
-use crate::source::{FileReader, Storage};
+use crate::log::{LeaderEpochs, LogOptions, ReadDepth, SideFileError, parse_log_file_offset};
+use crate::source::Storage;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// How many bytes at the end of a log have their CRC checked. Any other batch counts if it is
-/// complete and in sequence.
-const MAX_CRC_CHECKED_BYTES: u64 = 24 << 10;
 /// More than a million producers.
 const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
 
@@ -48,6 +45,28 @@ pub struct PartitionSummary {
     /// cuts them off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub end_after_corrupt_batch: Option<Offset>,
+    /// The parts that cannot be read, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub damage: Vec<SegmentDamage>,
+    /// The offsets that the last batch skips. Unless the log is compacted, its header is damaged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offset_jump: Option<Range<Offset>>,
+    /// An offset beyond its end that the name of an index or a producer snapshot has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_end: Option<Offset>,
+    /// The latest timestamp in the batches that were read, in milliseconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_timestamp: Option<i64>,
+    /// The base offsets of the segments whose time index ends long before their messages. That is
+    /// normal for the newest segment of a log that was not closed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stale_time_indexes: Vec<Offset>,
+    /// The offset after the oldest segments, as far as all of them have such a time index.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale_prefix_end: Option<Offset>,
+    /// How much of it was read.
+    #[serde(default)]
+    pub depth: ReadDepth,
 }
 
 impl PartitionSummary {
@@ -56,7 +75,8 @@ impl PartitionSummary {
     /// # Errors
     /// The reason why a part of it cannot be read.
     pub fn read(dir: &Path, options: &LogOptions) -> Result<Self, String> {
-        Self::load(&options.open_storage(dir).map_err(|error| error.kind().to_string())?, dir)
+        let storage = options.open_storage(dir).map_err(|error| error.kind().to_string())?;
+        Self::load(&storage, dir, options.partition_depth)
     }
 
     /// The offsets before its first segment, if something other than Kafka removed them.
@@ -90,167 +110,166 @@ impl PartitionSummary {
             && gap.is_none_or(|gap| gap.end <= range.start)
     }
 
-    pub(super) fn load(files: &Storage, dir: &Path) -> Result<Self, String> {
-        let mut result = Self::scan(files, dir);
+    pub(super) fn load(storage: &Storage, dir: &Path, depth: ReadDepth) -> Result<Self, String> {
+        let mut result = Self::scan(storage, dir, depth);
         // A running broker deletes segments at any time.
         for _ in 0..3 {
             if result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
-                result = Self::scan(files, dir);
+                result = Self::scan(storage, dir, depth);
             }
         }
         result.map_err(|error| error.to_string())
     }
 
-    fn scan(files: &Storage, dir: &Path) -> io::Result<Self> {
-        let paths = files.list(dir)?;
-        let segments = files_newest_first(&paths, "log");
-        let mut summary = Self {
-            start_offset: segments.last().map_or(Offset(0), |(base, _)| *base),
-            ..Self::default()
-        };
-        let mut next_base = None;
-        for (base, path) in segments {
-            let segment = files.reader(path)?;
-            let index = files.reader(&path.with_extension("index")).ok();
-            summary.newest_segment_base_and_size.get_or_insert((base, segment.size()));
-            let is_older = summary.last_epoch.is_some();
-            let end = SegmentEnd::read(
-                &segment,
-                base,
-                index.as_ref(),
-                if is_older { 0 } else { MAX_CRC_CHECKED_BYTES },
-            )?;
-            summary.gaps.extend(
-                next_base
-                    .replace(base)
-                    .map(|next| end.next_offset..next)
-                    .filter(|gap| !gap.is_empty()),
-            );
-            summary.end_after_corrupt_batch =
-                summary.end_after_corrupt_batch.max(end.valid_end_past_corruption);
-            if !is_older {
-                summary.end_offset = summary.end_offset.max(end.next_offset);
-                (summary.last_epoch, summary.max_producer_id) = (end.epoch, end.max_producer_id);
+    fn scan(storage: &Storage, dir: &Path, depth: ReadDepth) -> io::Result<Self> {
+        let files = PartitionFiles::list(storage, dir)?;
+        let start_offset = files.segments.first().map_or(Offset(0), |(base, _)| *base);
+        let mut summary = Self { start_offset, depth, ..Self::default() };
+
+        for (index, (base, path)) in files.segments.iter().enumerate() {
+            let next_base = files.segments.get(index + 1).map(|(base, _)| *base);
+            if depth >= ReadDepth::SegmentEnds || next_base.is_none() {
+                let segment = Segment { path, base: *base, next_base };
+                let scan = segment.scan(storage, depth)?;
+                summary.check_time_index(storage, &segment, &scan);
+                summary.add_segment(&segment, &scan);
+                summary.damage.extend(files.find_missing_segment(storage, &segment, &scan));
             }
         }
-        for (_, path) in files_newest_first(&paths, "snapshot") {
-            if let Some(ids) =
-                parse_producer_ids(&files.head_and_size(path, MAX_PRODUCER_SNAPSHOT_BYTES)?.0)
-            {
-                summary.max_producer_id = ids.chain(summary.max_producer_id).max();
-                break;
-            }
-        }
-        summary.epochs = match LeaderEpochs::load(files, dir) {
+        summary.gaps.reverse();
+
+        let end = summary.end_after_corrupt_batch.unwrap_or(summary.end_offset);
+        summary.former_end = files.highest_named_offset().filter(|named| *named > end);
+        summary.max_producer_id = summary.max_producer_id.max(files.max_producer_id(storage)?);
+        summary.epochs = match LeaderEpochs::load(storage, dir) {
             Ok(file) => file.map(|file| file.entries).unwrap_or_default(),
             Err(SideFileError::Invalid(_)) => Vec::new(),
             Err(SideFileError::Denied(_)) => return Err(io::ErrorKind::PermissionDenied.into()),
         };
         Ok(summary)
     }
-}
 
-/// What the last batches of a segment show.
-struct SegmentEnd {
-    /// After the last valid batch.
-    next_offset: Offset,
-    /// Of that batch, if there is one.
-    epoch: Option<Epoch>,
-    max_producer_id: Option<i64>,
-    valid_end_past_corruption: Option<Offset>,
-}
+    /// Adds the segment that follows those added so far.
+    fn add_segment(&mut self, segment: &Segment<'_>, scan: &SegmentScan) {
+        self.last_epoch = scan.last_epoch.or(self.last_epoch);
+        self.max_producer_id = self.max_producer_id.max(scan.max_producer_id);
+        self.max_timestamp = self.max_timestamp.max(scan.max_timestamp);
+        self.damage.extend_from_slice(&scan.damage);
 
-impl SegmentEnd {
-    /// Reads from the last index entry on. After a crash that may point at lost data, so earlier
-    /// ones are tried too.
-    fn read(
-        segment: &FileReader,
-        base: Offset,
-        index: Option<&FileReader>,
-        crc_budget: u64,
-    ) -> io::Result<Self> {
-        let position = |entry: u64| {
-            let bytes = index?.read_at(entry * 8 + 4, 4).ok()?;
-            Cursor::new(&bytes)
-                .u32()
-                .ok()
-                .map(u64::from)
-                .filter(|position| (1..segment.size()).contains(position))
-        };
-        // Only the index of an active segment is padded with zeros. No entry points at a batch
-        // twice.
-        let mut end = index.map_or(0, |index| (index.size() / 8).min(segment.size() / 8));
-        let mut used = if end.checked_sub(1).and_then(position).is_some() { end } else { 0 };
-        while used < end {
-            let middle = used.midpoint(end);
-            if position(middle).is_some() { used = middle + 1 } else { end = middle }
-        }
-        let mut found = Self {
-            next_offset: base,
-            epoch: None,
-            max_producer_id: None,
-            valid_end_past_corruption: None,
-        };
-        let earlier =
-            (0..u64::BITS).map_while(|step| used.checked_sub(1 << step)).filter_map(position);
-        for start in earlier.chain([0]) {
-            found.read_batches(segment, start, crc_budget)?;
-            if found.epoch.is_some() {
-                break;
+        if let Some(next_base) = segment.next_base {
+            if scan.end < next_base {
+                self.gaps.push(scan.end..next_base);
             }
+            return;
         }
-        Ok(found)
+
+        self.newest_segment_base_and_size = Some((segment.base, scan.size));
+        self.offset_jump = scan.offset_jump.clone();
+        self.end_offset = scan.end;
+        if let Some(first) = scan.damage.iter().find(|damage| damage.kind == DamageKind::Corrupt) {
+            self.end_offset = first.offsets.start;
+            self.end_after_corrupt_batch = Some(scan.end);
+        }
     }
 
-    /// Follows the batch headers from `position` up to the first invalid one. The log ends at the
-    /// first wrong CRC.
-    // Kafka: LogSegment.recover.
-    fn read_batches(
-        &mut self,
-        segment: &FileReader,
-        mut position: u64,
-        mut crc_budget: u64,
-    ) -> io::Result<()> {
-        let mut is_cut = false;
-        while let Ok(header) =
-            BatchHeader::parse_any_magic(&segment.read_at(position, HEADER_SIZE as u64)?)
+    /// Retention deletes the oldest segments first, so the time indexes of the others can wait.
+    // Kafka: LogSegment.largestTimestamp is the last entry of the time index, even if that is the
+    // padding of a file that was never closed.
+    fn check_time_index(&mut self, storage: &Storage, segment: &Segment<'_>, scan: &SegmentScan) {
+        const DAY_MILLIS: i64 = 24 * 60 * 60 * 1000;
+        let is_next_to_expire = segment.base == self.stale_prefix_end.unwrap_or(self.start_offset);
+        let is_checked = match self.depth {
+            ReadDepth::Listing | ReadDepth::NewestSegment => false,
+            ReadDepth::SegmentEnds => is_next_to_expire || segment.next_base.is_none(),
+            ReadDepth::EveryBatch => true,
+        };
+
+        if is_checked
+            && let Some(written) = scan.max_timestamp
+            && let Some(indexed @ 0..) = last_indexed_time(storage, segment)
+            && indexed.saturating_add(DAY_MILLIS) < written
         {
-            let length = u64::from(header.length);
-            let min_length = if header.magic == 2 { HEADER_SIZE as u64 } else { 26 };
-            let fits = length >= min_length && position + length <= segment.size();
-            let is_in_sequence =
-                header.base_offset >= self.next_offset && header.last_offset_delta >= 0;
-            if !fits || !(0..=2).contains(&header.magic) || !is_in_sequence {
-                break;
+            self.stale_time_indexes.push(segment.base);
+            if is_next_to_expire {
+                self.stale_prefix_end = Some(segment.next_base.unwrap_or(scan.end));
             }
-            let is_corrupt = length <= crc_budget
-                && header.compute_crc(&segment.read_at(position, length)?) != header.crc;
-            (position, crc_budget) =
-                (position + length, crc_budget.checked_sub(length).unwrap_or(crc_budget));
-            if is_corrupt {
-                is_cut = true;
-                continue;
-            } else if is_cut {
-                self.valid_end_past_corruption = Some(header.next_offset());
-            } else {
-                (self.next_offset, self.epoch) = (header.next_offset(), Some(header.epoch));
-            }
-            self.max_producer_id =
-                self.max_producer_id.max(Some(header.producer_id).filter(|id| *id >= 0));
         }
-        Ok(())
     }
 }
 
-/// The files with this extension, each with the offset in its name.
-fn files_newest_first<'a>(paths: &'a [PathBuf], extension: &str) -> Vec<(Offset, &'a Path)> {
-    let paths = paths.iter().filter(|path| path.extension().is_some_and(|own| own == extension));
-    let with_offset = |path: &'a PathBuf| {
-        Some((parse_log_file_offset(path.file_name()?.to_str()?)?.ok()?, &**path))
-    };
-    let mut found: Vec<_> = paths.filter_map(with_offset).collect();
-    sort_by(&mut found, |a, b| b.cmp(a));
-    found
+/// The timestamp of the last entry in the time index of a segment.
+fn last_indexed_time(storage: &Storage, segment: &Segment<'_>) -> Option<i64> {
+    const ENTRY_BYTES: u64 = 12;
+    let index = storage.reader(&segment.path.with_extension("timeindex")).ok()?;
+    let last = (index.size() / ENTRY_BYTES).checked_sub(1)?;
+    Cursor::new(&index.read_at(last * ENTRY_BYTES, ENTRY_BYTES).ok()?).i64().ok()
+}
+
+/// The files of a partition directory, each with the offset in its name, oldest first.
+#[derive(Default)]
+struct PartitionFiles {
+    segments: Vec<(Offset, PathBuf)>,
+    producer_snapshots: Vec<(Offset, PathBuf)>,
+    indexes: BTreeSet<Offset>,
+}
+
+impl PartitionFiles {
+    fn list(storage: &Storage, dir: &Path) -> io::Result<Self> {
+        let mut files = Self::default();
+        for path in storage.list(dir)? {
+            let name = crate::log::file_name(&path);
+            let Some(Ok(offset)) = parse_log_file_offset(&name) else { continue };
+            if name.ends_with(".log") {
+                files.segments.push((offset, path));
+            } else if name.ends_with(".snapshot") {
+                files.producer_snapshots.push((offset, path));
+            } else if name.ends_with(".index") {
+                files.indexes.insert(offset);
+            }
+        }
+        sort_by(&mut files.segments, Ord::cmp);
+        sort_by(&mut files.producer_snapshots, Ord::cmp);
+        Ok(files)
+    }
+
+    /// Finds messages after those of `scan` of which only an index is left. Compaction leaves gaps
+    /// too, but it removes the indexes with the messages.
+    fn find_missing_segment(
+        &self,
+        storage: &Storage,
+        segment: &Segment<'_>,
+        scan: &SegmentScan,
+    ) -> Option<SegmentDamage> {
+        let was_emptied = scan.size == 0 && last_indexed_time(storage, segment) > Some(0);
+        let base = if was_emptied {
+            segment.base
+        } else {
+            *self.indexes.range(scan.end.max(segment.base.plus(1))..).next()?
+        };
+        if segment.next_base.is_some_and(|next| next <= base) {
+            return None;
+        }
+        let offsets = base..segment.next_base.unwrap_or(base);
+        Some(SegmentDamage { kind: DamageKind::Missing, segment: base, position: 0, offsets })
+    }
+
+    // Kafka: a producer snapshot is named after the end of the log at that time, and a truncation
+    // deletes those beyond the new end.
+    fn highest_named_offset(&self) -> Option<Offset> {
+        let snapshot = self.producer_snapshots.last().map(|(offset, _)| *offset);
+        snapshot.max(self.indexes.last().copied())
+    }
+
+    /// The highest id in the newest producer snapshot that is intact.
+    fn max_producer_id(&self, storage: &Storage) -> io::Result<Option<i64>> {
+        for (_, path) in self.producer_snapshots.iter().rev() {
+            let (bytes, _) = storage.head_and_size(path, MAX_PRODUCER_SNAPSHOT_BYTES)?;
+            if let Some(ids) = parse_producer_ids(&bytes) {
+                return Ok(ids.max());
+            }
+        }
+        Ok(None)
+    }
 }
 
 /// The producer ids in a producer snapshot; `None` if it is damaged.

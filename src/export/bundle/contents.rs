@@ -7,7 +7,7 @@ use crate::evidence::{Node, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
     BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogFile, LogOptions, METADATA_DIR_SIDE_FILES,
-    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name,
+    ReadDepth, SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name,
     may_be_log_file,
 };
 use crate::source::default_to_current_dir;
@@ -59,7 +59,9 @@ impl BundleContents {
         configs: &[ServerProperties],
         options: &LogOptions,
     ) -> Result<Self> {
-        let mut evidence = collect(paths, configs, options);
+        // The partitions are read when they are packed.
+        let listing = LogOptions { partition_depth: ReadDepth::Listing, ..options.clone() };
+        let mut evidence = collect(paths, configs, &listing);
         let mut contents =
             Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {

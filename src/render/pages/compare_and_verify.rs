@@ -67,25 +67,9 @@ impl Page {
             let checked =
                 format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
             let mut rows = vec![Row::new("checked", checked)];
-            let events = &diagnosis.startups[index].events;
-            let descriptions = events.iter().map(|event| &event.description).dedup();
-            rows.extend(
-                descriptions
-                    .map(|description| Row::new("at start", format!("Kafka {description}"))),
-            );
-            let is_refused = diagnosis.actionable_causes().any(|cause| {
-                cause.nodes.contains(&index) && cause.problem.startup_effect.is_some()
-            });
-            if events.is_empty() && !is_refused && node.log.dir().is_some() && node.has_records() {
-                let needs = if node.meta_properties().is_some() {
-                    ""
-                } else {
-                    ", but only with meta.properties, which is not here"
-                };
-                rows.push(Row::new("at start", format!("Kafka loads everything{needs}")));
-            }
+            rows.extend(super::node_start::start_rows(cluster, &diagnosis.outcome, index));
             for (dir, classifications) in
-                node.log_dirs.iter().zip(&diagnosis.inventories[index].classifications)
+                node.log_dirs.iter().zip(&diagnosis.outcome.nodes[index].dirs.classifications)
             {
                 let counts =
                     classifications.iter().map(|dir| dir.class).sorted().dedup_with_count();

@@ -258,7 +258,7 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
             ))
         }
         Situation::Stopped { how: StopKind::Clean, .. }
-            if diagnosis.no_problem_caveat().is_none() && plan.loss.is_empty() =>
+            if diagnosis.no_problem_caveat().is_none() && diagnosis.outcome.is_intact() =>
         {
             let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
                 0 => return None,

@@ -5,6 +5,7 @@ pub(crate) mod compare_and_verify;
 pub(crate) mod details;
 pub(crate) mod info;
 pub(crate) mod info_verbose;
+mod node_start;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;

@@ -5,7 +5,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
 use crate::evidence::{Cluster, Evidence, Node, collect};
 use crate::image::{State, Timeline, TimelinePoint};
-use crate::log::{LogOptions, ServerProperties};
+use crate::log::{LogOptions, ReadDepth, ServerProperties};
 use crate::tui::task::TaskProgress;
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
@@ -23,8 +23,17 @@ pub(crate) struct ReadOptions {
 }
 
 impl ReadOptions {
-    fn collect_evidence(&self, paths: &[PathBuf]) -> Evidence {
-        collect(paths, &self.server_properties, &LogOptions { at: None, ..self.log.clone() })
+    fn collect_evidence(&self, paths: &[PathBuf], partition_depth: ReadDepth) -> Evidence {
+        let options = LogOptions { at: None, partition_depth, ..self.log.clone() };
+        collect(paths, &self.server_properties, &options)
+    }
+
+    /// As `info` reads: a running broker is spared, unless `--deep` was given.
+    fn depth_for_diagnosis(&self) -> ReadDepth {
+        match self.log.partition_depth {
+            ReadDepth::EveryBatch => ReadDepth::EveryBatch,
+            _ => ReadDepth::NewestSegment,
+        }
     }
 }
 
@@ -63,7 +72,8 @@ impl Inputs {
         options: &ReadOptions,
         progress: &TaskProgress,
     ) -> Result<(Self, TimelinePoint), Error> {
-        let mut evidence = options.collect_evidence(paths);
+        // The first screen does not wait for the segments of the partitions.
+        let mut evidence = options.collect_evidence(paths, ReadDepth::Listing);
         if evidence.clusters.is_empty() && !evidence.read_errors.is_empty() {
             return Err(evidence.read_errors.remove(0));
         }
@@ -108,7 +118,9 @@ impl Inputs {
             }),
         );
         let timeline = Some(Arc::new(Mutex::new(timeline)));
-        let preloaded_cluster = Mutex::new(cluster);
+        let complete =
+            cluster.filter(|cluster| cluster.log_dirs().all(|dir| dir.partitions.is_empty()));
+        let preloaded_cluster = Mutex::new(complete);
         let paths = paths.to_vec();
         let options = options.clone();
         Ok((
@@ -129,7 +141,9 @@ impl Inputs {
     pub(super) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {
         let opened = self.preloaded_cluster.lock().ok().and_then(|mut cluster| cluster.take());
         let current = is_end.then(|| {
-            opened.or_else(|| find_cluster(self.options.collect_evidence(&self.paths), state))
+            let depth = self.options.depth_for_diagnosis();
+            opened
+                .or_else(|| find_cluster(self.options.collect_evidence(&self.paths, depth), state))
         });
         current.flatten().unwrap_or_else(|| {
             Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))])

@@ -8,7 +8,7 @@ use crate::assessed::{
 use crate::cli::{arg, kraftlens};
 use crate::support::{case, copy_dir, samples, walk};
 use kraftlens::internal::base::ids::Offset;
-use kraftlens::internal::base::problem::Code;
+
 use kraftlens::internal::diagnosis::{BackupStatus, DiagnoseOptions, Situation};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, ServerProperties};
@@ -275,7 +275,7 @@ fn missing_replica_is_reported_in_its_last_dir() {
     assert_eq!(codes(&without("0\n1\norders 0 5\n")), ["missing-replica"]);
     let unknown = without("0\n0\n");
     assert!(
-        codes(&unknown).is_empty() && unknown.diagnosis.has_code(Code::MissingLogDir),
+        codes(&unknown).is_empty() && unknown.diagnosis.outcome.nodes[0].may_have_more_disks,
         "{}",
         describe(&unknown)
     );

@@ -235,6 +235,10 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     let broker = drill.path("broker-4");
     let tar_file = drill.path("node.tar");
     fs::write(broker.join("data/.kafka_cleanshutdown"), "").unwrap();
+    // A clean shutdown leaves no padding in an index.
+    for index in walk(&broker).iter().filter(|path| arg(path).ends_with(".timeindex")) {
+        fs::write(index, "").unwrap();
+    }
     for (path, access, is_error) in [
         ("data", (0, 0o755), true),
         ("data", (0, 0o775), true),

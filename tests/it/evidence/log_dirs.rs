@@ -14,16 +14,16 @@ use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::plan::Assessment;
-use kraftlens::internal::predict::partition_dirs::{
-    DirClassification, ElectionRisk, ReplicaRecovery,
-};
+use kraftlens::internal::predict::ReplicaRecovery;
+use kraftlens::internal::predict::partition_dirs::DirClassification;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 
 /// The name and classification of each partition directory.
 fn classifications(answer: &Assessment) -> Vec<(&str, DirClassification)> {
-    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.inventories);
-    let dirs = nodes.flat_map(|(node, disks)| node.log_dirs.iter().zip(&disks.classifications));
+    let nodes = answer.cluster.nodes.iter().zip(&answer.diagnosis.outcome.nodes);
+    let dirs =
+        nodes.flat_map(|(node, start)| node.log_dirs.iter().zip(&start.dirs.classifications));
     let found = dirs.flat_map(|(dir, classifications)| dir.partitions.iter().zip(classifications));
     found.map(|(found, classification)| (&*found.name, *classification)).collect()
 }
@@ -91,12 +91,12 @@ fn seven_dirs_get_seven_classes() {
             ["test-topic-3", "recreated", "renames-to-stray"],
         ]
     );
-    let missing = answer.diagnosis.inventories[0].missing.iter();
-    let missing: Vec<String> =
-        missing.map(|replica| format!("{}-{}", replica.topic, replica.partition)).collect();
+    // The future replica of orders-2 takes its place.
+    let partitions = answer.diagnosis.outcome.partitions.iter();
+    let missing: Vec<String> = partitions.map(|partition| partition.name()).collect();
     assert_eq!(
         missing.join(" "),
-        "orders-0 orders-1 orders-2 test-topic-0 test-topic-1 test-topic-2 test-topic-3"
+        "orders-0 orders-1 test-topic-0 test-topic-1 test-topic-2 test-topic-3"
     );
     let message = &find(&answer, "recreated-topic").unwrap().summary;
     assert!(
@@ -127,20 +127,15 @@ fn wrong_identities_are_reported_per_node() {
     assert!(codes(&two).is_empty() && can_start(&two), "{}", describe(&two));
 }
 
-/// A reserved id does not refer to a real directory, so the replica is missing whichever disks are
-/// given.
+/// A copy of only the metadata says nothing about a replica, whatever directory it is assigned to.
 #[test]
-fn missing_replicas_keep_reserved_directory_id() {
-    // The replica of node 1 is in a registered directory that is not part of this copy.
-    for (node, directory) in [(1, None), (2, Some(Uuid::UNASSIGNED)), (3, Some(Uuid::LOST))] {
+fn replicas_in_reserved_directories_are_not_taken_as_gone() {
+    for node in 1..=3 {
         let answer = assess_changed(&case("partitions/reserved-directory-ids/b-level-19"), |dir| {
             let text = format!("version=1\nnode.id={node}\ncluster.id=XuKV9HAAQNGKQ3zEPwcnPw\n");
             fs::write(dir.join("meta.properties"), text).unwrap();
         });
-        assert_eq!(
-            answer.diagnosis.inventories[0].missing.first().map(|replica| replica.directory),
-            directory
-        );
+        assert!(answer.diagnosis.outcome.partitions.is_empty(), "{}", describe(&answer));
     }
 }
 
@@ -316,29 +311,31 @@ fn empty_replica_may_win_election() {
             }
         }
         let answer = disks.assess();
-        (codes(&answer).join(", "), answer.diagnosis.inventories[0].missing[0].recovery.clone())
+        (
+            codes(&answer).join(", "),
+            answer.diagnosis.outcome.partitions.last().unwrap().replicas[0].recovery,
+        )
     };
     let [error, warning] =
         ["error", "warning"].map(|severity| format!("{severity} missing-replica"));
-    let raced = |cause| (error.clone(), ReplicaRecovery::DependsOnStartOrder(vec![2], cause));
-    let waits = (warning.clone(), ReplicaRecovery::WaitsForBrokers(vec![2]));
-    let lost = (error.clone(), ReplicaRecovery::Lost);
-    assert_eq!(actual_outcome(&both, Some(10)), raced(ElectionRisk::CleanShutdown));
+    // Broker 2 is not here, and may have the messages even if it is out of sync.
+    let may_lead = (error, ReplicaRecovery::AtRisk);
+    let waits = (warning.clone(), ReplicaRecovery::Copied);
+    assert_eq!(actual_outcome(&both, Some(10)), may_lead);
     // Killed, or shut down cleanly in an earlier broker epoch: the broker leaves the ELR when it
     // registers.
     assert_eq!(actual_outcome(&both, None), waits);
-    assert_eq!(actual_outcome(&both, Some(9)), waits);
+    // The old marker also shows that the disk, with the only replica of t-0, was restored.
+    let outdated = "error outdated-disk, warning outdated-disk".to_owned();
+    assert_eq!(actual_outcome(&both, Some(9)), (outdated, ReplicaRecovery::Copied));
     let alone = [elr, offline(vec![], vec![1])];
-    assert_eq!(actual_outcome(&alone, Some(10)), lost);
-    assert_eq!(actual_outcome(&alone, None), lost);
+    assert_eq!(actual_outcome(&alone, Some(10)), may_lead);
+    assert_eq!(actual_outcome(&alone, None), may_lead);
     // Without ELR, the last ISR member is elected.
-    assert_eq!(actual_outcome(&[offline(vec![1], vec![])], Some(10)), lost);
+    assert_eq!(actual_outcome(&[offline(vec![1], vec![])], Some(10)), may_lead);
     assert_eq!(actual_outcome(&[offline(vec![2], vec![])], Some(10)), waits);
     let unclean = config(2, "t", ENABLE, Some("true"));
-    assert_eq!(
-        actual_outcome(&[offline(vec![2], vec![]), unclean], None),
-        raced(ElectionRisk::UncleanElection)
-    );
+    assert_eq!(actual_outcome(&[offline(vec![2], vec![]), unclean], None), may_lead);
     // Another broker is the leader.
     let led = partition_change(1).set("Leader", 2).set("Isr", vec![2]);
     assert_eq!(actual_outcome(&[led], Some(10)), (warning, ReplicaRecovery::Copied));
@@ -483,7 +480,8 @@ fn config_supplies_node_id() {
 fn unregistered_broker_lacks_no_replica() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
     let disks = TestBroker::new(&[gone]);
-    assert_eq!(disks.assess().diagnosis.inventories[0].missing, []);
+    fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
+    assert!(disks.assess().diagnosis.outcome.partitions.is_empty());
 }
 
 #[test]
@@ -558,9 +556,11 @@ const SEGMENT: &str = "00000000000000000000.log";
 /// A segment that ends at offset 70.
 fn full_segment() -> Vec<u8> {
     let mut bytes = Vec::new();
-    BatchWriter::new(Offset(69), Epoch(0), Timestamp(1))
-        .record(None, Some(b"message"))
-        .write(&mut bytes);
+    for offset in 0..70 {
+        BatchWriter::new(Offset(offset), Epoch(0), Timestamp(1))
+            .record(None, Some(b"message"))
+            .write(&mut bytes);
+    }
     bytes
 }
 
@@ -585,13 +585,14 @@ fn segments_that_end_before_checkpoint_are_missing_replica() {
     // Retention leaves an empty segment that begins at the checkpoint.
     write("t-1/00000000000000000070.log", "");
     assert!(codes(&disks.assess()).is_empty());
-    write("t-0/00000000000000000050.index", "");
+    write("replication-offset-checkpoint", "0\n2\nt 0 80\nt 1 70\n");
+    write("t-0/00000000000000000070.index", "");
     assert_eq!(
         codes(&disks.assess()),
         ["error missing-replica"],
         "the newest segment of the only replica is gone"
     );
-    fs::remove_file(disks.path("d1/t-0/00000000000000000050.index")).unwrap();
+    fs::remove_file(disks.path("d1/t-0/00000000000000000070.index")).unwrap();
     for content in ["", "no batch"] {
         write(&format!("t-0/{SEGMENT}"), content);
         assert_eq!(codes(&disks.assess()), ["error missing-replica"], "{content}");
@@ -612,10 +613,11 @@ fn replica_emptied_on_all_brokers_is_lost() {
                 fs::write(root.join(broker).join("orders-0").join(SEGMENT), content).unwrap();
             }
         });
-        let missing = answer.diagnosis.inventories.iter().flat_map(|report| &report.missing);
-        missing.map(|replica| replica.recovery.clone()).collect::<Vec<_>>()
+        let missing = answer.diagnosis.outcome.incomplete_replicas();
+        missing.map(|(_, replica)| replica.recovery).collect::<Vec<_>>()
     };
-    assert_eq!(recoveries(&["broker-1"]), [ReplicaRecovery::Copied]);
+    // Both are in sync, and after a cold start either can lead.
+    assert_eq!(recoveries(&["broker-1"]), [ReplicaRecovery::AtRisk]);
     assert_eq!(
         recoveries(&["broker-0", "broker-1"]),
         [ReplicaRecovery::Lost, ReplicaRecovery::Lost]

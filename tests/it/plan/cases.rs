@@ -325,7 +325,7 @@ fn lost_quorum_does_not_hide_blank_broker_disks() {
         .diagnosis
         .causes
         .iter()
-        .filter(|cause| cause.problem.code == Code::NoMetaProperties);
+        .filter(|cause| cause.problem.code == Code::MissingLogDir);
     let ids: Vec<_> = blank
         .flat_map(|cause| &cause.nodes)
         .map(|node| assessment.cluster.nodes[*node].id())
@@ -338,10 +338,14 @@ fn lost_quorum_does_not_hide_blank_broker_disks() {
 #[test]
 fn stray_that_the_metadata_never_had_is_a_warning() {
     let assessment = assess_dir(Drill::new("backup-started-once").root());
-    assert_eq!(alarms(&assessment), [(Code::StrayDirectory, Severity::Warning)]);
+    // The disks also have producer ids that the backup has yet to give out.
+    assert_eq!(
+        alarms(&assessment),
+        [(Code::MetadataBehindData, Severity::Error), (Code::StrayDirectory, Severity::Warning)]
+    );
     let name =
         |path: &std::path::Path| path.file_name()?.to_str()?.split('.').next().map(str::to_owned);
-    let strays = assessment.diagnosis.causes[0]
+    let strays = assessment.diagnosis.causes[1]
         .problems()
         .filter_map(|stray| name(stray.location.file.as_ref()?));
     // Node 3 also has a stray of `clicks-0`, which the metadata has on broker 1.

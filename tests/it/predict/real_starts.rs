@@ -107,7 +107,11 @@ fn nodes_come_up_as_predicted() {
             start.path.ends_with(METADATA)
                 && event.location.file.as_ref().is_some_and(|f| f.ends_with("meta.properties"))
         };
-        let events = answer.diagnosis.startups[0].events.iter().filter(|event| !is_given(event));
+        let events = answer.diagnosis.outcome.nodes[0]
+            .metadata
+            .events
+            .iter()
+            .filter(|event| !is_given(event));
         let effects: Vec<StartupEffect> = events.map(|event| event.effect).collect();
         let stops = |effect: &&StartupEffect| {
             !matches!(effect, Truncates | SwapsSegment | DropsLog | StartsEmpty)

@@ -359,7 +359,8 @@ fn diagnosis_advises_no_copy_of_a_replica_that_lacks_other_messages() {
     }
     let severities: Vec<_> =
         drill.damaged_replicas().into_iter().map(|(_, severity, _)| severity).collect();
-    assert_eq!(severities, [Severity::Warning; 3]);
+    assert_eq!(severities, [Severity::Error; 3]);
+    assert_eq!(crate::assessed::edits(&crate::assessed::assess_path(drill.root())), []);
 }
 
 #[test]
@@ -372,12 +373,13 @@ fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
         missing.map(|problem| problem["severity"].as_str().unwrap().to_owned()).min()
     };
     assert_eq!(severities(), None);
-    for (broker, worst) in [(4, "warning"), (5, "warning"), (6, "error")] {
+    // Even one short replica can be elected, and truncate the others.
+    for broker in 4..=6 {
         let path = drill
             .path(&format!("broker-{broker}/data/orders-1"))
             .join(writer::segment_name(Offset(0)));
         fs::OpenOptions::new().write(true).open(path).unwrap().set_len(700).unwrap();
-        assert_eq!(severities().as_deref(), Some(worst), "{broker}");
+        assert_eq!(severities().as_deref(), Some("error"), "{broker}");
     }
 }
 
@@ -395,7 +397,7 @@ fn values_from_config_providers_are_not_judged() {
 }
 
 #[test]
-fn only_verify_reads_thousands_of_segments() {
+fn thousands_of_segments_switch_no_check_off() {
     let drill = Drill::healthy();
     remove_batch(&drill, "broker-4/data/orders-1", 2);
     for base in 0..2_000 {
@@ -405,10 +407,9 @@ fn only_verify_reads_thousands_of_segments() {
         )
         .unwrap();
     }
-    for (command, reads) in [("info", false), ("verify", true)] {
+    for command in ["info", "audit", "verify"] {
         let answer = crate::cli::only_cluster(&[command, crate::cli::arg(drill.root())]);
-        assert_eq!(crate::cli::codes(&answer).contains(&"missing-segments"), reads, "{command}");
-        assert_eq!(answer["notSeen"].to_string().contains("`verify`"), !reads, "{command}");
+        assert!(crate::cli::codes(&answer).contains(&"missing-segments"), "{command}");
     }
 }
 
@@ -457,7 +458,7 @@ fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
             if broker == 6 { 3 } else { 0 }
         );
         let (code, severity, _) = drill.damaged_replicas().remove(0);
-        assert_eq!((code, severity == Severity::Error), (Code::CorruptReplica, broker < 6));
+        assert_eq!((code, severity), (Code::CorruptReplica, Severity::Error));
     }
 }
 

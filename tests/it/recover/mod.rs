@@ -122,18 +122,21 @@ impl Drill {
     }
 
     /// The problems that a diagnosis reports about replica segments, each with its directory.
-    fn damaged_replicas(&self) -> Vec<(Code, Severity, String)> {
-        let [cluster] = self.evidence().clusters.try_into().unwrap();
-        let diagnosis = kraftlens::assess(cluster, &Default::default(), &()).unwrap().diagnosis;
-        let all = diagnosis.causes.iter().flat_map(|cause| cause.problems());
-        let found = all
-            .filter(|problem| matches!(problem.code, Code::MissingSegments | Code::CorruptReplica));
-        let dir = |file: &Path| file.strip_prefix(self.root()).unwrap().display().to_string();
-        found
-            .map(|problem| {
-                (problem.code, problem.severity, dir(problem.location.file.as_ref().unwrap()))
-            })
-            .collect()
+    pub(crate) fn damaged_replicas(&self) -> Vec<(Code, Severity, String)> {
+        use kraftlens::internal::predict::ReplicaFault;
+        let answer = crate::assessed::assess_path(self.root());
+        let mut damaged = Vec::new();
+        for (_, replica) in answer.diagnosis.outcome.incomplete_replicas() {
+            let code = match replica.fault {
+                ReplicaFault::MissingSegments => Code::MissingSegments,
+                ReplicaFault::Corrupt => Code::CorruptReplica,
+                _ => continue,
+            };
+            let severity = crate::assessed::find(&answer, code.as_str()).unwrap().severity;
+            let path = replica.path.as_ref().unwrap().strip_prefix(self.root()).unwrap();
+            damaged.push((code, severity, path.display().to_string()));
+        }
+        damaged
     }
 
     fn try_recover(&self, options: &RecoverOptions) -> Result<Recovery, Refusal> {

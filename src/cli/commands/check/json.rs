@@ -4,10 +4,12 @@ use super::CheckReport;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
 use crate::diagnosis::{BackupStatus, Cause, Situation};
+use crate::evidence::RunState;
+use crate::evidence::inventory::Presence;
 use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
-use crate::predict::partition_dirs::MissingReplica;
 use crate::predict::{Loss, StartupEvent};
+use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::roles;
@@ -41,6 +43,8 @@ struct ClusterEntry<'a> {
     hidden: usize,
     /// How many objects and places the baseline accepts.
     accepted: u64,
+    /// What happens if all nodes are started as they are.
+    start: StartEntry<'a>,
     plan: PlanEntry<'a>,
     /// What the files could not show.
     not_seen: &'a [String],
@@ -54,6 +58,16 @@ struct ClusterEntry<'a> {
     forks: &'a [Fork],
     /// Other fields refer to these by index.
     nodes: Vec<NodeEntry<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct StartEntry<'a> {
+    quorum: &'a QuorumOutcome,
+    /// The partitions with an incomplete replica.
+    partitions: &'a [PartitionOutcome],
+    /// What is lost if the worst candidates win the elections.
+    loss: &'a Loss,
 }
 
 #[derive(Serialize)]
@@ -90,8 +104,13 @@ struct NodeEntry<'a> {
     /// The path of its server.properties.
     config: Option<String>,
     log_dirs: Vec<LogDirEntry<'a>>,
-    /// Replicas of this broker that have no directory, or have lost segments.
-    missing_replicas: &'a [MissingReplica],
+    /// The directory ids that it registered as a broker, each with what the files show of it.
+    registered_dirs: &'a [(Uuid, Presence)],
+    run_state: RunState,
+    /// Whether nothing that was seen keeps it from starting.
+    comes_up: bool,
+    /// Each condition of its start, in Kafka's order, with `holds`, `fails` or `not-seen`.
+    conditions: Vec<(&'static str, &'static str)>,
 }
 
 #[derive(Serialize)]
@@ -140,6 +159,11 @@ impl<'a> ClusterEntry<'a> {
                 - causes.clone().filter(|cause| cause.needs_action()).count(),
             accepted: report.baseline_accepted_count(assessment),
             problems: causes.collect(),
+            start: StartEntry {
+                quorum: &diagnosis.outcome.quorum,
+                partitions: &diagnosis.outcome.partitions,
+                loss: &diagnosis.outcome.loss,
+            },
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
             not_seen: &diagnosis.evidence_gaps,
             best: cluster.best_node_index,
@@ -155,10 +179,10 @@ impl<'a> ClusterEntry<'a> {
 impl<'a> NodeEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeIndex) -> Self {
         let node = &cluster.nodes[index];
-        let disks = &diagnosis.inventories[index];
-        let startup = &diagnosis.startups[index];
+        let start = &diagnosis.outcome.nodes[index];
+        let startup = &start.metadata;
         let log_dirs =
-            node.log_dirs.iter().zip(&disks.classifications).map(|(dir, classifications)| {
+            node.log_dirs.iter().zip(&start.dirs.classifications).map(|(dir, classifications)| {
                 let partitions = dir.partitions.iter().zip(classifications).map(
                     |(partition_dir, classification)| PartitionDirEntry {
                         name: &partition_dir.name,
@@ -175,7 +199,8 @@ impl<'a> NodeEntry<'a> {
                     partitions: partitions.collect(),
                 }
             });
-        let has_partitions = node.log_dirs.iter().any(|dir| !dir.partitions.is_empty());
+        let conditions =
+            StartCondition::ALL.iter().map(|&each| (each.name(), start.status(each).name()));
         Self {
             subject: CopyIdentity {
                 node_id: node.id(),
@@ -187,7 +212,10 @@ impl<'a> NodeEntry<'a> {
             backup: BackupStatus::from_state(node.state()),
             config: node.config.as_ref().map(|file| file.path.to_string_lossy().into_owned()),
             log_dirs: log_dirs.collect(),
-            missing_replicas: if has_partitions { &disks.missing } else { &[] },
+            registered_dirs: &start.disks,
+            run_state: node.run_state(),
+            comes_up: start.comes_up(),
+            conditions: conditions.collect(),
         }
     }
 }

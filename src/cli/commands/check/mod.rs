@@ -176,10 +176,10 @@ fn collect_evidence(
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<Evidence, Failure> {
-    let log_options = crate::log::LogOptions {
-        reads_all_partition_tails: options.always_reads_every_record,
-        ..global.log_options()
-    };
+    let mut log_options = global.log_options();
+    if !options.always_reads_every_record && !global.deep {
+        log_options.partition_depth = crate::log::ReadDepth::NewestSegment;
+    }
     let path = match paths {
         _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),

@@ -1,24 +1,15 @@
-//! Compares a node's partition directories with the metadata, and finds replicas without a
-//! directory.
+//! Compares a node's partition directories with the metadata.
 //!
 //! Follows broker startup: `LogManager.loadLog` with the stray rule of `BrokerMetadataPublisher`,
-//! then `recoverAbandonedFutureLogs`, then `ReplicaManager`, which creates missing replicas.
-
-mod missing_replica;
-
-pub use missing_replica::{ElectionRisk, ReplicaRecovery};
+//! then `recoverAbandonedFutureLogs`.
 
 use crate::base::ids::Uuid;
 use crate::base::text::named;
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{
-    DirSuffix, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
-};
-use crate::image::{BrokerList, Image, Partition, PartitionView};
+use crate::evidence::log_dirs::{DirSuffix, LogDir, PartitionDir, TopicIdFile};
+use crate::image::{Image, PartitionView};
 use crate::log::EMPTY_FILE_MESSAGE;
-use missing_replica::BrokerRestart;
-use std::collections::{BTreeMap, HashMap, HashSet};
-use std::path::PathBuf;
+use std::collections::HashMap;
 
 named! {
     /// The classification of a partition directory.
@@ -94,54 +85,11 @@ pub struct DirClassification {
     pub expected_topic_or_dir_id: Option<Uuid>,
 }
 
-/// A replica that should be in a log directory, and is not, or not completely.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct MissingReplica {
-    /// The name of its topic.
-    pub topic: String,
-    /// The id of its topic.
-    pub topic_id: Uuid,
-    /// The partition index.
-    pub partition: i32,
-    /// The directory that it is assigned to; may be a reserved id.
-    pub directory: Uuid,
-    /// Whether and how its records are recovered.
-    pub recovery: ReplicaRecovery,
-    /// Whether a future replica replaces it at the next start.
-    pub has_future_replica: bool,
-    /// Whether its directory is there, but has lost segments.
-    #[serde(rename = "hasDirectory")]
-    pub has_incomplete_dir: bool,
-    /// Whether the broker's offset checkpoints list it, so that it is not merely on another disk.
-    #[serde(skip)]
-    pub is_in_offset_checkpoints: bool,
-    /// A `-stray` or `-delete` directory that still has its data.
-    #[serde(skip)]
-    pub stray_or_delete_dir: Option<(PathBuf, DirSuffix)>,
-}
-
-/// Replicas assigned to a registered directory that is not among those given.
-#[derive(Debug, Default)]
-pub(crate) struct AbsentLogDirReplicas {
-    pub count: u64,
-    /// The first few partitions with no other complete replica.
-    pub first_lost_partitions: Vec<String>,
-}
-
-/// What a node's log directories hold and lack, compared with the metadata.
-#[derive(Debug, Default)]
-pub struct ReplicaInventory {
+/// How each partition directory of a node fits the metadata.
+#[derive(Clone, Debug, Default)]
+pub struct DirClassifications {
     /// Indexed by log directory, then by partition directory.
     pub classifications: Vec<Vec<DirClassification>>,
-    /// Sorted by topic and partition.
-    pub missing: Vec<MissingReplica>,
-    /// By directory id.
-    pub(crate) replicas_by_absent_log_dir: BTreeMap<Uuid, AbsentLogDirReplicas>,
-    /// Partitions, as topic id and index, whose only complete replica should be on this node and is
-    /// not, while other brokers have incomplete ones.
-    pub lost_last_replicas: Vec<(Uuid, i32)>,
 }
 
 fn classification(class: DirClass, action: DirStartupAction) -> DirClassification {
@@ -237,27 +185,20 @@ pub(crate) fn assigned_directory(view: &PartitionView<'_>, node: i32) -> Option<
     replicas.find(|(id, _)| *id == node).map(|(_, dir)| dir)
 }
 
-impl ReplicaInventory {
+impl DirClassifications {
     /// Compares a node's log directories with `image`, if there is one that applies to them.
     pub(crate) fn new(node: &Node, image: Option<&Image>) -> Self {
-        let known =
-            if node.log_dirs.is_empty() { None } else { image.zip(node.id().map(|id| id.0)) };
-        let classifications = node.log_dirs.iter().map(|dir| {
-            let classify = |partition_dir| match known {
-                Some((image, id)) => classify(partition_dir, dir.directory_id(), image, id),
-                None => classify_without_metadata(partition_dir),
-            };
-            dir.partitions.iter().map(classify).collect()
-        });
-        let mut report = Self { classifications: classifications.collect(), ..Self::default() };
-        report.mark_failed_log_dirs();
-        report.mark_duplicates(&node.log_dirs);
-        if let Some((image, id)) =
-            known.filter(|(image, id)| image.cluster().brokers().contains_key(id))
-        {
-            report.find_missing(image, id, &node.log_dirs);
+        let mut dirs = Self::default();
+        for disk in &node.log_dirs {
+            let classified = disk.partitions.iter().map(|dir| match image.zip(node.id()) {
+                Some((image, id)) => classify(dir, disk.directory_id(), image, id.0),
+                None => classify_without_metadata(dir),
+            });
+            dirs.classifications.push(classified.collect());
         }
-        report
+        dirs.mark_failed_log_dirs();
+        dirs.mark_duplicates(&node.log_dirs);
+        dirs
     }
 
     /// Each partition directory in `dirs`, the log directories that this report is about.
@@ -269,41 +210,6 @@ impl ReplicaInventory {
         dirs.flat_map(|(dir, all)| {
             dir.partitions.iter().zip(all).map(move |(partition, class)| (dir, partition, class))
         })
-    }
-
-    /// Marks replicas as lost if all brokers that they would be copied from lack them too.
-    /// `reports` has broker ids.
-    pub(crate) fn mark_lost_if_no_source(reports: &mut [(i32, &mut Self)], image: &Image) {
-        let mut lacking = HashSet::new();
-        for (id, report) in reports
-            .iter()
-            .filter(|(_, report)| report.classifications.iter().any(|all| !all.is_empty()))
-        {
-            let missing = report
-                .missing
-                .iter()
-                .filter(|replica| replica.is_in_offset_checkpoints && !replica.has_future_replica);
-            lacking.extend(missing.map(|replica| (replica.topic_id, replica.partition, *id)));
-        }
-        for replica in reports
-            .iter_mut()
-            .flat_map(|(_, report)| &mut report.missing)
-            .filter(|replica| replica.is_in_offset_checkpoints)
-        {
-            let partition = image
-                .topics()
-                .by_id(replica.topic_id)
-                .and_then(|topic| topic.partition(replica.partition));
-            let Some(view) = partition.map(|partition| image.partition_view(partition)) else {
-                continue;
-            };
-            let mut complete = view.isr.iter().chain(view.elr.iter()).peekable();
-            if complete.peek().is_some()
-                && complete.all(|id| lacking.contains(&(replica.topic_id, replica.partition, id)))
-            {
-                replica.recovery = ReplicaRecovery::Lost;
-            }
-        }
     }
 
     /// A partition directory that cannot be opened fails its whole log directory.
@@ -347,106 +253,5 @@ impl ReplicaInventory {
                 }
             }
         }
-    }
-
-    /// Finds the replicas without a directory, in one pass over all partitions.
-    fn find_missing(&mut self, image: &Image, node: i32, dirs: &[LogDir]) {
-        /// The maximum number of last copies listed per directory.
-        const MAX_LISTED: usize = 5;
-        let mut present = HashSet::new();
-        let mut named = HashSet::new();
-        let mut futures = HashSet::new();
-        let mut renamed_dirs = HashMap::new();
-        let mut incomplete = HashSet::new();
-        for (dir, partition_dir, classified) in self.classified_dirs(dirs) {
-            match (&partition_dir.topic_id, classified.class) {
-                (TopicIdFile::Valid(id), DirClass::Stray | DirClass::Delete) => {
-                    let suffix = partition_dir.suffix.unwrap_or(DirSuffix::Stray);
-                    renamed_dirs.insert(
-                        (*id, partition_dir.partition),
-                        (dir.path.join(&*partition_dir.name), suffix),
-                    );
-                }
-                (
-                    TopicIdFile::Valid(id),
-                    DirClass::Expected | DirClass::WrongLogDir | DirClass::Duplicate,
-                ) => {
-                    let set = if partition_dir.ends_before_checkpoint {
-                        &mut incomplete
-                    } else {
-                        &mut present
-                    };
-                    set.insert((*id, partition_dir.partition));
-                }
-                (TopicIdFile::Valid(id), DirClass::Future)
-                    if classified.action == DirStartupAction::Promotes =>
-                {
-                    futures.insert((*id, partition_dir.partition));
-                }
-                // Counts as present by name; its problem is reported separately.
-                (_, DirClass::NoTopicId | DirClass::BadTopicId | DirClass::Unreadable) => {
-                    named.insert((partition_dir.topic(), partition_dir.partition));
-                }
-                _ => {}
-            }
-        }
-        let found_dirs: Vec<Uuid> = dirs.iter().filter_map(|dir| dir.directory_id()).collect();
-        let registered_dirs = registered_dirs(image, node);
-        let restart = BrokerRestart::new(image, node, dirs);
-        let is_replica = |partition: &&Partition| {
-            image.records().is_broker_in_list(partition, BrokerList::Replicas, node)
-        };
-        // A topic named like the metadata log never gets its directory.
-        for topic in image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC) {
-            for partition in topic.partitions().iter().filter(is_replica) {
-                let view = image.partition_view(partition);
-                let Some(directory) = assigned_directory(&view, node) else {
-                    continue;
-                };
-                let key = (topic.id(), partition.id());
-                if present.contains(&key) || named.contains(&(&**topic.name(), partition.id())) {
-                    continue;
-                }
-                let recovery = restart.predict_recovery(topic, &view);
-                if recovery == ReplicaRecovery::Lost
-                    && view.replicas.len() > 1
-                    && !futures.contains(&key)
-                {
-                    self.lost_last_replicas.push(key);
-                }
-                if !incomplete.contains(&key)
-                    && !found_dirs.contains(&directory)
-                    && registered_dirs.contains(&directory)
-                {
-                    let absent_dir = self.replicas_by_absent_log_dir.entry(directory).or_default();
-                    absent_dir.count += 1;
-                    if absent_dir.first_lost_partitions.len() < MAX_LISTED
-                        && recovery == ReplicaRecovery::Lost
-                    {
-                        absent_dir.first_lost_partitions.push(format!(
-                            "{}-{}",
-                            topic.name(),
-                            partition.id()
-                        ));
-                    }
-                    continue;
-                }
-                let name = (topic.name().to_string(), partition.id());
-                self.missing.push(MissingReplica {
-                    is_in_offset_checkpoints: dirs
-                        .iter()
-                        .any(|dir| dir.checkpointed_offsets.contains_key(&name)),
-                    topic: name.0,
-                    topic_id: topic.id(),
-                    partition: partition.id(),
-                    directory,
-                    recovery,
-                    has_future_replica: futures.contains(&key),
-                    has_incomplete_dir: incomplete.contains(&key),
-                    stray_or_delete_dir: renamed_dirs.get(&key).cloned(),
-                });
-            }
-        }
-        self.missing.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
     }
 }

@@ -1,0 +1,112 @@
+//! Adds advice to what keeps a node from starting.
+
+use crate::base::problem::{Code, Defect, Fix, Problem};
+use crate::base::text::ByteSize;
+use crate::evidence::Node;
+use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary, is_or_was_controller};
+use crate::evidence::snapshots_and_epochs::log_and_snapshots_size;
+use crate::image::Image;
+
+/// `image` is the metadata of the node's cluster, if that is here.
+pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Image>) -> Problem {
+    let mut problem = Problem::without_advice(defect.clone());
+    let Some(path) = defect.location.file.as_deref() else { return problem };
+    let disk = node.log_dirs.iter().find(|disk| *disk.path == *path);
+
+    match (defect.code, node.find_partition_dir(path)) {
+        (Code::NoMetaProperties, _) if disk.is_some_and(LogDir::is_empty) => {
+            problem.fixes = fixes_for_blank_disk(node, image);
+            problem
+        }
+        (Code::DiskFull, _) => {
+            let size = format!("{:#} in all", ByteSize(log_and_snapshots_size(&node.log)));
+            problem.labeled_facts.push(("the metadata".to_owned(), size));
+            problem
+        }
+        (Code::BadSideFile, Some(_)) => problem.fix(Fix::new(
+            "restore the file from another partition of the same topic; without it Kafka treats \
+             the partition as a stray",
+        )),
+        (Code::BadSideFile, _) if path.ends_with("leader-epoch-checkpoint") => problem
+            .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
+        (Code::MissingReplica, _) => problem.fix(Fix::new(
+            "mount the disk that the link points to; if this is a copy, copy the link's target",
+        )),
+        (Code::DuplicateDirectory, Some(dir)) => problem.fix(fix_for_duplicate(node, dir)),
+        _ => problem,
+    }
+}
+
+fn fixes_for_blank_disk(node: &Node, image: Option<&Image>) -> Vec<Fix> {
+    let mount = Fix::new("mount it, and do not format the empty mount point")
+        .when("if its disk is not mounted");
+    let audit_first = Fix::new(
+        "audit it together with the other nodes before you format it: empty voters can elect a \
+         leader with an empty log",
+    );
+    let format = Fix::new(
+        "format it with kafka-storage.sh, with the cluster.id and the option --ignore-formatted",
+    );
+
+    // The blank disk is not the one that votes.
+    if node.has_records() {
+        return vec![mount, format.when("if the disk is new")];
+    }
+    match is_controller(node, image) {
+        Some(false) => vec![mount, format.when("if the disk is new")],
+        Some(true) if image.is_some() => vec![mount, audit_first],
+        Some(true) => vec![mount, audit_first, format.when("if the cluster is new")],
+        None => vec![
+            mount,
+            audit_first.when("if it is a controller"),
+            format.when("if it is a broker, or the cluster is new"),
+        ],
+    }
+}
+
+/// `None` if neither its configuration nor the metadata shows its roles.
+fn is_controller(node: &Node, image: Option<&Image>) -> Option<bool> {
+    match node.config.as_ref().and_then(|file| file.get_list("process.roles")) {
+        Some(roles) if roles == ["broker"] => Some(false),
+        Some(roles) if roles.contains(&"controller") => Some(true),
+        _ => Some(is_or_was_controller(image?, node.id()?)),
+    }
+}
+
+fn fix_for_duplicate(node: &Node, dir: &PartitionDir) -> Fix {
+    let name = &*dir.name;
+    let choice = match find_complete_copy(node, dir) {
+        Some(disk) => format!(
+            "keep {}, unless kafka-dump-log finds an invalid batch or a jump in its offsets",
+            disk.path.join(name).display()
+        ),
+        None => format!(
+            "compare the copies of {name} with kafka-dump-log, since each may have messages that \
+             the others lack, and keep one"
+        ),
+    };
+    Fix::new(choice + "; move the rest out of the log directories, and delete nothing")
+}
+
+/// Of a node's disks with the partition of `dir`, one whose segment ends cover those of the others.
+/// The assignment in the metadata says nothing about that: a move between disks may have been
+/// interrupted at any point.
+fn find_complete_copy<'a>(node: &'a Node, dir: &PartitionDir) -> Option<&'a LogDir> {
+    let copies = node.log_dirs.iter().filter_map(|disk| Some((disk, disk.find_replica_of(dir)?)));
+    let logs: Vec<_> = copies
+        .map(|(disk, copy)| Some((disk, copy.summarize(disk).ok()?)))
+        .collect::<Option<_>>()?;
+    if logs.len() < 2 || dir.suffix.is_some() {
+        return None;
+    }
+
+    let is_complete = |candidate: &PartitionSummary| {
+        let mut others = logs.iter().map(|(_, log)| log).filter(|log| log.last_epoch.is_some());
+        candidate.end_after_corrupt_batch.is_none()
+            && others.all(|log| {
+                candidate.last_epoch >= log.last_epoch
+                    && candidate.has_all_offsets_in(&(log.start_offset..log.end_offset))
+            })
+    };
+    logs.iter().find(|(_, log)| is_complete(log)).map(|(disk, _)| *disk)
+}

@@ -1,0 +1,320 @@
+//! Describes the incomplete replicas of an outcome: what happened, and who is hurt.
+//!
+//! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
+
+use super::{Cause, Scope};
+use crate::base::error::Location;
+use crate::base::offset_set::OffsetSet;
+use crate::base::problem::{AffectedObject, AffectedObjects, Code, Fix, Problem, Severity};
+use crate::base::sort::sort_by_key;
+use crate::base::text::{Thousands, counted, join_with_noun, tree_path};
+use crate::predict::{
+    Doubt, IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, ReplicaRecovery,
+};
+use itertools::Itertools as _;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The outcome has all of them.
+const MAX_LISTED_PARTITIONS: usize = 20;
+
+pub(super) fn describe_incomplete_replicas(outcome: &Outcome) -> Vec<Cause> {
+    let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<Entry<'_>>> = BTreeMap::new();
+    for (partition, replica) in outcome.incomplete_replicas() {
+        let entries = groups.entry((replica.fault, Harm::new(replica))).or_default();
+        match entries.last_mut() {
+            Some(entry) if std::ptr::eq(entry.partition, partition) => entry.replicas.push(replica),
+            _ => entries.push(Entry { partition, replicas: vec![replica] }),
+        }
+    }
+
+    let mut causes: BTreeMap<ReplicaFault, Cause> = BTreeMap::new();
+    for ((fault, harm), mut entries) in groups {
+        sort_by_key(&mut entries, |entry| Reverse(entry.lost_count()));
+        let cause = Group { fault, harm, entries }.to_cause();
+        if let Some(worse) = causes.get_mut(&fault) {
+            worse.nodes =
+                worse.nodes.iter().chain(&cause.nodes).copied().sorted().dedup().collect();
+            worse.add_as_symptom(cause);
+        } else {
+            causes.insert(fault, cause);
+        }
+    }
+    causes.into_values().collect()
+}
+
+/// What a fault costs, the worst first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Harm {
+    Loss,
+    PossibleLoss(Doubt),
+    None,
+}
+
+impl Harm {
+    fn new(replica: &IncompleteReplica) -> Self {
+        match replica.doubt {
+            _ if replica.is_harmless() => Self::None,
+            Some(doubt) => Self::PossibleLoss(doubt),
+            None => Self::Loss,
+        }
+    }
+}
+
+/// The replicas of one partition that have the same fault.
+struct Entry<'a> {
+    partition: &'a PartitionOutcome,
+    replicas: Vec<&'a IncompleteReplica>,
+}
+
+impl Entry<'_> {
+    fn lacks(&self) -> OffsetSet {
+        self.replicas.iter().flat_map(|replica| replica.lacks.ranges()).cloned().collect()
+    }
+
+    fn endangered(&self) -> OffsetSet {
+        self.replicas.iter().flat_map(|replica| replica.endangers.ranges()).cloned().collect()
+    }
+
+    fn lost_count(&self) -> u64 {
+        self.endangered().union(&self.partition.gone).count()
+    }
+
+    fn location(&self) -> Location {
+        let replica = self.replicas[0];
+        let path = replica.path.as_deref().or(replica.renamed_dir.as_deref());
+        path.map(Location::file).unwrap_or_default()
+    }
+
+    fn to_object(&self) -> AffectedObject {
+        let ids: Vec<i32> = self.replicas.iter().map(|replica| replica.broker).sorted().collect();
+        let offsets = self.lacks().union(&self.endangered());
+        let mut description = format!("on {}", join_with_noun("broker", &ids));
+        if !offsets.is_empty() {
+            description = format!("{} {description}", offsets.describe());
+        }
+
+        let mut path = "/image/topics/byName".to_owned();
+        tree_path::push(&mut path, &self.partition.topic);
+        tree_path::push(&mut path, &self.partition.partition.to_string());
+        let name = self.partition.name();
+        AffectedObject { name, tree_path: path, description, location: self.location() }
+    }
+}
+
+/// The partitions with the same fault and the same harm, the largest loss first.
+struct Group<'a> {
+    fault: ReplicaFault,
+    harm: Harm,
+    entries: Vec<Entry<'a>>,
+}
+
+impl Group<'_> {
+    fn replicas(&self) -> impl Iterator<Item = &IncompleteReplica> {
+        self.entries.iter().flat_map(|entry| entry.replicas.iter().copied())
+    }
+
+    fn sum(&self, count: impl Fn(&Entry<'_>) -> u64) -> u64 {
+        self.entries.iter().map(count).fold(0, u64::saturating_add)
+    }
+
+    fn to_cause(&self) -> Cause {
+        let summary = format!("{}. {}", self.describe_fault(), self.describe_harm());
+        let severity = if self.harm == Harm::Loss { Severity::Error } else { Severity::Warning };
+        let mut problem = Problem::new(code_of(self.fault), self.entries[0].location(), summary)
+            .severity(severity)
+            .kafka_behavior(self.kafka_behavior());
+        problem.fixes = self.fixes();
+        let listed = self.entries.iter().take(MAX_LISTED_PARTITIONS);
+        problem.affected = Some(AffectedObjects {
+            count: self.entries.len() as u64,
+            first_objects: listed.map(Entry::to_object).collect(),
+            is_described_by_summary: false,
+        });
+
+        let nodes = self.replicas().map(|replica| replica.node).sorted().dedup();
+        let mut cause = Cause::new(problem, Scope::Node, nodes);
+        cause.summary_names_nodes = true;
+        if self.harm == Harm::Loss {
+            cause.lost_messages = Some(self.sum(|entry| entry.lost_count()));
+        }
+        cause
+    }
+
+    fn describe_fault(&self) -> String {
+        let ids: Vec<i32> =
+            self.replicas().map(|replica| replica.broker).sorted().dedup().collect();
+        let brokers = join_with_noun("broker", &ids);
+        let has = if ids.len() == 1 { "has" } else { "have" };
+        let lacks = if ids.len() == 1 { "lacks" } else { "lack" };
+        let first = self.entries[0].partition.name();
+        let partitions = match &self.entries[1..] {
+            [] => first,
+            [second] => format!("{first} and {}", second.partition.name()),
+            others => format!("{first} and {} other partitions", Thousands(others.len() as u64)),
+        };
+
+        match self.fault {
+            ReplicaFault::NoDisk => format!("{brokers} {has} lost the disk with {partitions}"),
+            ReplicaFault::OutdatedDisk => {
+                format!("{brokers} {has} an old copy of {partitions}, as after restoring a backup")
+            }
+            ReplicaFault::NoDirectory => format!("{brokers} {has} no directory for {partitions}"),
+            ReplicaFault::NoTopicId => {
+                format!("{brokers} {has} no partition.metadata for {partitions}")
+            }
+            ReplicaFault::ShortLog => {
+                let messages = count_messages(self.sum(|entry| entry.lacks().count()));
+                format!("{brokers} {lacks} {messages} at the end of {partitions}")
+            }
+            ReplicaFault::MissingSegments => format!("{brokers} {lacks} segments of {partitions}"),
+            ReplicaFault::Corrupt => format!("{brokers} {has} a corrupt segment in {partitions}"),
+            ReplicaFault::StaleTimeIndex => {
+                format!("{brokers} {has} a time index that makes {partitions} look expired")
+            }
+            ReplicaFault::Diverged => {
+                format!("{brokers} {has} messages of {partitions} that the new leader lacks")
+            }
+        }
+    }
+
+    fn describe_harm(&self) -> String {
+        let text = match self.harm {
+            Harm::Loss => return self.describe_loss(),
+            Harm::None => "Kafka copies what is missing from the leader",
+            Harm::PossibleLoss(Doubt::OthersMayRun) => {
+                "That is harmless only while another in-sync replica is running"
+            }
+            Harm::PossibleLoss(Doubt::CopiedWhileRunning) => {
+                "If the files were copied while Kafka ran, the cluster has lost nothing"
+            }
+            Harm::PossibleLoss(Doubt::LeftOutOfCopy) => {
+                "This copy may have left out all partitions"
+            }
+            Harm::PossibleLoss(Doubt::MayBeCompacted) => {
+                "That is normal only if server.properties turns compaction on"
+            }
+        };
+        text.to_owned()
+    }
+
+    fn describe_loss(&self) -> String {
+        let mut sentences = Vec::new();
+        let endangered = self.sum(|entry| entry.endangered().count());
+        if endangered > 0 {
+            let messages = count_messages(endangered);
+            sentences
+                .push(format!("Kafka can lose up to {messages} that {}", self.describe_holders()));
+        } else if self.replicas().any(|replica| replica.recovery == ReplicaRecovery::AtRisk) {
+            sentences.push("Kafka can lose messages that other brokers may still have".to_owned());
+        }
+
+        let gone = self.sum(|entry| entry.partition.gone.count());
+        let is_end_known = self.entries.iter().all(|entry| entry.partition.is_end_known);
+        let messages = counted(Thousands(gone), "message is", "messages are");
+        if gone > 0 && is_end_known {
+            sentences.push(format!("{messages} on none of these disks"));
+        } else if gone > 0 {
+            sentences.push(format!("At least {messages} on none of these disks"));
+        } else if sentences.is_empty() {
+            sentences.push("No complete replica is left".to_owned());
+        }
+        sentences.join(". ")
+    }
+
+    fn describe_holders(&self) -> String {
+        let mut ids = Vec::new();
+        for entry in self.entries.iter().filter(|entry| !entry.endangered().is_empty()) {
+            let complete = &entry.partition.complete_replicas;
+            if complete.is_empty() || self.fault == ReplicaFault::Diverged {
+                return "the disks still have".to_owned();
+            }
+            ids.extend(complete.iter().map(|(id, _)| *id));
+        }
+        ids.sort_unstable();
+        ids.dedup();
+        let has = if ids.len() == 1 { "has" } else { "have" };
+        format!("{} still {has}", join_with_noun("broker", &ids))
+    }
+
+    fn kafka_behavior(&self) -> &'static str {
+        let can_erase = self.replicas().any(|replica| replica.recovery == ReplicaRecovery::AtRisk);
+        match self.fault {
+            ReplicaFault::MissingSegments => {
+                "does not notice: while this replica leads, consumers skip those messages"
+            }
+            ReplicaFault::Corrupt => {
+                "cuts the log there after an unclean shutdown; otherwise consumers fail at that \
+                 batch"
+            }
+            ReplicaFault::StaleTimeIndex => "deletes those segments at its next retention check",
+            ReplicaFault::Diverged => "truncates them as soon as this replica follows the leader",
+            ReplicaFault::NoTopicId => "renames the directory to -stray, and begins an empty one",
+            _ if can_erase => {
+                "can elect such a replica after a cold start, and the others then truncate to \
+                 match it"
+            }
+            ReplicaFault::NoDisk | ReplicaFault::NoDirectory => "recreates missing replicas empty",
+            ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => {
+                "silently opens the log as it is"
+            }
+        }
+    }
+
+    /// What only a person can do. The plan has the repairs that these files allow.
+    fn fixes(&self) -> Vec<Fix> {
+        let fix = match self.harm {
+            Harm::None => Fix::new("find out how the files were lost; Kafka needs no help"),
+            Harm::PossibleLoss(Doubt::OthersMayRun) => {
+                Fix::new("start no broker yet, and run `kraftlens audit` on all of them together")
+                    .when("if the other brokers are down too")
+            }
+            Harm::PossibleLoss(Doubt::CopiedWhileRunning | Doubt::LeftOutOfCopy) => {
+                Fix::new("restore the missing files before the broker starts")
+                    .when("if these are the disks themselves")
+            }
+            Harm::PossibleLoss(Doubt::MayBeCompacted) => {
+                Fix::new("run this again with --server-properties")
+            }
+            Harm::Loss => self.fix_for_loss(),
+        };
+        vec![fix]
+    }
+
+    fn fix_for_loss(&self) -> Fix {
+        match self.fault {
+            ReplicaFault::NoDisk | ReplicaFault::OutdatedDisk => {
+                Fix::new("mount it before the broker starts")
+                    .when("if the original disk still exists")
+            }
+            ReplicaFault::NoTopicId => {
+                Fix::new("copy partition.metadata from another directory of the same topic")
+            }
+            ReplicaFault::StaleTimeIndex => Fix::new(
+                "move the .index and .timeindex files of these replicas away; Kafka rebuilds them",
+            ),
+            ReplicaFault::Diverged => {
+                Fix::new("save a copy of these replicas before the broker starts")
+            }
+            _ => Fix::new("restore these replicas while the broker is stopped")
+                .when("if a backup or another broker has the messages"),
+        }
+    }
+}
+
+fn code_of(fault: ReplicaFault) -> Code {
+    match fault {
+        ReplicaFault::NoDisk => Code::MissingLogDir,
+        ReplicaFault::OutdatedDisk => Code::OutdatedDisk,
+        ReplicaFault::NoDirectory | ReplicaFault::ShortLog => Code::MissingReplica,
+        ReplicaFault::NoTopicId => Code::NoTopicId,
+        ReplicaFault::MissingSegments => Code::MissingSegments,
+        ReplicaFault::Corrupt => Code::CorruptReplica,
+        ReplicaFault::StaleTimeIndex => Code::StaleTimeIndex,
+        ReplicaFault::Diverged => Code::DivergedReplica,
+    }
+}
+
+fn count_messages(count: u64) -> String {
+    counted(Thousands(count), "message", "messages")
+}

@@ -1,0 +1,255 @@
+//! What must exist according to the metadata, and what the files show of it.
+//!
+//! A disk or a replica that is not here is only gone if the files prove that. Otherwise it was not
+//! given, and may be fine.
+
+use super::log_dirs::{LogDir, MetaPropertiesError, registered_dirs};
+use super::{Cluster, Node, NodeIndex, RunState};
+use crate::base::ids::Uuid;
+use crate::image::{Broker, BrokerList, Image};
+use serde::Serialize;
+use std::collections::{BTreeMap, HashMap};
+
+/// What the files show of something that must exist.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Presence {
+    /// It is here, and was read.
+    Seen,
+    /// The files prove that it is not where it belongs.
+    Gone,
+    /// It is not among the files, and may be fine.
+    NotGiven,
+    /// It is here, but could not be read. That is neither gone nor fine.
+    Unreadable,
+}
+
+/// The disks of a cluster's brokers, compared with one state of the metadata.
+#[derive(Debug)]
+pub struct Inventory<'a> {
+    /// The metadata that says what must exist.
+    pub image: &'a Image,
+    /// The nodes of which a log directory is here, by node id. All others are not given.
+    pub brokers: BTreeMap<i32, BrokerInventory<'a>>,
+    /// The brokers with a directory of each topic name and partition, assigned or not.
+    holders: HashMap<(&'a str, i32), Vec<i32>>,
+}
+
+/// The disks of one broker.
+#[derive(Debug)]
+pub struct BrokerInventory<'a> {
+    /// Its node id.
+    pub id: i32,
+    /// Its place among the nodes of the cluster.
+    pub index: NodeIndex,
+    /// Its files.
+    pub node: &'a Node,
+    /// Whether it runs, or how it ended.
+    pub run_state: RunState,
+    /// The directories that it registered. There are none before 3.7-IV2 (KIP-858).
+    pub disks: Vec<(Uuid, Presence)>,
+    /// Its log directories that are from before its last run, as after a restore from a backup.
+    pub outdated_disks: Vec<&'a LogDir>,
+}
+
+impl<'a> Inventory<'a> {
+    /// The inventory of the nodes that a start would run.
+    pub fn new(cluster: &'a Cluster, image: &'a Image) -> Self {
+        let current = cluster.one_copy_per_node().into_iter();
+        Self::of_nodes(current.map(|index| (index, &*cluster.nodes[index])), image)
+    }
+
+    /// The inventory of these nodes, of which no two have the same id.
+    pub fn of_nodes(
+        nodes: impl IntoIterator<Item = (NodeIndex, &'a Node)>,
+        image: &'a Image,
+    ) -> Self {
+        let mut inventory = Self { image, brokers: BTreeMap::new(), holders: HashMap::new() };
+        for (index, node) in nodes {
+            if let Some(id) = node.id()
+                && !node.log_dirs.is_empty()
+            {
+                inventory.add(BrokerInventory::new(id.0, index, node, image));
+            }
+        }
+        inventory
+    }
+
+    fn add(&mut self, broker: BrokerInventory<'a>) {
+        for dir in broker.node.log_dirs.iter().flat_map(|disk| &disk.partitions) {
+            let holders = self.holders.entry((dir.topic(), dir.partition)).or_default();
+            if holders.last() != Some(&broker.id) {
+                holders.push(broker.id);
+            }
+        }
+        self.brokers.insert(broker.id, broker);
+    }
+
+    /// The brokers that have a directory with the name of a partition.
+    pub(super) fn holders_of(&self, topic: &str, partition: i32) -> Vec<i32> {
+        self.holders.get(&(topic, partition)).cloned().unwrap_or_default()
+    }
+
+    /// Whether any broker has a partition directory.
+    pub(crate) fn has_partitions(&self) -> bool {
+        !self.holders.is_empty()
+    }
+}
+
+impl<'a> BrokerInventory<'a> {
+    fn new(id: i32, index: NodeIndex, node: &'a Node, image: &Image) -> Self {
+        let run_state = node.run_state();
+        let registered = registered_dirs(image, id);
+        let disks = registered.iter().map(|&dir| (dir, disk_presence(node, dir, &registered)));
+
+        let mut outdated_disks = Vec::new();
+        if run_state != RunState::Running
+            && let Some(broker) = image.cluster().brokers().get(&id)
+        {
+            outdated_disks
+                .extend(node.log_dirs.iter().filter(|disk| is_outdated(node, disk, broker, image)));
+        }
+        Self { id, index, node, run_state, disks: disks.collect(), outdated_disks }
+    }
+
+    /// `None` if the broker has not registered this directory id.
+    pub(crate) fn disk_presence(&self, directory: Uuid) -> Option<Presence> {
+        self.disks.iter().find(|(id, _)| *id == directory).map(|(_, presence)| *presence)
+    }
+
+    pub(crate) fn is_outdated(&self, disk: &LogDir) -> bool {
+        self.outdated_disks.iter().any(|outdated| outdated.path == disk.path)
+    }
+
+    /// Whether its files say anything about replicas. A copy of only the metadata does not.
+    pub(crate) fn shows_replicas(&self) -> bool {
+        self.disks.iter().any(|(_, presence)| *presence == Presence::Gone)
+            || self.node.log_dirs.iter().any(|disk| {
+                self.is_complete_listing(disk)
+                    || disk.checkpoints.reached_offsets().next().is_some()
+            })
+    }
+
+    /// What the files show of a replica that has no directory. It is assigned to `directory`.
+    pub(super) fn absent_replica(&self, topic: &str, partition: i32, directory: Uuid) -> Presence {
+        let disks = &self.node.log_dirs;
+        let assigned = self.disk_presence(directory);
+        // A checkpoint can still name a replica that has moved to another disk.
+        if let Some(presence @ (Presence::Gone | Presence::NotGiven)) = assigned {
+            return presence;
+        }
+        if disks.iter().any(|disk| disk.checkpoints.get(topic, partition).reached().is_some()) {
+            return Presence::Gone;
+        }
+        // A running broker may be about to create it.
+        if self.run_state == RunState::Running {
+            return Presence::NotGiven;
+        }
+
+        let was_searched = match disks.iter().find(|disk| disk.directory_id() == Some(directory)) {
+            Some(disk) => self.is_complete_listing(disk),
+            None => self.has_all_disks() && disks.iter().any(|disk| self.is_complete_listing(disk)),
+        };
+        if was_searched { Presence::Gone } else { Presence::NotGiven }
+    }
+
+    /// Whether a disk has all the partitions that the original has. People often copy only
+    /// `meta.properties` and the metadata log.
+    fn is_complete_listing(&self, disk: &LogDir) -> bool {
+        // Nobody collects evidence and leaves out the metadata log too. Such a disk was wiped.
+        let is_original = self.node.config.is_some() || disk.has_lock_file;
+        let is_wiped = is_original && self.node.log.dir().is_none();
+        let is_unformatted = disk.is_empty() && disk.meta_properties == Ok(None);
+        !disk.partitions.is_empty() || is_wiped || is_unformatted
+    }
+
+    /// Whether a disk that it needs was not given. Before 3.7-IV2, only its replicas show that.
+    pub(crate) fn may_have_more_disks(&self, image: &Image) -> bool {
+        if self.has_all_disks() {
+            return false;
+        }
+        if !self.disks.is_empty() {
+            return true;
+        }
+        if !self.shows_replicas() {
+            return false;
+        }
+        let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+        let assigned = partitions.filter(|partition| {
+            image.records().is_broker_in_list(partition, BrokerList::Replicas, self.id)
+        });
+        let in_use = self.node.partition_dirs().filter(|(_, dir)| dir.suffix.is_none());
+        assigned.count() > in_use.count()
+    }
+
+    /// Whether no further disk can have a replica.
+    fn has_all_disks(&self) -> bool {
+        if self.disks.is_empty() {
+            return self.node.has_all_configured_disks();
+        }
+        self.disks.iter().all(|(_, presence)| *presence != Presence::NotGiven)
+    }
+}
+
+/// What the files of a node show of one of the directories that it `registered`.
+fn disk_presence(node: &Node, directory: Uuid, registered: &[Uuid]) -> Presence {
+    if node.has_directory(directory) {
+        return Presence::Seen;
+    }
+    if node.log_dirs.iter().any(may_be_any_disk) {
+        return Presence::Unreadable;
+    }
+
+    // It is gone if the node has no place left for it: other disks are in all of them.
+    let data_disks = node.log_dirs.iter().filter(|disk| match disk.directory_id() {
+        Some(id) if registered.contains(&id) => true,
+        // A separate metadata.log.dir is never registered.
+        _ => !disk.has_only_metadata(),
+    });
+    if data_disks.count() >= registered.len() || node.has_all_configured_disks() {
+        Presence::Gone
+    } else {
+        Presence::NotGiven
+    }
+}
+
+/// Whether a disk has no known directory id, and is not simply blank.
+fn may_be_any_disk(disk: &LogDir) -> bool {
+    let is_unreadable = matches!(disk.meta_properties, Err(MetaPropertiesError::Unreadable(_)));
+    is_unreadable || (disk.directory_id().is_none() && !disk.is_empty())
+}
+
+/// Whether a disk is from before the last run of its broker.
+fn is_outdated(node: &Node, disk: &LogDir, broker: &Broker, image: &Image) -> bool {
+    // A start that failed early registers the broker, and leaves the disk as it was.
+    let has_served = !broker.fenced
+        || broker.in_controlled_shutdown
+        || broker.fenced_change_record != broker.registration;
+    if !has_served || disk.partitions.is_empty() {
+        return false;
+    }
+
+    // Kafka: LogManager deletes the marker when it loads the disk.
+    if let Some(epoch @ 0..) = disk.clean_shutdown_broker_epoch {
+        return epoch < broker.epoch;
+    }
+
+    // Kafka: BrokerHeartbeatManager unfences a broker once it has its own registration, whose
+    // offset is the broker epoch. But the metadata may have been restored without the partitions.
+    let (_, end) = node.log_end();
+    let lacks_registration =
+        node.has_records() && end.0 <= broker.epoch && end <= image.provenance().offset;
+    lacks_registration
+        && node.log.find_record_loss_defect().is_none()
+        && !has_partition_newer_than(disk, node.state().image())
+}
+
+/// Whether a disk has a topic or a leader epoch that `image` has not.
+fn has_partition_newer_than(disk: &LogDir, image: &Image) -> bool {
+    disk.partitions.iter().filter(|dir| dir.suffix.is_none()).any(|dir| {
+        let Some(id) = dir.valid_topic_id() else { return false };
+        let known = image.topics().by_id(id).and_then(|topic| topic.partition(dir.partition));
+        known.is_none_or(|partition| dir.leader_epoch > Some(partition.leader_epoch()))
+    })
+}

@@ -1,0 +1,113 @@
+//! The offset checkpoints of a log directory: what the broker last knew about each partition.
+
+use crate::base::ids::Offset;
+use crate::source::Storage;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
+const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
+const LOG_STARTS: &str = "log-start-offset-checkpoint";
+const CLEANER: &str = "cleaner-offset-checkpoint";
+
+/// The offset files that a broker reads when it loads a log directory.
+pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] = [HIGH_WATERMARKS, RECOVERY_POINTS, LOG_STARTS];
+
+/// A million partitions with long names.
+const MAX_FILE_BYTES: u64 = 256 << 20;
+
+/// One partition's entries in the checkpoints. They name its topic, but not the topic id.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Checkpointed {
+    /// The offsets below it were committed. Kafka writes it every five seconds.
+    pub high_watermark: Option<Offset>,
+    /// The offsets below it were flushed. After a crash, Kafka checks the log from here on.
+    pub recovery_point: Option<Offset>,
+    /// The offsets below it were deleted on purpose.
+    pub log_start: Option<Offset>,
+    /// The offsets below it were compacted.
+    pub cleaned: Option<Offset>,
+}
+
+impl Checkpointed {
+    /// An offset that the log had reached. `None` if only the cleaner names the partition, whose
+    /// entries can outlive a replica.
+    pub fn reached(&self) -> Option<Offset> {
+        self.high_watermark.max(self.recovery_point).max(self.log_start)
+    }
+}
+
+/// All offset checkpoints of one log directory.
+#[derive(Clone, Debug, Default)]
+pub struct OffsetCheckpoints {
+    by_topic: BTreeMap<String, BTreeMap<i32, Checkpointed>>,
+    /// The names of the files that Kafka cannot parse, and that make it fail the log directory.
+    pub malformed: Vec<&'static str>,
+}
+
+impl OffsetCheckpoints {
+    pub(super) fn read(storage: &Storage, log_dir: &Path) -> Self {
+        let mut checkpoints = Self::default();
+        for name in [HIGH_WATERMARKS, RECOVERY_POINTS, LOG_STARTS, CLEANER] {
+            let path = log_dir.join(name);
+            if !storage.is_link(&path)
+                && storage.size(&path) < Some(MAX_FILE_BYTES)
+                && let Ok((bytes, _)) = storage.head_and_size(&path, MAX_FILE_BYTES)
+            {
+                checkpoints.add_file(name, &String::from_utf8_lossy(&bytes));
+            }
+        }
+        checkpoints
+    }
+
+    fn add_file(&mut self, name: &'static str, text: &str) {
+        let Some(entries) = parse_offset_checkpoint(text) else {
+            if name != CLEANER {
+                self.malformed.push(name);
+            }
+            return;
+        };
+        for ((topic, partition), offset) in entries {
+            let entry = self.by_topic.entry(topic).or_default().entry(partition).or_default();
+            match name {
+                HIGH_WATERMARKS => entry.high_watermark = Some(offset),
+                RECOVERY_POINTS => entry.recovery_point = Some(offset),
+                LOG_STARTS => entry.log_start = Some(offset),
+                _ => entry.cleaned = Some(offset),
+            }
+        }
+    }
+
+    /// The entries of a partition. All are `None` if no file names it.
+    pub fn get(&self, topic: &str, partition: i32) -> Checkpointed {
+        let entry = self.by_topic.get(topic).and_then(|partitions| partitions.get(&partition));
+        entry.copied().unwrap_or_default()
+    }
+
+    /// Each topic and partition that the broker had here, with an offset that its log had reached.
+    pub fn reached_offsets(&self) -> impl Iterator<Item = (&String, &i32, Offset)> {
+        self.by_topic.iter().flat_map(|(topic, partitions)| {
+            partitions
+                .iter()
+                .filter_map(move |(number, entry)| Some((topic, number, entry.reached()?)))
+        })
+    }
+}
+
+/// The entries of an offset checkpoint; `None` if it is malformed.
+// Kafka: CheckpointFile.CheckpointReadBuffer, which accepts a file that ends before the count.
+pub(crate) fn parse_offset_checkpoint(text: &str) -> Option<Vec<((String, i32), Offset)>> {
+    let mut lines = text.lines();
+    if lines.next().is_some_and(|version| version != "0") {
+        return None;
+    }
+    let count: usize = lines.next().unwrap_or("0").parse().ok()?;
+
+    let mut entries = Vec::new();
+    for line in lines {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        let [topic, partition, offset] = fields[..] else { return None };
+        entries.push(((topic.to_owned(), partition.parse().ok()?), Offset(offset.parse().ok()?)));
+    }
+    (entries.len() == count).then_some(entries)
+}

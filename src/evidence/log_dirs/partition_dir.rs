@@ -1,0 +1,239 @@
+//! One partition directory: its name, its small files and its listing.
+
+use super::dir_name::{DirName, DirSuffix};
+use super::log_dir::{LogDir, SYMLINK_REASON};
+use super::ownership::WrongOwner;
+use super::partition_summary::PartitionSummary;
+use crate::base::error::{Error, Result};
+use crate::base::ids::{Epoch, Offset, Uuid};
+use crate::log::{
+    BUNDLED_PARTITIONS_FILE, LeaderEpochs, PartitionMetadata, ReadDepth, SideFileError, file_name,
+    parse_log_file_offset,
+};
+use crate::source::{DirEntry, EntryKind, FilePermissions, Storage};
+use serde::{Deserialize, Serialize};
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// The topic id from a directory's `partition.metadata`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum TopicIdFile {
+    /// The file has this id.
+    Valid(Uuid),
+    /// There is no such file.
+    #[default]
+    Missing,
+    /// The file cannot be parsed, for the given reason.
+    Malformed(Box<str>),
+    /// The directory was not read, for the given reason.
+    Unreadable(Box<str>),
+    /// In place of the directory there is a link that leads to none.
+    BrokenLink,
+}
+
+/// A partition directory. A bundle has it as a line of JSON.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PartitionDir {
+    /// Its file name, such as `orders-0`.
+    pub name: Box<str>,
+    #[serde(skip)]
+    topic_len: usize,
+    /// Parsed from the name.
+    #[serde(skip)]
+    pub partition: i32,
+    /// Parsed from the name.
+    #[serde(skip)]
+    pub suffix: Option<DirSuffix>,
+    /// What its `partition.metadata` says.
+    pub topic_id: TopicIdFile,
+    /// The last leader epoch in its `leader-epoch-checkpoint`.
+    pub leader_epoch: Option<Epoch>,
+    /// Whether that file could be read, but not parsed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_malformed_epochs: bool,
+    /// Set if Kafka's user may not write to it, or to its newest segment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wrong_owner: Option<Box<WrongOwner>>,
+    /// The name of a file in it that lacks the offset that Kafka expects.
+    pub misnamed_file: Option<Box<str>>,
+    /// The base offset of its newest segment or index, and whether that segment has any bytes.
+    pub(super) newest_base_and_has_bytes: Option<(Offset, bool)>,
+    /// Whether its newest segment is empty, and begins before an offset that was checkpointed.
+    #[serde(skip)]
+    pub has_lost_newest_segment: bool,
+    /// What its segments show, if they were read. A bundle also records why that failed.
+    #[serde(rename = "bundledLog")]
+    pub summary: Option<Box<std::result::Result<PartitionSummary, String>>>,
+}
+
+impl PartitionDir {
+    /// The topic part of the name.
+    pub(crate) fn topic(&self) -> &str {
+        &self.name[..self.topic_len]
+    }
+
+    pub(crate) fn valid_topic_id(&self) -> Option<Uuid> {
+        if let TopicIdFile::Valid(id) = self.topic_id { Some(id) } else { None }
+    }
+
+    /// Whether it may have messages. Only its newest segment is looked at.
+    pub(crate) fn may_have_messages(&self) -> bool {
+        self.newest_base_and_has_bytes
+            .is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
+    }
+
+    /// Its summary, if its segments were read with the directory.
+    pub(crate) fn loaded_summary(&self) -> Option<&PartitionSummary> {
+        self.summary.as_deref()?.as_ref().ok()
+    }
+
+    /// Where its log begins and ends, or why that cannot be read.
+    pub(crate) fn summarize(
+        &self,
+        log_dir: &LogDir,
+    ) -> std::result::Result<PartitionSummary, String> {
+        self.summary.as_deref().cloned().unwrap_or_else(|| {
+            PartitionSummary::load(
+                &log_dir.storage,
+                &log_dir.path.join(&*self.name),
+                ReadDepth::SegmentEnds,
+            )
+        })
+    }
+
+    /// Reads the partitions of a bundled log directory from `dir`.
+    pub(super) fn read_bundled(storage: &Storage, dir: &Path) -> Result<Vec<Self>> {
+        /// Over a million partitions.
+        const MAX_BYTES: u64 = 512 << 20;
+        let path = dir.join(BUNDLED_PARTITIONS_FILE);
+        let (bytes, _) =
+            storage.head_and_size(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
+
+        let lines = serde_json::Deserializer::from_slice(&bytes).into_iter::<Self>();
+        let dirs: io::Result<Vec<Self>> = lines.map(|line| line?.with_parsed_name()).collect();
+        dirs.map_err(|error| Error::io(error, &path))
+    }
+
+    /// Sets the fields that its name implies. A name from a bundle must not lead elsewhere.
+    pub(crate) fn with_parsed_name(self) -> io::Result<Self> {
+        let has_slash = self.name.contains('/')
+            || self.misnamed_file.as_deref().is_some_and(|name| name.contains('/'));
+        match DirName::parse(&self.name) {
+            DirName::Partition { topic, partition, suffix } if !has_slash => {
+                Ok(Self { topic_len: topic.len(), partition, suffix, ..self })
+            }
+            _ => {
+                let message = format!("{} is not the name of a partition directory", self.name);
+                Err(io::Error::other(message))
+            }
+        }
+    }
+
+    /// `None` if it is something else, or is gone since the listing: a running node renames and
+    /// deletes directories.
+    pub(super) fn read(
+        storage: &Storage,
+        entry: &DirEntry,
+        kafka_user: Option<FilePermissions>,
+        depth: ReadDepth,
+    ) -> Option<Self> {
+        let path = &entry.path;
+        let named = Self { name: file_name(path).into(), ..Self::default() };
+        let mut dir = named.with_parsed_name().ok()?;
+        if entry.kind == EntryKind::Link {
+            dir.topic_id = check_link(storage, path);
+            return Some(dir);
+        }
+
+        dir.topic_id = read_topic_id(storage, path)?;
+        dir.read_leader_epochs(storage, path);
+        let newest_segment = dir.read_listing(storage, path);
+        if let Some(user) = kafka_user {
+            dir.wrong_owner = find_wrong_owner(storage, path, newest_segment, user).map(Box::new);
+        }
+        if depth > ReadDepth::Listing
+            && let Ok(summary) = PartitionSummary::load(storage, path, depth)
+        {
+            dir.summary = Some(Box::new(Ok(summary)));
+        }
+        Some(dir)
+    }
+
+    fn read_leader_epochs(&mut self, storage: &Storage, path: &Path) {
+        match LeaderEpochs::load(storage, path) {
+            Ok(file) => self.leader_epoch = file.and_then(|file| Some(file.entries.last()?.0)),
+            Err(SideFileError::Invalid(_)) => {
+                let file = path.join("leader-epoch-checkpoint");
+                self.has_malformed_epochs = storage.head_and_size(&file, 1).is_ok();
+            }
+            Err(SideFileError::Denied(_)) => {}
+        }
+    }
+
+    /// Returns the path of the newest segment, of which only the index may be left.
+    fn read_listing(&mut self, storage: &Storage, path: &Path) -> Option<PathBuf> {
+        let mut newest = None;
+        for file in storage.entries(path).unwrap_or_default() {
+            let name = file_name(&file.path);
+            match parse_log_file_offset(&name) {
+                // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which
+                // terminates the broker.
+                Some(Err(())) if file.kind == EntryKind::File => {
+                    self.misnamed_file = Some(name.into());
+                }
+                Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
+                    newest = newest.max(Some((base, file.path)));
+                }
+                _ => {}
+            }
+        }
+
+        let (base, file) = newest?;
+        let segment = file.with_extension("log");
+        self.newest_base_and_has_bytes = Some((base, storage.size(&segment) > Some(0)));
+        Some(segment)
+    }
+}
+
+fn read_topic_id(storage: &Storage, dir: &Path) -> Option<TopicIdFile> {
+    let path = dir.join("partition.metadata");
+    if storage.is_link(&path) {
+        return Some(TopicIdFile::Unreadable(
+            format!("partition.metadata: {SYMLINK_REASON}").into(),
+        ));
+    }
+    Some(match PartitionMetadata::load(storage, &path) {
+        Ok(Some(read)) => TopicIdFile::Valid(read.topic_id),
+        Ok(None) if !storage.is_dir(dir) => return None,
+        Ok(None) => TopicIdFile::Missing,
+        // The broker may have permissions that this user lacks.
+        Err(SideFileError::Denied(denied)) => TopicIdFile::Unreadable(denied.to_string().into()),
+        Err(SideFileError::Invalid(reason)) if storage.head_and_size(&path, 1).is_err() => {
+            TopicIdFile::Unreadable(reason.into())
+        }
+        Err(SideFileError::Invalid(reason)) => TopicIdFile::Malformed(reason.into()),
+    })
+}
+
+fn check_link(storage: &Storage, path: &Path) -> TopicIdFile {
+    // An archive cannot show whether a link leads anywhere outside it.
+    let is_broken = storage.archive().is_none()
+        && storage.list(path).is_err_and(|error| error.kind() != io::ErrorKind::PermissionDenied);
+    if is_broken { TopicIdFile::BrokenLink } else { TopicIdFile::Unreadable(SYMLINK_REASON.into()) }
+}
+
+/// Checks what Kafka writes to: the directory, and the files of its newest segment.
+fn find_wrong_owner(
+    storage: &Storage,
+    dir: &Path,
+    newest_segment: Option<PathBuf>,
+    user: FilePermissions,
+) -> Option<WrongOwner> {
+    let mut paths = vec![dir.to_owned()];
+    if let Some(segment) = newest_segment {
+        paths.extend(["log", "index", "timeindex"].map(|end| segment.with_extension(end)));
+    }
+    paths.iter().find_map(|path| WrongOwner::check(storage, path, user))
+}

@@ -1,0 +1,286 @@
+//! Reads the batches of one segment of a partition: the last few, or all of them.
+
+use crate::base::bytes::Cursor;
+use crate::base::ids::{Epoch, Offset};
+use crate::log::{BatchHeader, HEADER_SIZE, ReadDepth};
+use crate::source::{FileReader, Storage};
+use serde::{Deserialize, Serialize};
+use std::io;
+use std::ops::Range;
+use std::path::Path;
+
+/// Twice Kafka's `index.interval.bytes`, so that one read usually has the end of a segment.
+const TAIL_READ_BYTES: u64 = 8 << 10;
+const FULL_READ_BYTES: u64 = 1 << 20;
+/// How many bytes at the end of a segment have their CRC checked. Any other batch counts if it is
+/// complete and in sequence.
+const TAIL_CRC_BYTES: u64 = 24 << 10;
+/// Kafka's default `socket.request.max.bytes`. A greater length is most likely damaged, and must
+/// not decide how much memory is used.
+const MAX_CHECKED_BATCH_BYTES: u64 = 100 << 20;
+/// Further damage in a segment is merged into the last entry.
+const MAX_DAMAGE_ENTRIES: usize = 100;
+const INDEX_ENTRY_BYTES: u64 = 8;
+
+/// A part of a partition's log that cannot be read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SegmentDamage {
+    /// What is in its place.
+    pub kind: DamageKind,
+    /// The base offset of its segment.
+    pub segment: Offset,
+    /// The byte of the segment at which it begins.
+    pub position: u64,
+    /// The offsets that belong there. Empty at the end of the log, where no neighbor shows them.
+    pub offsets: Range<Offset>,
+}
+
+/// What is in the place of damaged messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum DamageKind {
+    /// Batches with a wrong CRC or offset, and valid ones after them.
+    Corrupt,
+    /// Bytes up to the end of the segment that are no valid batch.
+    Torn,
+    /// Nothing: the segment is gone or empty, but its index is still there.
+    Missing,
+}
+
+/// A segment, and its place in the log.
+pub(super) struct Segment<'a> {
+    pub path: &'a Path,
+    pub base: Offset,
+    /// The base offset of the next segment; `None` for the newest.
+    pub next_base: Option<Offset>,
+}
+
+/// What the batches of a segment show.
+#[derive(Default)]
+pub(super) struct SegmentScan {
+    pub size: u64,
+    /// The offset after the last valid batch, or the base offset if there is none.
+    pub end: Offset,
+    pub last_epoch: Option<Epoch>,
+    pub max_producer_id: Option<i64>,
+    pub max_timestamp: Option<i64>,
+    pub damage: Vec<SegmentDamage>,
+    /// The offsets that the last valid batch skips.
+    pub offset_jump: Option<Range<Offset>>,
+}
+
+impl Segment<'_> {
+    pub(super) fn scan(&self, storage: &Storage, depth: ReadDepth) -> io::Result<SegmentScan> {
+        let file = storage.reader(self.path)?;
+        let size = file.size();
+        let mut reader = BatchReader::new(file, depth);
+
+        if depth < ReadDepth::EveryBatch
+            && size > TAIL_READ_BYTES
+            && let Ok(index) = storage.reader(&self.path.with_extension("index"))
+        {
+            let index = OffsetIndex { file: index, base: self.base, segment_size: size };
+            // After a crash the last entries may point at lost data.
+            for entry in index.ever_earlier_entries() {
+                if let Some(header) = reader.header_at(entry.position)?
+                    && header.base_offset >= self.base
+                    && header.last_offset() <= entry.offset
+                {
+                    let scan = self.scan_from(&mut reader, entry.position, header.base_offset)?;
+                    if scan.last_epoch.is_some() {
+                        return Ok(scan);
+                    }
+                }
+            }
+        }
+        self.scan_from(&mut reader, 0, self.base)
+    }
+
+    /// Follows the batches from `position`, where the one with offset `start` is expected.
+    // Kafka: LogSegment.recover, which stops at the first invalid batch.
+    fn scan_from(
+        &self,
+        reader: &mut BatchReader,
+        mut position: u64,
+        start: Offset,
+    ) -> io::Result<SegmentScan> {
+        let mut scan = SegmentScan { size: reader.file.size(), end: start, ..Default::default() };
+        let mut last_valid_bytes = position..position;
+
+        while let Some(header) = reader.header_at(position)? {
+            let bytes = position..position + u64::from(header.length);
+            position = bytes.end;
+            if reader.has_wrong_crc(&header, bytes.start)? {
+                continue;
+            }
+
+            // No CRC covers the base offset. If the log goes back after a jump, the jump was wrong.
+            if header.base_offset < scan.end
+                && let Some(jump) = scan.offset_jump.take()
+            {
+                scan.end = jump.start;
+                last_valid_bytes.end = last_valid_bytes.start;
+            }
+            if !self.is_in_sequence(&header, scan.end) {
+                continue;
+            }
+
+            if bytes.start > last_valid_bytes.end {
+                let offsets = scan.end..header.base_offset;
+                scan.add_damage(self.damage(DamageKind::Corrupt, last_valid_bytes.end, offsets));
+                scan.end = header.base_offset;
+            }
+            scan.add_batch(&header);
+            last_valid_bytes = bytes;
+        }
+
+        if last_valid_bytes.end < scan.size {
+            let offsets = scan.end..self.next_base.unwrap_or(scan.end);
+            scan.damage.push(self.damage(DamageKind::Torn, last_valid_bytes.end, offsets));
+        }
+        Ok(scan)
+    }
+
+    /// Compaction may skip offsets, but never into the next segment.
+    fn is_in_sequence(&self, header: &BatchHeader, expected: Offset) -> bool {
+        let is_in_segment = self.next_base.is_none_or(|next| header.next_offset() <= next);
+        header.last_offset_delta >= 0
+            && (header.base_offset == expected || (header.base_offset > expected && is_in_segment))
+    }
+
+    fn damage(&self, kind: DamageKind, position: u64, offsets: Range<Offset>) -> SegmentDamage {
+        SegmentDamage { kind, segment: self.base, position, offsets }
+    }
+}
+
+impl SegmentScan {
+    fn add_batch(&mut self, header: &BatchHeader) {
+        // Before magic 2, a compressed batch shows only its last offset.
+        let jumps = header.magic == 2 && header.base_offset > self.end;
+        self.offset_jump = jumps.then_some(self.end..header.base_offset);
+        self.end = header.next_offset();
+        self.last_epoch = Some(header.epoch);
+        self.max_timestamp = self.max_timestamp.max(Some(header.max_timestamp.0));
+        if header.producer_id >= 0 {
+            self.max_producer_id = self.max_producer_id.max(Some(header.producer_id));
+        }
+    }
+
+    fn add_damage(&mut self, damage: SegmentDamage) {
+        match self.damage.get_mut(MAX_DAMAGE_ENTRIES - 1) {
+            Some(last) => last.offsets.end = damage.offsets.end,
+            None => self.damage.push(damage),
+        }
+    }
+}
+
+/// Reads batches at any position, many with one system call.
+struct BatchReader {
+    file: FileReader,
+    depth: ReadDepth,
+    buffer: Vec<u8>,
+    buffer_position: u64,
+}
+
+impl BatchReader {
+    fn new(file: FileReader, depth: ReadDepth) -> Self {
+        if file.size() > TAIL_CRC_BYTES {
+            file.spare_page_cache();
+        }
+        Self { file, depth, buffer: Vec::new(), buffer_position: 0 }
+    }
+
+    /// Fewer than `length` bytes at the end of the file.
+    fn bytes_at(&mut self, position: u64, length: u64) -> io::Result<&[u8]> {
+        let buffer_end = self.buffer_position + self.buffer.len() as u64;
+        if position < self.buffer_position || position + length > buffer_end {
+            let reads_all = self.depth == ReadDepth::EveryBatch;
+            let least = if reads_all { FULL_READ_BYTES } else { TAIL_READ_BYTES };
+            self.buffer = self.file.read_at(position, length.max(least))?;
+            self.buffer_position = position;
+        }
+        let rest = &self.buffer[(position - self.buffer_position) as usize..];
+        Ok(&rest[..rest.len().min(length as usize)])
+    }
+
+    /// `None` unless a complete batch begins there.
+    fn header_at(&mut self, position: u64) -> io::Result<Option<BatchHeader>> {
+        const MIN_LEGACY_BATCH_BYTES: u64 = 26;
+        let bytes = self.bytes_at(position, HEADER_SIZE as u64)?;
+        let Ok(header) = BatchHeader::parse_any_magic(bytes) else { return Ok(None) };
+        let min_length = match header.magic {
+            0 | 1 => MIN_LEGACY_BATCH_BYTES,
+            2 => HEADER_SIZE as u64,
+            _ => return Ok(None),
+        };
+        let length = u64::from(header.length);
+        let is_complete = length >= min_length && position + length <= self.file.size();
+        Ok(is_complete.then_some(header))
+    }
+
+    /// False for a batch that is not checked at this depth.
+    fn has_wrong_crc(&mut self, header: &BatchHeader, position: u64) -> io::Result<bool> {
+        let length = u64::from(header.length);
+        let is_checked = match self.depth {
+            ReadDepth::EveryBatch => length <= MAX_CHECKED_BATCH_BYTES,
+            _ => length <= TAIL_CRC_BYTES && self.is_near_end(position + length)?,
+        };
+        Ok(is_checked && header.compute_crc(self.bytes_at(position, length)?) != header.crc)
+    }
+
+    /// Whether few batches follow. After a crash, the file may go on with any number of zeros.
+    fn is_near_end(&mut self, position: u64) -> io::Result<bool> {
+        Ok(position + TAIL_CRC_BYTES >= self.file.size() || self.header_at(position)?.is_none())
+    }
+}
+
+// Kafka: OffsetIndex.
+struct OffsetIndex {
+    file: FileReader,
+    base: Offset,
+    segment_size: u64,
+}
+
+struct IndexEntry {
+    /// The last offset of the batches that were appended together at `position`.
+    offset: Offset,
+    position: u64,
+}
+
+impl OffsetIndex {
+    /// `None` for padding, and for an entry that points past the end of the segment.
+    fn entry(&self, number: u64) -> Option<IndexEntry> {
+        let bytes = self.file.read_at(number * INDEX_ENTRY_BYTES, INDEX_ENTRY_BYTES).ok()?;
+        let mut cursor = Cursor::new(&bytes);
+        let offset = self.base.plus(i64::from(cursor.u32().ok()?));
+        let position = u64::from(cursor.u32().ok()?);
+        (1..self.segment_size).contains(&position).then_some(IndexEntry { offset, position })
+    }
+
+    fn entry_count(&self) -> u64 {
+        // No two entries point at one batch, so an index in use is smaller than its segment.
+        let mut end = self.file.size().min(self.segment_size) / INDEX_ENTRY_BYTES;
+        if end == 0 || self.entry(end - 1).is_some() {
+            return end;
+        }
+
+        // The index of an active segment is padded with zeros.
+        let mut used = 0;
+        while used < end {
+            let middle = u64::midpoint(used, end);
+            if self.entry(middle).is_some() {
+                used = middle + 1;
+            } else {
+                end = middle;
+            }
+        }
+        used
+    }
+
+    /// The last entry, and then earlier ones at doubling distances.
+    fn ever_earlier_entries(&self) -> impl Iterator<Item = IndexEntry> {
+        let count = self.entry_count();
+        let numbers = (0..u64::BITS).map_while(move |step| count.checked_sub(1 << step));
+        numbers.filter_map(|number| self.entry(number))
+    }
+}

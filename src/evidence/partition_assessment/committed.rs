@@ -1,0 +1,79 @@
+//! Which offsets of a partition were committed.
+//!
+//! An offset is committed if it is below any checkpointed high watermark, or if every intact
+//! in-sync replica has it. A tail beyond that is normal after a kill.
+
+use super::{Replica, ReplicaCopy};
+use crate::base::ids::Offset;
+use crate::base::offset_set::OffsetSet;
+
+pub(super) fn committed_offsets(replicas: &[Replica<'_>], spares: &[ReplicaCopy<'_>]) -> OffsetSet {
+    let mut copies: Vec<_> = replicas.iter().filter_map(|replica| replica.copy.as_ref()).collect();
+    if copies.is_empty() {
+        copies.extend(spares);
+    }
+
+    // Each replica applies retention by itself. What one has removed, the others are about to.
+    let start = copies.iter().map(|copy| copy.start).max().unwrap_or_default();
+    OffsetSet::from(start..committed_end(replicas, &copies))
+}
+
+fn committed_end(replicas: &[Replica<'_>], copies: &[&ReplicaCopy<'_>]) -> Offset {
+    let high_watermark =
+        replicas.iter().filter_map(|replica| replica.high_watermark).max().unwrap_or_default();
+
+    let mut intact_ends = Vec::new();
+    for replica in replicas.iter().filter(|replica| replica.is_in_sync) {
+        // It may lack the tail that the others have.
+        if replica.is_unknown() {
+            return high_watermark;
+        }
+        if let Some(copy) = &replica.copy
+            && !copy.is_outdated
+            && !copy.has_damaged_end()
+            && copy.end >= high_watermark
+        {
+            intact_ends.push(copy.end);
+        }
+    }
+    if let Some(shortest) = intact_ends.into_iter().min() {
+        return shortest;
+    }
+
+    // No replica can show that a message was not committed, so each one counts.
+    copies.iter().map(|copy| copy.former_end).fold(high_watermark, Offset::max)
+}
+
+/// Whether an in-sync replica, or at least its checkpoint, can show where the partition ended.
+pub(super) fn is_end_known(replicas: &[Replica<'_>]) -> bool {
+    let has_in_sync = replicas.iter().any(|replica| replica.is_in_sync);
+    replicas.iter().filter(|replica| replica.is_in_sync || !has_in_sync).any(|replica| {
+        replica.is_unknown()
+            || replica.high_watermark.is_some()
+            || replica.copy.as_ref().is_some_and(|copy| !copy.is_outdated)
+    })
+}
+
+/// Ends each replica that is out of sync where a later leader began to write other messages. Its
+/// high watermark is beyond that only after an unclean election.
+// Kafka: a follower truncates to the end of the last epoch that it shares with the leader
+// (KIP-101).
+pub(super) fn mark_diverged(replicas: &mut [Replica<'_>]) {
+    let in_sync = replicas.iter().filter(|replica| replica.is_in_sync);
+    let lists = in_sync.filter_map(|replica| Some(&replica.copy.as_ref()?.summary.epochs));
+    let Some(current_epochs) = lists.max_by_key(|epochs| epochs.last()) else { return };
+
+    for replica in replicas.iter_mut().filter(|replica| !replica.is_in_sync) {
+        let Some(copy) = &mut replica.copy else { continue };
+        let Some(last_epoch) = copy.last_epoch else { continue };
+        let later = current_epochs.iter().find(|(epoch, _)| *epoch > last_epoch);
+        let Some(&(_, fork)) = later.filter(|(_, start)| *start < copy.end) else { continue };
+
+        let high_watermark = replica.high_watermark.unwrap_or_default();
+        copy.diverged = copy.holds.at_or_above(fork).below(high_watermark);
+        copy.holds = copy.holds.below(fork);
+        copy.end = fork;
+        copy.former_end = fork;
+        replica.high_watermark = Some(high_watermark.min(fork));
+    }
+}

@@ -1,0 +1,225 @@
+//! Which offsets one partition directory has, given its topic's configs and its neighbors.
+
+use super::PartitionKey;
+use crate::base::ids::{Epoch, Offset};
+use crate::base::offset_set::OffsetSet;
+use crate::evidence::inventory::{BrokerInventory, Inventory};
+use crate::evidence::log_dirs::{Checkpointed, DamageKind, LogDir, PartitionDir, PartitionSummary};
+use crate::evidence::{NodeIndex, RunState};
+use crate::image::Image;
+use crate::model::effective_configs::EffectiveConfigs;
+use std::path::PathBuf;
+
+/// One directory of a partition.
+#[derive(Clone, Debug)]
+pub struct ReplicaCopy<'a> {
+    /// The id of the broker that has it.
+    pub broker: i32,
+    /// That broker's place among the nodes of the cluster.
+    pub node: NodeIndex,
+    /// The log directory that it is in.
+    pub disk: &'a LogDir,
+    /// Its name and topic id.
+    pub dir: &'a PartitionDir,
+    /// Its segments, as they were read.
+    pub summary: &'a PartitionSummary,
+    /// Its entries in the checkpoints of that disk. A directory with a suffix has none.
+    pub checkpointed: Checkpointed,
+    /// The offsets that it has intact. Those that compaction removed count as held.
+    pub holds: OffsetSet,
+    /// The offsets in whose place it has invalid bytes.
+    pub corrupt: OffsetSet,
+    /// Offsets that it saw committed, and that a later leader has replaced.
+    pub diverged: OffsetSet,
+    /// Where its log should begin. Kafka removed what came before.
+    pub start: Offset,
+    /// The offset after its last batch that can be trusted.
+    pub end: Offset,
+    /// How far its log once went at least, according to its own disk. Never below `end`.
+    pub former_end: Offset,
+    /// Below this offset, retention deletes its messages too early, because of a wrong time index.
+    pub expires_early_below: Option<Offset>,
+    /// The leader epoch of its last batch.
+    pub last_epoch: Option<Epoch>,
+    /// Whether its disk is from before the last run of its broker.
+    pub is_outdated: bool,
+}
+
+/// All directories of a partition that could be read.
+pub(super) fn find_copies<'a>(
+    inventory: &Inventory<'a>,
+    key: PartitionKey<'_>,
+) -> Vec<ReplicaCopy<'a>> {
+    let mut copies = Vec::new();
+    for id in inventory.holders_of(key.topic, key.partition) {
+        let broker = &inventory.brokers[&id];
+        for disk in broker.node.log_dirs.iter().filter(|disk| !disk.is_copy_without_segments) {
+            copies.extend(
+                key.dirs_on(disk).filter_map(|dir| ReplicaCopy::new(broker, disk, dir, key)),
+            );
+        }
+    }
+
+    // The cleaner of any replica counts: a follower copies its leader's gaps, and they outlast a
+    // change of cleanup.policy.
+    let cleaned = copies.iter().filter_map(|copy| key.checkpointed_on(copy.disk).cleaned).max();
+    for copy in &mut copies {
+        let broker = &inventory.brokers[&copy.broker];
+        let configs = TopicConfigs { image: inventory.image, broker, topic: key.topic };
+        copy.remove_unexplained_gaps(&configs, cleaned);
+        // A running broker does not change its segments and its other files in one step.
+        if broker.run_state != RunState::Running {
+            copy.add_former_extent(&configs);
+            copy.expires_early_below = copy.find_early_expiry(&configs);
+        }
+    }
+    correct_last_epochs(&mut copies);
+    copies
+}
+
+impl<'a> ReplicaCopy<'a> {
+    /// `None` if its segments could not be read.
+    fn new(
+        broker: &BrokerInventory<'a>,
+        disk: &'a LogDir,
+        dir: &'a PartitionDir,
+        key: PartitionKey<'_>,
+    ) -> Option<Self> {
+        let summary = dir.loaded_summary()?;
+        let end = summary.end_offset.max(summary.end_after_corrupt_batch.unwrap_or_default());
+        let damaged = summary.damage.iter().map(|damage| damage.offsets.clone()).collect();
+        let corrupt = summary.damage.iter().filter(|damage| damage.kind != DamageKind::Missing);
+        let checkpointed =
+            if dir.suffix.is_none() { key.checkpointed_on(disk) } else { Checkpointed::default() };
+        Some(Self {
+            broker: broker.id,
+            node: broker.index,
+            disk,
+            dir,
+            summary,
+            checkpointed,
+            holds: OffsetSet::from(summary.start_offset..end).without(&damaged),
+            corrupt: corrupt.map(|damage| damage.offsets.clone()).collect(),
+            diverged: OffsetSet::default(),
+            start: summary.start_offset,
+            end,
+            former_end: end,
+            expires_early_below: None,
+            last_epoch: summary.last_epoch,
+            is_outdated: broker.is_outdated(disk),
+        })
+    }
+
+    /// Where it is.
+    pub fn path(&self) -> PathBuf {
+        self.disk.path.join(&*self.dir.name)
+    }
+
+    /// Whether its own files show that its log may once have gone further.
+    pub fn has_damaged_end(&self) -> bool {
+        self.end < self.former_end
+            || self.corrupt.end() > Some(self.end)
+            || self.summary.damage.iter().any(|damage| damage.offsets.start >= self.end)
+    }
+
+    /// Only compaction leaves offsets out. `cleaned` is how far a cleaner got.
+    fn remove_unexplained_gaps(&mut self, configs: &TopicConfigs<'_>, cleaned: Option<Offset>) {
+        let gaps = self.summary.unexplained_gaps(cleaned);
+        let jump = self.summary.offset_jump.as_ref().filter(|jump| Some(jump.end) > cleaned);
+        if (gaps.is_empty() && jump.is_none()) || configs.may_be_compacted() {
+            return;
+        }
+        self.holds = self.holds.without(&gaps.iter().cloned().collect());
+
+        // The base offset of the last batch is wrong, which no CRC shows.
+        if let Some(jump) = jump {
+            let batch_end = jump.start.plus(self.end.0.saturating_sub(jump.end.0));
+            self.corrupt = self.corrupt.union(&OffsetSet::from(jump.start..batch_end));
+            self.holds = self.holds.below(jump.start);
+            self.end = jump.start;
+            self.former_end = batch_end;
+        }
+    }
+
+    /// Takes from the files beside the segments where the log began and ended.
+    // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with
+    // what is left.
+    fn add_former_extent(&mut self, configs: &TopicConfigs<'_>) {
+        // With tiered storage, the list of epochs also covers the remote segments.
+        if let Some(lost) = self.summary.lost_prefix()
+            && !configs.contains("remote.storage.enable", "true")
+        {
+            self.start = lost.start;
+        }
+        // Without any segment, only that list shows what retention had removed.
+        if self.summary.newest_segment_base_and_size.is_none()
+            && let Some((_, first)) = self.summary.epochs.first()
+        {
+            self.start = *first;
+        }
+        self.start = self.start.max(self.checkpointed.log_start.unwrap_or_default());
+
+        let reached = self.checkpointed.reached().max(self.summary.former_end);
+        self.former_end = self.former_end.max(reached.unwrap_or_default());
+    }
+
+    fn find_early_expiry(&self, configs: &TopicConfigs<'_>) -> Option<Offset> {
+        let mut end = self.summary.stale_prefix_end?;
+        // After a crash, Kafka rebuilds the indexes from the recovery point on.
+        if !self.disk.has_clean_shutdown_file {
+            let (newest, _) = self.summary.newest_segment_base_and_size?;
+            end = end.min(newest).min(self.checkpointed.recovery_point?);
+        }
+        let expires = end > self.summary.start_offset
+            && configs.contains("cleanup.policy", "delete")
+            && !configs.contains("retention.ms", "-1");
+        expires.then_some(end)
+    }
+
+    fn lists_its_last_epoch(&self) -> bool {
+        self.summary.epochs.iter().any(|(epoch, _)| Some(*epoch) == self.last_epoch)
+    }
+}
+
+/// No CRC covers the epoch of a batch. One that its own list of epochs lacks is wrong, if a copy
+/// with the same list ends in a listed one, at the same offset or later.
+fn correct_last_epochs(copies: &mut [ReplicaCopy<'_>]) {
+    for index in 0..copies.len() {
+        let copy = &copies[index];
+        if copy.last_epoch.is_none() || copy.lists_its_last_epoch() {
+            continue;
+        }
+        let listed = copy.summary.epochs.iter().rfind(|(_, start)| *start < copy.end);
+        let Some(&entry) = listed else { continue };
+        let is_confirmed = copies.iter().any(|other| {
+            other.end >= copy.end
+                && other.last_epoch == Some(entry.0)
+                && other.summary.epochs.contains(&entry)
+        });
+        if is_confirmed {
+            copies[index].last_epoch = Some(entry.0);
+        }
+    }
+}
+
+/// The configs of a topic on one broker, with the defaults of its `server.properties`.
+struct TopicConfigs<'a> {
+    image: &'a Image,
+    broker: &'a BrokerInventory<'a>,
+    topic: &'a str,
+}
+
+impl TopicConfigs<'_> {
+    fn contains(&self, key: &str, text: &str) -> bool {
+        let configs = EffectiveConfigs::new(self.image, self.broker.node.config.as_ref());
+        let settings = configs.topic_settings(self.topic, self.broker.id, key);
+        let effective = settings.first().and_then(|setting| setting.value.as_deref());
+        effective.is_some_and(|value| value.to_lowercase().contains(text))
+    }
+
+    /// Kafka compacts its internal topics, which is known even if their configs are lost.
+    fn may_be_compacted(&self) -> bool {
+        ["__consumer_offsets", "__transaction_state"].contains(&self.topic)
+            || self.contains("cleanup.policy", "compact")
+    }
+}

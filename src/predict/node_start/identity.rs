@@ -1,0 +1,85 @@
+//! Whether a node's log directories are formatted, and belong together.
+// Kafka: MetaPropertiesEnsemble.verify, KafkaRaftServer.initializeLogDirs.
+
+use crate::base::error::Location;
+use crate::base::ids::Uuid;
+use crate::base::problem::{Code, Defect, Severity, StartupEffect};
+use crate::evidence::Node;
+use crate::evidence::log_dirs::{LogDir, MetaPropertiesError};
+use std::collections::HashMap;
+
+pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
+    let first_id = node.log_dirs.iter().find_map(|dir| dir.properties()?.cluster_id.as_deref());
+    let cluster_id = node.cluster_id().or(first_id);
+
+    let mut defects = Vec::new();
+    let mut seen = HashMap::new();
+    for dir in &node.log_dirs {
+        defects.extend(check_formatted(dir));
+        defects.extend(check_directory_id(dir, &mut seen));
+        defects.extend(cluster_id.and_then(|id| check_cluster_id(dir, id)));
+    }
+    defects
+}
+
+fn check_formatted(dir: &LogDir) -> Option<Defect> {
+    match &dir.meta_properties {
+        // Kafka may have access that this user lacks.
+        Ok(Some(_)) | Err(MetaPropertiesError::Unreadable(_)) => None,
+        Ok(None) => Some(unformatted(dir)),
+        Err(MetaPropertiesError::Malformed(reason)) => {
+            let summary = format!("meta.properties cannot be parsed: {reason}");
+            let defect = Defect::new(Code::BadSideFile, identity_file(dir), summary)
+                .severity(Severity::Error)
+                .kafka_behavior("treats the log directory as failed, or refuses to start");
+            Some(defect)
+        }
+    }
+}
+
+fn unformatted(dir: &LogDir) -> Defect {
+    let fault = if dir.exists { "has no meta.properties" } else { "does not exist" };
+    let kafka = if !dir.exists {
+        "refuses to start; if a file is in its place, it keeps that disk's replicas offline"
+    } else if dir.is_empty() {
+        "refuses to start until every log directory is formatted"
+    } else {
+        "refuses to start"
+    };
+    let summary = format!("log directory {} {fault}", dir.path.display());
+    Defect::new(Code::NoMetaProperties, Location::file(&*dir.path), summary)
+        .startup_effect(StartupEffect::Refuses, kafka)
+}
+
+fn check_directory_id<'a>(dir: &'a LogDir, seen: &mut HashMap<Uuid, &'a LogDir>) -> Option<Defect> {
+    let id = dir.directory_id()?;
+    if id.is_reserved() {
+        let summary = format!("log directory {} has a reserved directory.id", dir.path.display());
+        let found = format!("directory.id {id}");
+        return Some(mismatch(dir, summary).expected_found("a random id", found));
+    }
+
+    let other = seen.insert(id, dir)?;
+    let summary =
+        format!("two log directories have the directory.id {id}: one began as a copy of the other");
+    Some(mismatch(dir, summary).conflicts_with(identity_file(other), "the same directory.id"))
+}
+
+fn check_cluster_id(dir: &LogDir, expected: &str) -> Option<Defect> {
+    let found = dir.properties()?.cluster_id.as_deref()?;
+    if found == expected {
+        return None;
+    }
+    let summary = format!("log directory {} belongs to another cluster", dir.path.display());
+    let defect = mismatch(dir, summary);
+    Some(defect.expected_found(format!("cluster.id {expected}"), format!("cluster.id {found}")))
+}
+
+fn mismatch(dir: &LogDir, summary: String) -> Defect {
+    Defect::new(Code::IdentityMismatch, identity_file(dir), summary)
+        .startup_effect(StartupEffect::Refuses, "refuses to start with these log directories")
+}
+
+fn identity_file(dir: &LogDir) -> Location {
+    Location::file(dir.path.join("meta.properties"))
+}

@@ -1,0 +1,115 @@
+//! The files and directories in a log directory that stop a broker, or fail the disk.
+// Kafka: LogManager.loadLogs.
+
+use crate::base::error::Location;
+use crate::base::problem::{Code, Defect, Severity, StartupEffect};
+use crate::evidence::Node;
+use crate::evidence::log_dirs::{
+    LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, is_or_was_controller, registered_dirs,
+};
+use crate::image::Image;
+use crate::log::file_name;
+use crate::predict::partition_dirs::{
+    DirClass, DirClassification, DirClassifications, DirStartupAction,
+};
+use std::path::PathBuf;
+
+pub(super) fn check_entries(
+    node: &Node,
+    dirs: &DirClassifications,
+    image: Option<&Image>,
+) -> Vec<Defect> {
+    let mut defects = Vec::new();
+    for disk in &node.log_dirs {
+        check_files(disk, &mut defects);
+        if !image.is_some_and(|image| is_only_for_metadata(node, disk, image)) {
+            check_unexpected_dirs(disk, &mut defects);
+        }
+    }
+    for (disk, dir, classification) in dirs.classified_dirs(&node.log_dirs) {
+        defects.extend(check_partition_dir(disk, dir, classification));
+    }
+    defects
+}
+
+fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
+    for path in disk.misnamed_files() {
+        let summary =
+            format!("{} is not named after its offset, as Kafka requires", file_name(&path));
+        defects.push(refusal(Code::MisnamedFile, path, summary));
+    }
+
+    // Checked with Kafka 4.4.0: a missing or empty file does no harm.
+    let checkpoints = disk.checkpoints.malformed.iter().map(|name| disk.path.join(name));
+    for path in checkpoints.chain(disk.malformed_epoch_files()) {
+        let name = path.strip_prefix(&disk.path).unwrap_or(&path);
+        let summary = format!("{} is malformed", name.display());
+        defects.push(disk_failure(Code::BadSideFile, path, summary));
+    }
+}
+
+/// Whether a disk is not in `log.dirs`. Kafka then ignores the other directories on it.
+fn is_only_for_metadata(node: &Node, disk: &LogDir, image: &Image) -> bool {
+    let Some(id) = node.id() else { return false };
+    if !disk.has_only_metadata() {
+        return false;
+    }
+    if !image.cluster().brokers().contains_key(&id.0) {
+        return is_or_was_controller(image, id);
+    }
+    let registered = registered_dirs(image, id.0);
+    !registered.is_empty() && disk.directory_id().is_some_and(|id| !registered.contains(&id))
+}
+
+fn check_unexpected_dirs(disk: &LogDir, defects: &mut Vec<Defect>) {
+    for name in &disk.unexpected_dirs {
+        // A renamed metadata directory is a defect of its log.
+        if disk.metadata_dir.is_none() && name.starts_with(METADATA_TOPIC) {
+            continue;
+        }
+        let summary = format!("directory {name} is not named like a partition");
+        defects.push(refusal(Code::UnexpectedDirectory, disk.path.join(&**name), summary));
+    }
+}
+
+fn check_partition_dir(
+    disk: &LogDir,
+    dir: &PartitionDir,
+    classification: &DirClassification,
+) -> Option<Defect> {
+    let name = &*dir.name;
+    match &dir.topic_id {
+        TopicIdFile::Malformed(reason) => {
+            let summary = format!("partition.metadata of {name} cannot be parsed: {reason}");
+            if classification.action == DirStartupAction::RefusesToStart {
+                Some(refusal(Code::BadSideFile, disk.path.join(name), summary))
+            } else {
+                Some(disk_failure(Code::BadSideFile, disk.path.join(name), summary))
+            }
+        }
+        // Checked with Kafka 4.4.0: it cannot create the directory where the link is, but ignores a
+        // leftover one.
+        TopicIdFile::BrokenLink if dir.suffix.is_none() => {
+            disk.checkpoints.get(dir.topic(), dir.partition).reached()?;
+            let summary = format!("{name} is a link that leads to no directory");
+            Some(disk_failure(Code::MissingReplica, disk.path.join(name), summary))
+        }
+        _ if classification.class == DirClass::Duplicate => {
+            let summary = format!("{name} is in more than one of these log directories");
+            Some(refusal(Code::DuplicateDirectory, disk.path.join(name), summary))
+        }
+        _ => None,
+    }
+}
+
+fn refusal(code: Code, path: PathBuf, summary: String) -> Defect {
+    Defect::new(code, Location::file(path), summary)
+        .severity(Severity::Error)
+        .startup_effect(StartupEffect::Refuses, "refuses to start while it is there")
+}
+
+fn disk_failure(code: Code, path: PathBuf, summary: String) -> Defect {
+    Defect::new(code, Location::file(path), summary)
+        .severity(Severity::Error)
+        .kafka_behavior("treats the log directory as failed, which can stop the broker")
+}

@@ -1,0 +1,215 @@
+//! The start of one node, as a list of conditions in Kafka's order. Each holds, fails or was not
+//! seen.
+
+mod identity;
+mod log_dir_entries;
+mod owners;
+
+use super::partition_dirs::DirClassifications;
+use super::{QuorumElection, StartupPrediction, metadata_for_node};
+use crate::base::error::Location;
+use crate::base::ids::Uuid;
+use crate::base::problem::{Code, Defect, StartupEffect};
+use crate::base::text::named;
+use crate::evidence::inventory::{Inventory, Presence};
+use crate::evidence::log_dirs::LogDir;
+use crate::evidence::{Node, NodeIndex};
+use crate::image::State;
+
+named! {
+    /// What a node needs in order to start, in the order in which Kafka finds out.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum StartCondition {
+        /// Kafka accepts its `server.properties` and its dynamic configs.
+        Configuration = "configuration" => "its configuration",
+        /// All its log directories are formatted, for the same node and cluster.
+        Identity = "identity" => "meta.properties",
+        /// Kafka's user can write to them.
+        SpaceAndRights = "space-and-rights" => "free space and file permissions",
+        /// Its metadata log loads.
+        MetadataLog = "metadata-log" => "the metadata log",
+        /// Its release supports the records in that log.
+        Release = "release" => "its release of Kafka",
+        /// Its partition directories and their checkpoints load.
+        PartitionDirs = "partition-directories" => "the partition directories",
+    }
+}
+
+named! {
+    /// What the files show of a condition.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum ConditionStatus {
+        /// It was checked, and is met.
+        Holds = "holds",
+        /// There is an obstacle.
+        Fails = "fails",
+        /// The files cannot show it.
+        NotSeen = "not-seen",
+    }
+}
+
+/// Why a condition fails.
+#[derive(Clone, Debug)]
+pub struct Obstacle {
+    /// The condition.
+    pub condition: StartCondition,
+    /// False if Kafka only takes one log directory offline.
+    pub stops_node: bool,
+    /// What is wrong, and where.
+    pub defect: Defect,
+}
+
+/// How one node's start goes.
+#[derive(Clone, Debug)]
+pub struct NodeStart {
+    /// What Kafka does with its metadata log.
+    pub metadata: StartupPrediction,
+    /// What Kafka does with each of its partition directories.
+    pub dirs: DirClassifications,
+    /// The directories that it registered as a broker, by directory id.
+    pub disks: Vec<(Uuid, Presence)>,
+    /// Whether replicas are assigned to it that may be on a disk which is not here.
+    pub may_have_more_disks: bool,
+    /// What stops it, or fails one of its log directories.
+    pub obstacles: Vec<Obstacle>,
+    /// The conditions that could be checked in full.
+    checked: Vec<StartCondition>,
+}
+
+impl NodeStart {
+    pub(super) fn predict(
+        election: &QuorumElection<'_>,
+        inventory: &Inventory<'_>,
+        index: NodeIndex,
+    ) -> Self {
+        let node = &election.cluster.nodes[index];
+        let image = metadata_for_node(election.cluster, index).map(State::image);
+        let broker = inventory.brokers.values().find(|broker| broker.index == index);
+        let mut start = Self {
+            metadata: election.startups[index].clone(),
+            dirs: DirClassifications::new(node, image),
+            disks: broker.map(|broker| broker.disks.clone()).unwrap_or_default(),
+            may_have_more_disks: broker
+                .is_some_and(|broker| broker.may_have_more_disks(inventory.image)),
+            obstacles: Vec::new(),
+            checked: Vec::new(),
+        };
+
+        start.add_obstacles(node, StartCondition::Identity, identity::check_identities(node));
+        start.add_obstacles(node, StartCondition::SpaceAndRights, owners::check_owners(node));
+        let full_disks = node.log_dirs.iter().filter_map(check_free_space);
+        start.add_obstacles(node, StartCondition::SpaceAndRights, full_disks);
+        start.add_metadata_obstacles();
+        let entries = log_dir_entries::check_entries(node, &start.dirs, image);
+        start.add_obstacles(node, StartCondition::PartitionDirs, entries);
+
+        let is_broker =
+            node.id().is_none_or(|id| inventory.image.cluster().brokers().contains_key(&id.0));
+        let may_have_replicas = is_broker && !inventory.image.topics().is_empty();
+        let shows_replicas = broker.is_some_and(|broker| broker.shows_replicas());
+        start.mark_checked(node, shows_replicas || !may_have_replicas);
+        start
+    }
+
+    /// Whether nothing that was seen stops it.
+    pub fn comes_up(&self) -> bool {
+        !self.obstacles.iter().any(|obstacle| obstacle.stops_node)
+    }
+
+    /// What the files show of a condition.
+    pub fn status(&self, condition: StartCondition) -> ConditionStatus {
+        if self.obstacles.iter().any(|obstacle| obstacle.condition == condition) {
+            ConditionStatus::Fails
+        } else if self.checked.contains(&condition) {
+            ConditionStatus::Holds
+        } else {
+            ConditionStatus::NotSeen
+        }
+    }
+
+    /// Records that a condition was checked in full. The configuration and the release are not seen
+    /// until a diagnosis has run its rules on them.
+    pub(crate) fn set_checked(&mut self, condition: StartCondition) {
+        self.checked.push(condition);
+    }
+
+    /// Records that a condition fails, and that this stops the node.
+    pub(crate) fn set_failed(&mut self, condition: StartCondition, defect: Defect) {
+        self.obstacles.push(Obstacle { condition, stops_node: true, defect });
+    }
+
+    // Kafka: ReplicaManager.handleLogDirFailure halts if the failed directory has the metadata log,
+    // and LogManager if no directory is left.
+    fn add_obstacles(
+        &mut self,
+        node: &Node,
+        condition: StartCondition,
+        defects: impl IntoIterator<Item = Defect>,
+    ) {
+        let data_disks = node.log_dirs.iter().filter(|dir| !dir.has_only_metadata()).count();
+        for defect in defects {
+            let file = defect.location.file.as_deref();
+            let is_on_first_disk = file.is_some_and(|file| file.starts_with(node.path()));
+            let stops_node = defect.startup_effect.is_some() || is_on_first_disk || data_disks < 2;
+            self.obstacles.push(Obstacle { condition, stops_node, defect });
+        }
+    }
+
+    fn add_metadata_obstacles(&mut self) {
+        use StartupEffect::{DropsLog, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates};
+        for event in self.metadata.events.clone() {
+            let continues = matches!(
+                event.effect,
+                Truncates | SwapsSegment | DropsLog | StartsEmpty | LoadsPartialSnapshot
+            );
+            if !continues && !event.code.depends_on_release() {
+                let summary = format!("Kafka {}", event.description);
+                let defect = Defect::new(event.code, event.location, summary);
+                self.set_failed(StartCondition::MetadataLog, defect);
+            }
+        }
+    }
+
+    fn mark_checked(&mut self, node: &Node, has_its_partitions: bool) {
+        if node.log.dir().is_some() {
+            self.set_checked(StartCondition::MetadataLog);
+        }
+
+        // The other conditions are about every disk.
+        let configured = node.config.as_ref().map_or(1, |file| file.metadata_and_log_dirs().len());
+        let lacks_disk = node.log_dirs.len() < configured.max(1) || self.may_have_more_disks;
+        if lacks_disk {
+            return;
+        }
+        if node.log_dirs.iter().all(|dir| dir.properties().is_some()) {
+            self.set_checked(StartCondition::Identity);
+        }
+        // A copy has the space and the owners of the place that it was copied to.
+        if node.is_in_place() {
+            self.set_checked(StartCondition::SpaceAndRights);
+        }
+        let were_read = node.partition_dirs().all(|(_, dir)| dir.loaded_summary().is_some());
+        if has_its_partitions && were_read {
+            self.set_checked(StartCondition::PartitionDirs);
+        }
+    }
+}
+
+// Checked with Kafka 4.4.0: a restart fails with an InternalError about unsafe memory access, which
+// does not mention the disk.
+fn check_free_space(dir: &LogDir) -> Option<Defect> {
+    /// Less than the first pages of the indexes and checkpoints that any start writes. XFS keeps
+    /// some 20 KiB free on a disk that takes no more.
+    const MIN_FREE_BYTES: u64 = 64 << 10;
+    if dir.free_bytes? >= MIN_FREE_BYTES {
+        return None;
+    }
+    let summary = format!("the file system of {} has no free space", dir.path.display());
+    let defect = Defect::new(Code::DiskFull, Location::file(&*dir.path), summary);
+    Some(
+        defect.startup_effect(
+            StartupEffect::Refuses,
+            "cannot start on it; no record is damaged by that",
+        ),
+    )
+}

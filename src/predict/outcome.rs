@@ -1,0 +1,191 @@
+//! The outcome of a start: which nodes come up, who can lead, and what is lost.
+//!
+//! "Safe" and "will start" come only from here. A question about a change is an edit of the
+//! evidence, and then the same function.
+
+use super::data_ahead::{DataAhead, find_data_ahead};
+use super::node_start::NodeStart;
+use super::partition_start::{IncompleteReplica, PartitionOutcome, predict_partitions};
+use super::{Loss, QuorumElection};
+use crate::evidence::inventory::Inventory;
+use crate::evidence::log_dirs::missing_records_error;
+use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::image::State;
+use rayon::prelude::*;
+use serde::Serialize;
+use std::sync::Arc;
+
+/// How a cluster is started. The default is all nodes at once, as they are.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Scenario<'a> {
+    /// The cluster before its files were edited. Metadata that only it has counts as lost.
+    pub before_edits: Option<&'a Cluster>,
+    /// The voters that elect a leader before any other node starts.
+    pub first_voters: Option<&'a [NodeIndex]>,
+}
+
+/// What happens when Kafka is started on the evidence. Where that depends on a race, the worst.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    /// How each node starts, by [`NodeIndex`].
+    pub nodes: Vec<NodeStart>,
+    /// The election of the active controller.
+    pub quorum: QuorumOutcome,
+    /// The metadata that the cluster continues from.
+    pub surviving_state: State,
+    /// The partitions with an incomplete replica, by topic and number.
+    pub partitions: Vec<PartitionOutcome>,
+    /// The partition directories that are newer than all metadata.
+    pub data_ahead: Vec<DataAhead>,
+    /// What is lost, once whatever keeps a node from starting is out of the way.
+    pub loss: Loss,
+}
+
+/// The election of the active controller.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct QuorumOutcome {
+    /// The indexes of the nodes that the voters here can elect, the newest log first.
+    pub possible_leaders: Vec<NodeIndex>,
+    /// Whether a majority of the voters comes up. Null if that depends on voters that are not here.
+    pub has_majority: Option<bool>,
+}
+
+/// Predicts a start of the nodes that are here. It reads no partition again.
+pub fn outcome(cluster: &Cluster, scenario: &Scenario<'_>) -> Outcome {
+    Outcome::new(&QuorumElection::new(cluster), scenario)
+}
+
+impl Outcome {
+    pub(crate) fn new(election: &QuorumElection<'_>, scenario: &Scenario<'_>) -> Self {
+        let cluster = election.cluster;
+        let inventory = take_inventory(cluster);
+        let indexes = cluster.node_indexes().into_par_iter();
+        let nodes: Vec<_> =
+            indexes.map(|index| NodeStart::predict(election, &inventory, index)).collect();
+
+        let mut voters = election.voting_nodes();
+        voters.retain(|&node| election.has_usable_log(node));
+        if let Some(first) = scenario.first_voters {
+            voters.retain(|node| first.contains(node));
+        }
+        let quorum = QuorumOutcome {
+            possible_leaders: election.possible_leaders(&voters),
+            has_majority: has_majority(election, &nodes),
+        };
+
+        let leader = worst_leader(election, &quorum);
+        let surviving_state = election.state_after_start(leader);
+        let partitions = predict_partitions(cluster, &inventory);
+        let data_ahead = find_data_ahead(cluster, &inventory);
+
+        let mut loss = Loss::default();
+        // No node starts on a single file.
+        if !cluster.one_copy_per_node().is_empty() {
+            let end = election.startups[leader].applied_end_offset();
+            loss.add_lost_records(scenario.before_edits.unwrap_or(cluster), &surviving_state, end);
+        }
+        loss.may_reuse_ids_or_epochs |= !data_ahead.is_empty();
+        let is_metadata_stale = !loss.offsets.is_empty() || !data_ahead.is_empty();
+        loss.add_lost_replicas(cluster, &surviving_state, is_metadata_stale);
+        loss.messages = partitions.iter().filter_map(PartitionOutcome::message_loss).collect();
+
+        Self { nodes, quorum, surviving_state, partitions, data_ahead, loss }
+    }
+
+    /// Whether every node comes up with all its disks, a leader is not ruled out, and nothing is
+    /// lost or in doubt.
+    pub fn is_intact(&self) -> bool {
+        self.nodes.iter().all(|node| node.obstacles.is_empty())
+            && self.quorum.has_majority != Some(false)
+            && self.data_ahead.is_empty()
+            && self.loss.is_empty()
+            && self.incomplete_replicas().all(|(_, replica)| replica.is_harmless())
+    }
+
+    /// Each replica that lacks something, with its partition.
+    pub fn incomplete_replicas(
+        &self,
+    ) -> impl Iterator<Item = (&PartitionOutcome, &IncompleteReplica)> {
+        self.partitions.iter().flat_map(|partition| {
+            partition.replicas.iter().map(move |replica| (partition, replica))
+        })
+    }
+}
+
+/// Compares the disks with the metadata to keep. What a leader with less metadata would cost
+/// besides is in the lost records and the strayed replicas.
+fn take_inventory(cluster: &Cluster) -> Inventory<'_> {
+    let state = cluster.best_node().state();
+    let current = cluster.one_copy_per_node().into_iter();
+    let nodes = current.map(|index| (index, &*cluster.nodes[index]));
+    Inventory::of_nodes(nodes.filter(|(_, node)| applies_to(state, node)), state.image())
+}
+
+/// The metadata to compare a node's log directories with: that to keep, or its own if that has
+/// diverged. `None` if the metadata that Kafka would use is not here.
+pub(crate) fn metadata_for_node(cluster: &Cluster, index: NodeIndex) -> Option<&State> {
+    let node = &cluster.nodes[index];
+    let source = if cluster.agrees_with_best(index) { cluster.best_node() } else { node };
+    applies_to(source.state(), node).then_some(source.state())
+}
+
+fn applies_to(state: &State, node: &Node) -> bool {
+    let image = state.image();
+    if image.provenance().offset.0 < 0 && missing_records_error(state).is_none() {
+        return false;
+    }
+    // The migration has yet to copy the topics.
+    if node.uses_zookeeper() && image.topics().is_empty() {
+        return false;
+    }
+
+    // A broker catches up with the leader before it looks at its partitions.
+    let voters = image.quorum().voter_ids();
+    let owner = image.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+    let is_observer = owner.is_some_and(|id| !voters.is_empty() && !voters.contains(&id));
+    !(is_observer && image.cluster().brokers().is_empty())
+}
+
+pub(crate) fn has_majority(election: &QuorumElection<'_>, nodes: &[NodeStart]) -> Option<bool> {
+    if election.voters.ids.is_empty() {
+        return None;
+    }
+    let up = election.voting_nodes().into_iter().filter(|&node| nodes[node].comes_up()).count();
+    if up >= election.voters.majority() {
+        Some(true)
+    } else if up + election.cluster.absent_voters().len() >= election.voters.majority() {
+        None
+    } else {
+        Some(false)
+    }
+}
+
+/// The node whose log the cluster continues from at worst. If the voters here cannot elect one,
+/// the log that it would have at best.
+fn worst_leader(election: &QuorumElection<'_>, quorum: &QuorumOutcome) -> NodeIndex {
+    let Some(newest) = election.newest_usable_node() else {
+        return election.cluster.best_node_index;
+    };
+    match quorum.possible_leaders.last() {
+        Some(&worst) if election.first_missing_change(worst, newest).is_some() => worst,
+        // A leader that lacks nothing that matters is as good as the newest log.
+        _ => newest,
+    }
+}
+
+impl QuorumElection<'_> {
+    /// The state that a node has once Kafka has opened and recovered its log.
+    pub(crate) fn state_after_start(&self, index: NodeIndex) -> State {
+        let node = &self.cluster.nodes[index];
+        let startup = &self.startups[index];
+        if startup.events.iter().any(|event| !event.code.depends_on_release())
+            && let Ok(log) = node.log.reopen_as_kafka()
+        {
+            let last = startup.applied_end_offset().plus(-1);
+            return State::read(Arc::new(log.with_cutoff(Some(last))));
+        }
+        node.state().clone()
+    }
+}

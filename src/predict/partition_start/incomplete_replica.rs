@@ -1,0 +1,355 @@
+//! What one replica lacks, why, and what follows from that at a start.
+
+use super::{PartitionStart, first_recovered_damage, offsets_after_start};
+use crate::base::offset_set::OffsetSet;
+use crate::evidence::inventory::{BrokerInventory, Presence};
+use crate::evidence::log_dirs::{DamageKind, TopicIdFile};
+use crate::evidence::partition_assessment::{Replica, ReplicaCopy};
+use crate::evidence::{NodeIndex, RunState};
+use serde::Serialize;
+use std::path::PathBuf;
+
+/// A replica that lacks its directory, or committed messages. A follower that merely lags is one
+/// only if it can be elected.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct IncompleteReplica {
+    /// The id of its broker.
+    pub broker: i32,
+    /// The index of that node.
+    pub node: NodeIndex,
+    /// What happened to it.
+    pub fault: ReplicaFault,
+    /// The committed offsets that it is known to lack once it is opened.
+    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
+    pub lacks: OffsetSet,
+    /// The offsets that a disk has now, and that a start can lose because of it.
+    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
+    pub endangers: OffsetSet,
+    /// Whether it gets back what it lacks.
+    pub recovery: ReplicaRecovery,
+    /// A harmless explanation that the files cannot rule out.
+    pub doubt: Option<Doubt>,
+    /// Its directory, if it has one.
+    #[serde(skip)]
+    pub path: Option<PathBuf>,
+    /// A `-stray` or `-delete` directory on its broker with all that exists of the partition.
+    #[serde(skip)]
+    pub renamed_dir: Option<PathBuf>,
+}
+
+/// What happened to a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum ReplicaFault {
+    /// Its disk is gone, or was replaced.
+    NoDisk,
+    /// Its disk is from before the last run of its broker.
+    OutdatedDisk,
+    /// Its directory is gone.
+    NoDirectory,
+    /// Its `partition.metadata` is gone, so the broker takes it out of use.
+    NoTopicId,
+    /// Its log ends too early.
+    ShortLog,
+    /// It lacks messages before the end of its log.
+    MissingSegments,
+    /// It has invalid bytes in the place of messages.
+    Corrupt,
+    /// A time index is wrong, so that retention deletes messages too early.
+    StaleTimeIndex,
+    /// It has committed messages that a later leader has replaced.
+    Diverged,
+}
+
+/// Whether a replica gets back what it lacks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum ReplicaRecovery {
+    /// It copies the messages from the leader, and cannot lead before that.
+    Copied,
+    /// No disk has them, so a start loses nothing more.
+    Lost,
+    /// A disk has them, or may have. They are lost if this replica leads, which it can.
+    AtRisk,
+}
+
+/// A harmless explanation that the files cannot rule out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Doubt {
+    /// An in-sync replica is on a broker that is not here, and that may still be running.
+    OthersMayRun,
+    /// The files may have been copied, one after the other, while the broker ran.
+    CopiedWhileRunning,
+    /// No partition directory is here at all, so the copy may have left them out.
+    LeftOutOfCopy,
+    /// A `server.properties` that is not here may have the topic compacted.
+    MayBeCompacted,
+}
+
+impl IncompleteReplica {
+    /// Whether Kafka repairs it without loss.
+    pub fn is_harmless(&self) -> bool {
+        self.recovery == ReplicaRecovery::Copied
+    }
+
+    /// Whether messages are lost or at risk, and nothing else explains the files.
+    pub fn is_certain_loss(&self) -> bool {
+        !self.is_harmless() && self.doubt.is_none()
+    }
+
+    /// Whether a start of its broker can destroy messages.
+    pub fn makes_start_unsafe(&self) -> bool {
+        self.recovery == ReplicaRecovery::AtRisk && self.doubt.is_none()
+    }
+}
+
+impl PartitionStart<'_> {
+    /// `None` if a replica is fine, or if the files do not show it.
+    pub(super) fn find_incomplete(&self, replica: &Replica<'_>) -> Option<IncompleteReplica> {
+        let broker = self.inventory.brokers.get(&replica.broker)?;
+        let is_registered = self.inventory.image.cluster().brokers().contains_key(&broker.id);
+        // Without its topic id, a directory loses whatever it has.
+        let is_strayed = replica
+            .unread_dir
+            .is_some_and(|dir| dir.topic_id == TopicIdFile::Missing && dir.may_have_messages());
+        if (replica.is_unknown() && !is_strayed) || !is_registered {
+            return None;
+        }
+
+        let copy = replica.copy.as_ref();
+        let lacks = self.lacking_offsets(broker, copy);
+        let can_lead = self.possible_leaders.contains(&broker.id);
+        let fault = match copy {
+            Some(copy) => self.find_fault(copy, &lacks, can_lead || replica.is_in_sync)?,
+            None if is_strayed => ReplicaFault::NoTopicId,
+            None => explain_absence(broker, replica),
+        };
+
+        // A follower only fetches what comes after its end. It joins the ISR without the rest, and
+        // may lead from then on.
+        let never_fetched = copy.map(|copy| never_fetched(copy, &lacks)).unwrap_or_default();
+        let lacks_as_leader = if can_lead { &lacks } else { &never_fetched };
+        let mut endangers = lacks_as_leader.intersection(&self.existing);
+        if let Some(copy) = copy {
+            endangers = endangers.union(&copy.diverged);
+        }
+
+        let recovery = if !endangers.is_empty() {
+            ReplicaRecovery::AtRisk
+        } else if can_lead || !never_fetched.is_empty() {
+            self.recovery_without_known_source(&lacks)
+        } else if self.is_on_no_disk(&lacks) {
+            ReplicaRecovery::Lost
+        } else {
+            ReplicaRecovery::Copied
+        };
+        let mut incomplete = IncompleteReplica {
+            broker: broker.id,
+            node: broker.index,
+            fault,
+            lacks,
+            endangers,
+            recovery,
+            doubt: None,
+            path: copy.map(ReplicaCopy::path),
+            renamed_dir: None,
+        };
+        if !incomplete.is_harmless() {
+            incomplete.renamed_dir = self.find_renamed_dir(broker.id);
+        }
+        incomplete.doubt = self.find_doubt(&incomplete, broker, copy);
+        Some(incomplete)
+    }
+
+    fn lacking_offsets(
+        &self,
+        broker: &BrokerInventory<'_>,
+        copy: Option<&ReplicaCopy<'_>>,
+    ) -> OffsetSet {
+        let mut expected = self.assessment.committed.clone();
+        let Some(copy) = copy else { return expected };
+
+        // Without the other replicas, whatever it once had may have been committed.
+        if self.has_unknown_in_sync_replica() {
+            let start = expected.start().unwrap_or(copy.start);
+            expected = expected.union(&OffsetSet::from(start..copy.former_end));
+        }
+        // The other replicas have grown since this one was read.
+        if broker.run_state == RunState::Running {
+            expected = expected.below(copy.end);
+        }
+        expected.without(&offsets_after_start(copy))
+    }
+
+    /// `None` if a directory is as it should be.
+    fn find_fault(
+        &self,
+        copy: &ReplicaCopy<'_>,
+        lacks: &OffsetSet,
+        must_be_complete: bool,
+    ) -> Option<ReplicaFault> {
+        let may_lack_more = !self.assessment.is_end_known || self.has_unknown_in_sync_replica();
+        if copy.is_outdated && (may_lack_more || !lacks.is_empty()) {
+            return Some(ReplicaFault::OutdatedDisk);
+        }
+        if !copy.diverged.is_empty() {
+            return Some(ReplicaFault::Diverged);
+        }
+
+        let first = lacks.start()?;
+        let is_cut_early =
+            first_recovered_damage(copy).is_some_and(|damage| damage.offsets.start < copy.end);
+        if copy.dir.topic_id == TopicIdFile::Missing {
+            Some(ReplicaFault::NoTopicId)
+        } else if copy.expires_early_below > Some(first) {
+            Some(ReplicaFault::StaleTimeIndex)
+        } else if is_cut_early || !lacks.intersection(&copy.corrupt).is_empty() {
+            Some(ReplicaFault::Corrupt)
+        } else if first < copy.end {
+            Some(ReplicaFault::MissingSegments)
+        } else if must_be_complete || copy.end < copy.former_end {
+            Some(ReplicaFault::ShortLog)
+        } else {
+            // It lags, and the controller knows that.
+            None
+        }
+    }
+
+    fn is_on_no_disk(&self, offsets: &OffsetSet) -> bool {
+        !offsets.is_empty()
+            && offsets.intersection(&self.existing).is_empty()
+            && !self.assessment.replicas.iter().any(Replica::is_unknown)
+    }
+
+    /// For a replica that can lead, if no disk here has what it lacks.
+    fn recovery_without_known_source(&self, lacks: &OffsetSet) -> ReplicaRecovery {
+        if self.has_unknown_in_sync_replica() {
+            return ReplicaRecovery::AtRisk;
+        }
+        // A high watermark lags, so only another replica can show that there were no messages.
+        let has_source = self.complete_copies().next().is_some();
+        if lacks.is_empty() && self.assessment.is_end_known && has_source {
+            return ReplicaRecovery::Copied;
+        }
+        // Even a replica that is out of sync may have most of the messages.
+        if self.assessment.replicas.iter().any(Replica::is_unknown) {
+            ReplicaRecovery::AtRisk
+        } else {
+            ReplicaRecovery::Lost
+        }
+    }
+
+    fn find_renamed_dir(&self, broker: i32) -> Option<PathBuf> {
+        let renamed = self.assessment.spare_copies.iter().find(|copy| {
+            copy.broker == broker
+                && copy.dir.suffix.is_some()
+                && self.existing.without(&copy.holds).is_empty()
+        });
+        renamed.map(ReplicaCopy::path)
+    }
+
+    fn find_doubt(
+        &self,
+        replica: &IncompleteReplica,
+        broker: &BrokerInventory<'_>,
+        copy: Option<&ReplicaCopy<'_>>,
+    ) -> Option<Doubt> {
+        match (replica.fault, copy) {
+            (ReplicaFault::NoDirectory, _)
+                if !self.inventory.has_partitions() && broker.node.log.dir().is_some() =>
+            {
+                Some(Doubt::LeftOutOfCopy)
+            }
+            (ReplicaFault::ShortLog, Some(copy))
+                if self.may_be_live_copy(replica, broker, copy) =>
+            {
+                Some(Doubt::CopiedWhileRunning)
+            }
+            (ReplicaFault::MissingSegments, Some(copy))
+                if broker.node.config.is_none()
+                    && replica.endangers.is_empty()
+                    && copy.summary.damage.is_empty()
+                    && copy.summary.lost_prefix().is_none() =>
+            {
+                Some(Doubt::MayBeCompacted)
+            }
+            // No leader repairs these.
+            (
+                ReplicaFault::MissingSegments
+                | ReplicaFault::Corrupt
+                | ReplicaFault::StaleTimeIndex
+                | ReplicaFault::Diverged,
+                _,
+            ) => None,
+            _ if self.may_be_led_elsewhere(broker.id) => Some(Doubt::OthersMayRun),
+            _ => None,
+        }
+    }
+
+    fn may_be_led_elsewhere(&self, broker: i32) -> bool {
+        let mut others = self.assessment.replicas.iter().filter(|other| other.broker != broker);
+        self.was_online && others.any(|other| other.is_in_sync && other.is_unknown())
+    }
+
+    /// Whether a short log looks like one that was copied while its broker was writing to it.
+    fn may_be_live_copy(
+        &self,
+        replica: &IncompleteReplica,
+        broker: &BrokerInventory<'_>,
+        copy: &ReplicaCopy<'_>,
+    ) -> bool {
+        let summary = copy.summary;
+        let lacks_only_tail = summary.last_epoch.is_some()
+            && summary.former_end.is_none()
+            && summary.damage.iter().all(|damage| damage.kind == DamageKind::Torn);
+        if broker.run_state != RunState::KilledOrCopied || !lacks_only_tail {
+            return false;
+        }
+        if replica.endangers.is_empty() {
+            return true;
+        }
+
+        // A loss of power leaves uneven ends too, and a start then destroys messages. So this needs
+        // proof that the others were copied later: messages from after this node's last record.
+        let copied_at = broker.node.time_span().map(|(_, last)| last.0);
+        let newest = self.complete_copies().filter_map(|other| other.summary.max_timestamp).max();
+        !copy.has_damaged_end() && copied_at.is_some() && newest > copied_at
+    }
+}
+
+fn explain_absence(broker: &BrokerInventory<'_>, replica: &Replica<'_>) -> ReplicaFault {
+    let mut outdated = broker.outdated_disks.iter();
+    if broker.disk_presence(replica.directory) == Some(Presence::Gone) {
+        ReplicaFault::NoDisk
+    } else if outdated.any(|disk| disk.directory_id().is_none_or(|id| id == replica.directory)) {
+        ReplicaFault::OutdatedDisk
+    } else {
+        ReplicaFault::NoDirectory
+    }
+}
+
+/// The part of `lacks` that a directory does not get back as a follower.
+fn never_fetched(copy: &ReplicaCopy<'_>, lacks: &OffsetSet) -> OffsetSet {
+    if copy.dir.topic_id == TopicIdFile::Missing {
+        return OffsetSet::default();
+    }
+    if let Some(damage) = first_recovered_damage(copy) {
+        return lacks.below(damage.offsets.start);
+    }
+    // Without a recovery, Kafka appends after the invalid bytes, where no reader gets.
+    if copy
+        .summary
+        .damage
+        .last()
+        .is_some_and(|damage| damage.kind == DamageKind::Torn && damage.offsets.start >= copy.end)
+    {
+        return lacks.clone();
+    }
+    lacks.below(copy.end.max(copy.corrupt.end().unwrap_or_default()))
+}
