@@ -107,6 +107,13 @@ pub(super) fn refuse_unreadable(path: &Path, reason: impl Display) -> Refusal {
     Reason::Unreadable.refuse(format!("{}: {reason}", path.display()), hint)
 }
 
+pub(super) fn refuse_link(path: &Path) -> Refusal {
+    let message = format!("{} is a symbolic link, which a repair does not follow", path.display());
+    let hint = "if the link is yours, replace it with what it points to; otherwise remove it, and \
+         find out who made it";
+    Reason::Link.refuse(message, hint)
+}
+
 pub(super) fn read_disks(evidence: &Evidence) -> Result<Vec<Disk<'_>>, Refusal> {
     let mut disks = Vec::new();
     for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
@@ -155,10 +162,13 @@ pub(super) fn summarize_partitions(dir: &LogDir) -> Result<Vec<PartitionSummary>
     if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.meta_properties {
         return Err(refuse_unreadable(&dir.path.join(META_PROPERTIES), reason));
     }
+    if let Some(link) = dir.partitions.iter().find(|partition| partition.is_link()) {
+        return Err(refuse_link(&dir.path.join(&*link.name)));
+    }
+
     let read = |partition: &PartitionDir| {
         let summary = match &partition.topic_id {
             TopicIdFile::Unreadable(reason) => Err(reason.to_string()),
-            TopicIdFile::BrokenLink => Err("it is a link that leads to no directory".to_owned()),
             _ => partition.summarize(dir),
         };
         summary.map_err(|reason| refuse_unreadable(&dir.path.join(&*partition.name), reason))

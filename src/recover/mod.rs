@@ -6,6 +6,7 @@
 
 #[cfg(feature = "cli")]
 pub mod apply;
+mod cluster_identity;
 mod features;
 mod log_dir_scan;
 mod nodes;
@@ -167,6 +168,7 @@ pub fn recover(
     let mut notes = Notes::default();
     let disks = log_dir_scan::read_disks(evidence)?;
     let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
+    cluster_identity::check_backups(backups, &disks, &dirs, options)?;
     let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
     let features = features::choose_feature_levels(&copies, options, &mut notes)?;
     let mut nodes = NodePlanner::new(

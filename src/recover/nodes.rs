@@ -1,6 +1,7 @@
 //! Who is in the repaired cluster: brokers, voters and their disks. Nothing may be missing without
 //! the operator's word.
 
+use super::cluster_identity::most_common_spelling;
 use super::log_dir_scan::{Disk, META_PROPERTIES, Replica, combine_checksums, entry_checksums};
 use super::plan_file::{DiskPlan, EPOCH_CHECKPOINT_FILE, OFFSET_CHECKPOINT_FILES, RecoveryPlan};
 use super::source_selection::MetadataCopies;
@@ -458,8 +459,9 @@ fn choose_cluster_id(disks: &[Disk<'_>], copies: &MetadataCopies<'_>) -> Result<
     }
     let logged = || normalize_cluster_id(copies.source()?.node.cluster_id()?).map(str::to_owned);
     let id = ids.into_iter().next().or_else(logged).or_else(|| disks.iter().find_map(id_of));
+    let id = id.map(|id| most_common_spelling(disks, &id));
     // It is written into a properties file as it is.
-    id.filter(|id| id.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\')).ok_or_else(
+    id.filter(|id| id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\')).ok_or_else(
         || {
             Reason::MissingNodeOrDisk.refuse(
                 "no meta.properties has a valid cluster.id",

@@ -7,6 +7,8 @@ use std::fmt::Display;
 pub enum Reason {
     /// A file cannot be read.
     Unreadable,
+    /// A symbolic link is in the place of a file or directory.
+    Link,
     /// The secrets in the metadata are masked.
     SecretsMasked,
     /// It has records or features on which the repair is not proven.

@@ -78,6 +78,15 @@ impl PartitionDir {
         if let TopicIdFile::Valid(id) = self.topic_id { Some(id) } else { None }
     }
 
+    /// Whether a symbolic link is in the place of the directory. A bundle records that too.
+    pub(crate) fn is_link(&self) -> bool {
+        match &self.topic_id {
+            TopicIdFile::BrokenLink => true,
+            TopicIdFile::Unreadable(reason) => **reason == *SYMLINK_REASON,
+            _ => false,
+        }
+    }
+
     /// Whether it may have messages. Only its newest segment is looked at.
     pub(crate) fn may_have_messages(&self) -> bool {
         self.newest_base_and_has_bytes

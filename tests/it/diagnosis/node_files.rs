@@ -119,7 +119,7 @@ fn broken_link_is_an_error_only_in_place_of_a_replica() {
     assert!(codes_also_in_bundle(&broker).is_empty());
     drill.remove("moved");
     assert_eq!(codes_also_in_bundle(&broker), ["missing-replica"]);
-    assert_eq!(drill.refusal(&Default::default()), Reason::Unreadable);
+    assert_eq!(drill.refusal(&Default::default()), Reason::Link);
 }
 
 /// Simulates a move between disks that was interrupted while copying or while deleting.

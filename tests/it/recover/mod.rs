@@ -1,6 +1,7 @@
 //! `recover` and `apply`, on the broken real clusters of `tests/drills`.
 
 mod apply;
+mod cluster_identity;
 mod drills;
 mod losses;
 mod refusals;

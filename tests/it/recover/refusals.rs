@@ -154,3 +154,14 @@ fn directory_that_stops_a_broker_is_refused() {
     fs::create_dir(drill.path("broker-4/data/lost+found")).unwrap();
     assert_eq!(drill.refusal(&none()), Reason::WouldNotStart);
 }
+
+#[test]
+fn linked_partition_directory_is_refused_as_a_link() {
+    let drill = Drill::healthy();
+    let elsewhere = tempfile::tempdir().unwrap();
+    let partition = drill.path("broker-4/data/orders-1");
+    let target = elsewhere.path().join("orders-1");
+    fs::rename(&partition, &target).unwrap();
+    std::os::unix::fs::symlink(&target, &partition).unwrap();
+    assert_eq!(drill.refusal(&none()), Reason::Link);
+}
