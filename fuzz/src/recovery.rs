@@ -4,8 +4,8 @@ use super::targets::{SEPARATOR, make_files, parts, with_files};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::evidence::{Evidence, collect};
 use kraftlens::internal::image::State;
-use kraftlens::internal::log::LogOptions;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::StartupPrediction;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use kraftlens::internal::recover::{
@@ -189,10 +189,13 @@ pub fn recover(data: &[u8]) {
 fn apply(plan: &RecoveryPlan, root: &Path) -> bool {
     for node in NODES {
         let dirs = [root.join(format!("{node}/data"))];
-        let repair = recover::apply::NodeRepair::lock_and_check(plan, node.into(), &dirs)
+        let repair = recover::apply::NodeRepair::lock_and_check(plan, node.into(), &dirs, None)
             .expect("nothing has changed");
-        let steps =
-            repair.remaining_steps().into_iter().filter(|step| *step != recover::apply::Step::Sync);
+        let steps = repair
+            .remaining_steps()
+            .expect("the files are ours")
+            .into_iter()
+            .filter(|step| *step != recover::apply::Step::Sync);
         steps.for_each(|step| repair.execute(&step).expect("the disk has room"));
     }
     true
@@ -203,31 +206,52 @@ fn apply(_: &RecoveryPlan, _: &Path) -> bool {
     false
 }
 
-/// No name in a plan that is accepted leads outside its log directory. The input is also tried with
-/// a valid checksum.
+/// A plan that is accepted has one spelling and no name that leads outside its log directory, and
+/// any plan can be opened as a state. The input is also tried as the part after the first line.
 pub fn plan_file(data: &[u8]) {
-    let signed = serde_json::from_slice::<RecoveryPlan>(data)
-        .map(|plan| plan.to_bytes())
-        .unwrap_or_default();
-    for plan in [data, &signed].into_iter().filter_map(|bytes| RecoveryPlan::parse(bytes).ok()) {
-        let mut names = vec![plan.snapshot_name()];
-        for disk in &plan.disks {
-            names.extend(disk.files.keys().chain(&disk.set_aside).chain(&disk.restore).cloned());
-            names.extend(disk.renames().map(|(_, name)| name));
+    check_plan(data);
+
+    let mut parts = data.splitn(2, |byte| *byte == b'\n');
+    if let Ok(mut plan) = serde_json::from_slice::<RecoveryPlan>(parts.next().unwrap_or_default()) {
+        plan.snapshot = parts.next().unwrap_or_default().to_vec();
+        check_plan(&plan.to_bytes());
+    }
+}
+
+fn check_plan(bytes: &[u8]) {
+    let parsed = RecoveryPlan::parse(bytes);
+    with_files(&[("plan".into(), bytes.to_vec())], |dir| {
+        match Log::open(&dir.join("plan"), &LogOptions::default()) {
+            Ok(log) => drop(State::read(log.into())),
+            Err(_) => assert!(parsed.is_err(), "a plan that can be applied can be reviewed"),
         }
-        for name in names {
-            assert_eq!(
-                Path::new(&name).components().collect::<Vec<_>>(),
-                [Component::Normal(name.as_ref())]
-            );
+    });
+
+    let Ok(plan) = parsed else { return };
+    assert!(plan.to_bytes() == bytes, "the id is the hash of the file");
+
+    let mut names = vec![plan.snapshot_name()];
+    for disk in &plan.disks {
+        for name in disk.files.keys() {
+            names.push(name.strip_suffix("/leader-epoch-checkpoint").unwrap_or(name).to_owned());
         }
+        names.extend(disk.set_aside.iter().chain(&disk.restore).cloned());
+        names.extend(disk.renames().map(|(_, name)| name));
+    }
+    for name in names {
+        let components: Vec<_> = Path::new(&name).components().collect();
+        assert_eq!(components, [Component::Normal(name.as_ref())]);
     }
 }
 
 /// Seeds for [`plan_file`].
 pub fn plans() -> Vec<Vec<u8>> {
     let disk = DiskPlan {
-        files: [("meta.properties".into(), "version=1\n".into())].into(),
+        files: [
+            ("meta.properties".into(), "version=1\n".into()),
+            ("t-1/leader-epoch-checkpoint".into(), "0\n0\n".into()),
+        ]
+        .into(),
         set_aside: vec!["t-0".into(), "..-1".into()],
         restore: vec!["t-0.1-stray".into()],
         ..DiskPlan::default()
@@ -241,7 +265,12 @@ pub fn plans() -> Vec<Vec<u8>> {
         disks,
         snapshot: vec![1],
     };
-    vec![serde_json::to_vec(&plan).expect("plain data"), plan.to_bytes()]
+    let header = serde_json::to_vec(&plan).expect("plain data");
+    let mut batch = Vec::new();
+    BatchWriter::new(Offset(0), Epoch(1), Timestamp(0))
+        .record(None, Some(&[1, 20, 0, 0]))
+        .write(&mut batch);
+    vec![[header, batch].join(&b'\n'), plan.to_bytes()]
 }
 
 /// Seeds for [`recover()`].

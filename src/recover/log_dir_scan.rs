@@ -10,7 +10,8 @@ use crate::evidence::log_dirs::{
     UNFINISHED_APPLY_MARKER,
 };
 use crate::evidence::{Evidence, Node};
-use crate::log::{BACKUP_DIR_PREFIX, LogOptions, METADATA_DIR, file_name};
+use crate::log::{BACKUP_DIR_PREFIX, FileKind, LogOptions, METADATA_DIR, file_name};
+use crate::source::Storage;
 use crc32c::crc32c_append;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 pub(super) const META_PROPERTIES: &str = "meta.properties";
+pub(super) const MAX_META_PROPERTIES_BYTES: u64 = 1 << 20;
 
 /// One log directory.
 pub(super) struct Disk<'a> {
@@ -240,7 +242,9 @@ pub(super) fn entry_checksums(
             )
         })
         .collect();
-    if let Ok((bytes, _)) = files.head_and_size(&dir.path.join(META_PROPERTIES), 1 << 20) {
+    if let Ok((bytes, _)) =
+        files.head_and_size(&dir.path.join(META_PROPERTIES), MAX_META_PROPERTIES_BYTES)
+    {
         sums.insert(META_PROPERTIES.to_owned(), crc32c(&bytes));
     }
     let metadata = dir.path.join(METADATA_DIR);
@@ -251,16 +255,43 @@ pub(super) fn entry_checksums(
             path.extension()
                 .is_some_and(|extension| extension == "log" || extension == "checkpoint")
         });
-        let sizes =
-            paths.iter().filter_map(|path| Some((path.file_name()?.to_str()?, files.size(path)?)));
-        sums.insert(METADATA_DIR.to_owned(), metadata_dir_checksum(sizes));
+        let mut by_name = BTreeMap::new();
+        for path in paths.iter().filter(|path| files.is_file(path)) {
+            let sum =
+                FileChecksum::read(files, path).map_err(|error| refuse_unreadable(path, error))?;
+            by_name.insert(file_name(path).into_owned(), sum);
+        }
+        sums.insert(METADATA_DIR.to_owned(), metadata_dir_checksum(&by_name));
     }
     Ok(sums)
 }
 
-/// The checksum of a metadata directory with segments and snapshots of these names and sizes.
-pub(super) fn metadata_dir_checksum<'a>(files: impl IntoIterator<Item = (&'a str, u64)>) -> u32 {
-    checksum(&files.into_iter().collect::<BTreeMap<_, _>>())
+/// The size in bytes and the CRC-32C of a metadata segment or snapshot.
+#[derive(serde::Serialize)]
+pub(super) struct FileChecksum {
+    pub size: u64,
+    pub crc: u32,
+}
+
+impl FileChecksum {
+    fn read(storage: &Storage, path: &Path) -> std::io::Result<Self> {
+        const CHUNK_BYTES: usize = 1 << 20;
+        let file = storage.reader(path)?;
+        let mut crc = 0;
+
+        // No plan depends on a file with another name, and even an exact bundle may mask it.
+        if FileKind::from_name(&file_name(path)).is_some() {
+            for position in (0..file.size()).step_by(CHUNK_BYTES) {
+                crc = crc32c_append(crc, &file.read_at(position, CHUNK_BYTES as u64)?);
+            }
+        }
+        Ok(Self { size: file.size(), crc })
+    }
+}
+
+/// The checksum of a metadata directory with segments and snapshots of these names.
+pub(super) fn metadata_dir_checksum(files: &BTreeMap<String, FileChecksum>) -> u32 {
+    checksum(files)
 }
 
 pub(super) fn combine_checksums(sums: &BTreeMap<String, u32>) -> u32 {

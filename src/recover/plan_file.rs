@@ -1,20 +1,21 @@
-//! The file that `recover` saves and `apply` reads: a line with a checksum, a line of JSON, and the
-//! snapshot.
+//! What `recover` saves and `apply` reads.
 //!
 //! It has no paths, only the names of entries in a log directory, and only such names as Kafka
 //! gives.
 
 use super::log_dir_scan::META_PROPERTIES;
 use super::refusal::{Reason, Refusal};
-use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};
+use crate::base::text::Hex;
 use crate::evidence::log_dirs::DirName;
 use crate::log::writer::snapshot_name;
-use crc32c::crc32c_append;
+use crate::log::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-const MAGIC: &str = "kraftlens recovery plan 1";
+/// How much of the SHA-256 names a plan. With 8 bytes, anybody could make two plans with one id.
+const ID_BYTES: usize = 16;
 
 /// The file in a partition directory that lists where each leader epoch begins.
 pub(super) const EPOCH_CHECKPOINT_FILE: &str = "leader-epoch-checkpoint";
@@ -104,9 +105,9 @@ impl RecoveryPlan {
         snapshot_name(Offset(self.end_offset), Epoch(self.epoch))
     }
 
-    /// A checksum of all of it, by which people and `apply` recognize it.
+    /// The first 32 hex digits of the SHA-256 of its file, as `sha256sum` prints them.
     pub fn id(&self) -> String {
-        format!("{:08x}", crc32c_append(crc32c(&self.json_header()), &self.snapshot))
+        Hex(&Sha256::digest(self.to_bytes())[..ID_BYTES]).to_string()
     }
 
     fn json_header(&self) -> Vec<u8> {
@@ -115,8 +116,7 @@ impl RecoveryPlan {
 
     /// The content of its file.
     pub fn to_bytes(&self) -> Vec<u8> {
-        [format!("{MAGIC} {}\n", self.id()).as_bytes(), &self.json_header(), b"\n", &self.snapshot]
-            .concat()
+        PlanContainer { header: &self.json_header(), snapshot: &self.snapshot }.to_bytes()
     }
 
     /// Reads the content of a plan file.
@@ -127,17 +127,15 @@ impl RecoveryPlan {
         let refuse = |why: &str| {
             Reason::BadPlan.refuse(why, "give the file that `kraftlens recover --out` wrote")
         };
-        let mut parts = bytes.splitn(3, |byte| *byte == b'\n');
-        let id =
-            parts.next().and_then(|line| line.strip_prefix(MAGIC.as_bytes())?.strip_prefix(b" "));
-        let id =
-            id.ok_or_else(|| refuse("this is not a recovery plan of this version of kraftlens"))?;
-        let plan = serde_json::from_slice(parts.next().unwrap_or_default()).ok();
-        let plan =
-            plan.map(|plan| Self { snapshot: parts.next().unwrap_or_default().to_vec(), ..plan });
-        let plan = plan
-            .filter(|plan| plan.id().as_bytes() == id)
-            .ok_or_else(|| refuse("the plan is damaged or was edited"))?;
+        let container = PlanContainer::parse(bytes).map_err(refuse)?;
+        let mut plan: Self =
+            serde_json::from_slice(container.header).map_err(|_| refuse(DAMAGED_PLAN_MESSAGE))?;
+        plan.snapshot = container.snapshot.to_vec();
+
+        // With any other spelling of the JSON, the id would not be that of the file.
+        if plan.json_header() != container.header {
+            return Err(refuse(DAMAGED_PLAN_MESSAGE));
+        }
         if plan.end_offset < 0 || plan.epoch < 0 || !plan.disks.iter().all(DiskPlan::is_valid) {
             return Err(refuse("the plan names files that a repair never touches"));
         }

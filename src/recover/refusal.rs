@@ -27,6 +27,10 @@ pub enum Reason {
     BadPlan,
     /// Another process has locked a log directory.
     KafkaRunning,
+    /// Another `apply` has locked a log directory.
+    ApplyRunning,
+    /// Kafka's user is unknown, or could not use the files.
+    WrongOwner,
     /// The directories are not as the plan found them.
     DiskMismatch,
     /// Kafka has started on the new files.

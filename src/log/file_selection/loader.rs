@@ -14,6 +14,7 @@ use crate::log::checks::segments::{check_empty_last_segment, check_log_start, ch
 use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::discovery::file_type::{FileContent, classify};
 use crate::log::file::file_name;
+use crate::log::plan_container::{PLAN_MAGIC, PlanContainer};
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
@@ -85,6 +86,9 @@ impl LogLoader {
         if !limits.try_charge_file() {
             return Err(Error::io(io::Error::other(OVER_LIMIT_REASON), path));
         }
+        if log.dir.is_none() && is_plan(&log.storage, path) {
+            return Ok((FileContent::Snapshot, self.read_plan(path)?));
+        }
         let buffer = if is_growing {
             open_growing(&log.buffers, path)?
         } else {
@@ -100,6 +104,20 @@ impl LogLoader {
         }
         salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
         Ok((content, file))
+    }
+
+    /// Reads the snapshot in a recovery plan. Positions count from the start of that snapshot.
+    fn read_plan(&mut self, path: &Path) -> Result<ScannedFile> {
+        let Self { log, limits } = self;
+        let invalid = |reason| Error::io(io::Error::other(reason), path);
+        let packed = log.storage.load(&log.buffers, path, log.options.mmap, &mut log.defects)?;
+        let plan = PlanContainer::parse(log.buffers.bytes(packed)).map_err(invalid)?;
+
+        let buffer = log.buffers.add(plan.snapshot.to_vec());
+        let mut file = ScannedFile::scan(&log.buffers, buffer, path, limits, (Position(0), None));
+        file.kind = plan.snapshot_kind().map_err(invalid)?;
+        salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
+        Ok(file)
     }
 
     /// Reads a segment or snapshot of a directory. One that is unreadable or has other content is
@@ -263,6 +281,11 @@ impl LogLoader {
         log.add_files(snapshot.into_iter().chain(segments).collect());
         Ok(log)
     }
+}
+
+fn is_plan(storage: &Storage, path: &Path) -> bool {
+    let head = storage.head_and_size(path, PLAN_MAGIC.len() as u64);
+    head.is_ok_and(|(head, _)| head == PLAN_MAGIC.as_bytes())
 }
 
 /// Excludes batches that claim offsets past the snapshot but are in segments that it covers.

@@ -117,6 +117,8 @@ pub(crate) fn recovery_page(
             page.line(format!("Plan {} is saved. It contains secrets.", plan.id()), Tone::Heading);
             let nodes = format_node_ids(plan);
             page.rows(vec![
+                Row::new("review", "every command reads the plan as the cluster after the repair"),
+                Row::command("", format!("kraftlens list acls {path}")),
                 Row::new(
                     "step 1",
                     format!("run this on each of the nodes {nodes}, and start none of them yet"),
@@ -168,6 +170,10 @@ pub(crate) fn apply_preview_page(
             rows.extend(
                 disk.renames().map(|(from, to)| Row::new("rename", format!("{from} to {to}"))),
             );
+        }
+        if !is_undo {
+            let owner = format!("user {}, group {}", repair.owner.uid, repair.owner.gid);
+            rows.push(Row::new("owner", owner));
         }
         rows.push(Row::new("old files", backup.join("old").display().to_string()));
         page.paragraph(rows);

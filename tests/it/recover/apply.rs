@@ -6,16 +6,24 @@ use kraftlens::internal::recover::apply::Step;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
+pub(super) fn lock<'a>(
+    plan: &'a RecoveryPlan,
+    id: i32,
+    dirs: &[PathBuf],
+) -> Result<NodeRepair<'a>, Refusal> {
+    NodeRepair::lock_and_check(plan, id, dirs, None)
+}
+
 /// Executes the first `limit` steps, and stops as if killed. Returns how many steps were pending
 /// before.
-fn take_steps(
+pub(super) fn take_steps(
     plan: &RecoveryPlan,
     (id, dirs): &(i32, Vec<PathBuf>),
     undo: bool,
     limit: usize,
 ) -> usize {
-    let repair = NodeRepair::lock_and_check(plan, *id, dirs).unwrap();
-    let mut steps = if undo { repair.undo_steps() } else { repair.remaining_steps() };
+    let repair = lock(plan, *id, dirs).unwrap();
+    let mut steps = if undo { repair.undo_steps() } else { repair.remaining_steps() }.unwrap();
     steps.retain(|step| *step != Step::Sync);
     steps.iter().take(limit).for_each(|step| repair.execute(step).unwrap());
     steps.len()
@@ -31,7 +39,7 @@ fn bundle(drill: &Drill, dir: &Path) -> PathBuf {
     out
 }
 
-fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
+pub(super) fn saved_plan(drill: &Drill, options: &RecoverOptions) -> PathBuf {
     fs::write(drill.path("plan"), drill.recover(options).plan.to_bytes()).unwrap();
     drill.path("plan")
 }
@@ -97,7 +105,14 @@ fn half_repaired_node_can_neither_start_nor_be_planned_again() {
 
 #[test]
 fn changed_directories_are_refused() {
-    let changes: [fn(&Drill); 5] = [
+    let changes: [fn(&Drill); 6] = [
+        |drill| {
+            let files = walk(&drill.path("broker-4/data").join(METADATA));
+            let segment = files.iter().find(|path| arg(path).ends_with(".log")).unwrap();
+            let mut bytes = fs::read(segment).unwrap();
+            bytes[30] ^= 1;
+            fs::write(segment, bytes).unwrap();
+        },
         |drill| drill.append_message("broker-4/data/refunds-0", 10, 0),
         |drill| drill.append("broker-4", &[kraftlens::internal::record::record("NoOpRecord", 0)]),
         |drill| drill.remove("broker-4/data/orders-1"),
@@ -113,9 +128,7 @@ fn changed_directories_are_refused() {
         let plan = drill.recover(&none()).plan;
         change(&drill);
         assert_eq!(
-            NodeRepair::lock_and_check(&plan, 4, &[drill.path("broker-4/data")])
-                .unwrap_err()
-                .reason,
+            lock(&plan, 4, &[drill.path("broker-4/data")]).unwrap_err().reason,
             Reason::DiskMismatch
         );
     }
@@ -134,18 +147,9 @@ fn wrong_directories_are_refused() {
         (1, &["controller-2/data"], Reason::DiskMismatch),
     ] {
         let dirs: Vec<_> = dirs.iter().map(|dir| drill.path(dir)).collect();
-        assert_eq!(
-            NodeRepair::lock_and_check(&plan, id, &dirs).unwrap_err().reason,
-            reason,
-            "{dirs:?}"
-        );
+        assert_eq!(lock(&plan, id, &dirs).unwrap_err().reason, reason, "{dirs:?}");
     }
-    NodeRepair::lock_and_check(
-        &plan,
-        6,
-        &[drill.path("broker-6/data2"), drill.path("broker-6/data")],
-    )
-    .unwrap();
+    lock(&plan, 6, &[drill.path("broker-6/data2"), drill.path("broker-6/data")]).unwrap();
 }
 
 #[test]
@@ -155,11 +159,11 @@ fn empty_disk_must_have_its_name_in_the_plan() {
     let mount = drill.path("controller-3/mount");
     fs::rename(drill.path("controller-3/data"), &mount).unwrap();
     assert_eq!(
-        NodeRepair::lock_and_check(&plan, 3, std::slice::from_ref(&mount)).unwrap_err().reason,
+        lock(&plan, 3, std::slice::from_ref(&mount)).unwrap_err().reason,
         Reason::DiskMismatch
     );
     std::os::unix::fs::symlink(&mount, drill.path("controller-3/data")).unwrap();
-    NodeRepair::lock_and_check(&plan, 3, &[drill.path("controller-3/data")]).unwrap();
+    lock(&plan, 3, &[drill.path("controller-3/data")]).unwrap();
 }
 
 #[test]
@@ -172,27 +176,18 @@ fn unpacked_bundle_and_damaged_snapshot_are_refused() {
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
         assert!(unpacked.join("meta.properties").exists());
-        assert_eq!(
-            NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason,
-            Reason::DiskMismatch
-        );
+        assert_eq!(lock(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
     }
     let (id, dirs) = &drill.nodes()[0];
     // A truncated bundle has no manifest, and a controller's bundle has no partitions.
     fs::remove_file(temp.path().join("all/kraftlens-manifest.json")).unwrap();
     for (id, dirs) in drill.nodes() {
         let unpacked = temp.path().join("all").join(dirs[0].strip_prefix(drill.root()).unwrap());
-        assert_eq!(
-            NodeRepair::lock_and_check(&plan, id, &[unpacked]).unwrap_err().reason,
-            Reason::DiskMismatch
-        );
+        assert_eq!(lock(&plan, id, &[unpacked]).unwrap_err().reason, Reason::DiskMismatch);
     }
     for snapshot in [b"junk", &plan.snapshot[..plan.snapshot.len() / 2]] {
         let damaged = RecoveryPlan { snapshot: snapshot.to_vec(), ..plan.clone() };
-        assert_eq!(
-            NodeRepair::lock_and_check(&damaged, *id, dirs).unwrap_err().reason,
-            Reason::BadPlan
-        );
+        assert_eq!(lock(&damaged, *id, dirs).unwrap_err().reason, Reason::BadPlan);
     }
 }
 
@@ -203,10 +198,7 @@ fn undo_is_refused_once_kafka_has_started() {
     drill.apply(&plan);
     let dir = drill.path("controller-1/data");
     fs::write(dir.join(METADATA).join(writer::segment_name(Offset(plan.end_offset))), "").unwrap();
-    assert_eq!(
-        NodeRepair::lock_and_check(&plan, 1, &[dir]).unwrap_err().reason,
-        Reason::StartedSinceApply
-    );
+    assert_eq!(lock(&plan, 1, &[dir]).unwrap_err().reason, Reason::StartedSinceApply);
 }
 
 #[test]
@@ -245,13 +237,11 @@ fn failed_write_loses_nothing() {
 }
 
 #[test]
-fn new_files_get_the_owners_and_modes_of_the_old() {
+fn new_files_get_the_modes_of_the_old() {
     let drill = Drill::healthy();
     let plan = drill.recover(&none()).plan;
     let dir = drill.path("broker-4/data");
     for (name, mode) in [(METADATA, 0o2770), ("meta.properties", 0o640)] {
-        // Only root can change the owner.
-        let _ = std::os::unix::fs::chown(dir.join(name), Some(1001), Some(1002));
         fs::set_permissions(dir.join(name), fs::Permissions::from_mode(mode)).unwrap();
     }
     let before = contents(&dir);
@@ -325,4 +315,44 @@ fn audit_advises_no_start_until_every_node_has_the_plan() {
     assert!(kraftlens(["audit", arg(drill.root())]).out.contains(&plan.id()));
     drill.apply(&plan);
     assert_eq!(verdicts(), [("safe".into(), false), ("safe".into(), false)]);
+}
+
+#[test]
+fn empty_disk_needs_the_configuration_that_names_it() {
+    let drill = Drill::new("several-disks");
+    let plan = saved_plan(&drill, &none());
+    for id in [2, 3] {
+        let name = format!("controller-{id}/server.properties");
+        let dir = drill.path(&format!("controller-{id}/data"));
+        drill.edit(&name, |text| format!("{text}\nlog.dirs={}\n", dir.display()));
+        fs::rename(drill.path(&name), drill.path(&format!("{id}.properties"))).unwrap();
+    }
+
+    for (disk, config, status) in [(3, None, 2), (2, Some(2), 2), (2, Some(3), 2), (3, Some(3), 0)]
+    {
+        let dir = drill.path(&format!("controller-{disk}/data"));
+        let config = config.map(|id| drill.path(&format!("{id}.properties")));
+        let mut args = vec!["apply", arg(&plan), "--node", "3", "--yes", arg(&dir)];
+        if let Some(config) = &config {
+            args.extend(["--server-properties", arg(config)]);
+        }
+        let ran = kraftlens(args);
+        assert_eq!(ran.status, status, "{disk} {config:?}: {}", ran.err);
+        assert_eq!(dir.join(METADATA).exists(), status == 0);
+    }
+}
+
+#[test]
+fn apply_fails_while_kafka_could_not_start() {
+    let drill = Drill::healthy();
+    let plan = saved_plan(&drill, &none());
+    let dir = drill.path("broker-4/data");
+    let args = ["apply", arg(&plan), "--node", "4", arg(&dir), "--yes"];
+
+    fs::create_dir(dir.join("notes")).unwrap();
+    assert_eq!(kraftlens(args).status, 2);
+    fs::remove_dir(dir.join("notes")).unwrap();
+    assert_eq!(kraftlens(args).status, 0);
+    drill.edit("broker-4/server.properties", |text| text + "\nnum.io.threads=0\n");
+    assert_eq!(kraftlens(args).status, 2);
 }

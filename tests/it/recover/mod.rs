@@ -3,8 +3,11 @@
 mod apply;
 mod cluster_identity;
 mod drills;
+mod interference;
 mod losses;
+mod owners;
 mod refusals;
+mod review;
 mod several_disks;
 
 use crate::support::{project, subdirs, walk};
@@ -162,8 +165,10 @@ impl Drill {
 
     fn apply(&self, plan: &RecoveryPlan) {
         for (id, dirs) in self.nodes() {
-            let repair = NodeRepair::lock_and_check(plan, id, &dirs).unwrap();
-            repair.remaining_steps().iter().for_each(|step| repair.execute(step).unwrap());
+            let repair = NodeRepair::lock_and_check(plan, id, &dirs, None).unwrap();
+            repair.remaining_steps().unwrap().iter().for_each(|step| repair.execute(step).unwrap());
+            repair.check_unchanged().unwrap();
+            repair.check_startup().unwrap();
         }
     }
 }

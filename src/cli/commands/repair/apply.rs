@@ -1,7 +1,8 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::args::server_properties::read_server_properties;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::start_spinner;
 use crate::recover::RecoveryPlan;
@@ -35,6 +36,10 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "ID")]
     node: i32,
 
+    /// The node's file; needed for an empty disk
+    #[arg(long, value_name = "FILE")]
+    server_properties: Option<PathBuf>,
+
     /// Put the old files back; only while no node has started
     #[arg(long)]
     undo: bool,
@@ -51,35 +56,49 @@ pub(crate) fn run(
 ) -> CommandResult {
     let bytes = crate::source::Storage::Disk.head_and_size(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
+    let config = args.server_properties.as_deref().map(read_server_properties).transpose()?;
+
     let progress = start_spinner("checking");
-    let repair = NodeRepair::lock_and_check(&plan, args.node, &args.dirs)?;
+    let repair = NodeRepair::lock_and_check(&plan, args.node, &args.dirs, config)?;
+    let steps = if args.undo { repair.undo_steps()? } else { repair.remaining_steps()? };
     drop(progress);
-    let steps = if args.undo { repair.undo_steps() } else { repair.remaining_steps() };
+
     if !steps.is_empty() {
         console.show(&apply_preview_page(&repair, args.node, args.undo))?;
         console.out.flush()?;
         if !args.yes {
-            if global.quiet || !std::io::stdin().is_terminal() {
-                return Err(usage_error(
-                    "nothing was changed: without a terminal to ask on, add --yes",
-                ));
-            }
-            write!(console.err, "\nType yes to continue: ")?;
-            if std::io::stdin()
-                .lines()
-                .next()
-                .transpose()?
-                .is_none_or(|answer| answer.trim() != "yes")
-            {
+            if !ask_for_consent(global, console)? {
                 writeln!(console.err, "Nothing was changed.")?;
                 return Ok(Outcome::failed_if(true));
             }
+            // The question may have been open for hours.
+            repair.check_unchanged()?;
         }
+
         let progress = start_spinner("moving files");
-        steps.iter().try_for_each(|step| repair.execute(step))?;
+        for step in &steps {
+            repair.execute(step)?;
+        }
+        repair.check_unchanged()?;
         drop(progress);
         writeln!(console.out)?;
     }
+
+    if !args.undo {
+        let _progress = start_spinner("verifying");
+        repair.check_startup()?;
+    }
     console.show(&apply_result_page(&plan, args.node, args.undo))?;
     Ok(Outcome::default())
+}
+
+fn ask_for_consent(global: &GlobalArgs, console: &mut Console<'_>) -> Result<bool, Failure> {
+    if global.quiet || !std::io::stdin().is_terminal() {
+        return Err(usage_error("nothing was changed: without a terminal to ask on, add --yes"));
+    }
+
+    write!(console.err, "\nType yes to continue: ")?;
+    let mut answer = String::new();
+    std::io::stdin().read_line(&mut answer)?;
+    Ok(answer.trim() == "yes")
 }

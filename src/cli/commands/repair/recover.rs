@@ -93,7 +93,7 @@ pub(crate) struct RecoverArgs {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 struct Document<'a> {
-    /// The checksum by which `apply` names the plan.
+    /// The first 32 hex digits of the SHA-256 of the plan's file. `apply` shows them too.
     plan_id: String,
     /// A simpler way that loses nothing; null if there is none.
     alternative: Option<SimplerRepair>,

@@ -1,0 +1,65 @@
+//! The file of a recovery plan: a line with a CRC, a line of JSON, and a snapshot.
+//!
+//! It is read here so that every command can show the state in it. `recover` interprets the JSON.
+
+use super::FileKind;
+use crate::base::bytes::crc32c;
+use crate::base::ids::{Epoch, Offset};
+use crc32c::crc32c_append;
+use serde::Deserialize;
+
+/// How a plan of any version begins.
+pub(super) const PLAN_MAGIC: &str = "kraftlens recovery plan ";
+const VERSION: u32 = 2;
+pub(crate) const DAMAGED_PLAN_MESSAGE: &str = "the plan is damaged or was edited";
+
+pub(crate) struct PlanContainer<'a> {
+    /// JSON, without a line break.
+    pub header: &'a [u8],
+    pub snapshot: &'a [u8],
+}
+
+impl<'a> PlanContainer<'a> {
+    /// # Errors
+    /// Why the bytes are not an intact plan.
+    pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, &'static str> {
+        if !bytes.starts_with(format!("{PLAN_MAGIC}{VERSION} ").as_bytes()) {
+            return Err("this is not a recovery plan of this version of kraftlens");
+        }
+
+        let parts: Vec<_> = bytes.splitn(3, |byte| *byte == b'\n').collect();
+        let [first_line, header, snapshot] = parts[..] else { return Err(DAMAGED_PLAN_MESSAGE) };
+        let container = Self { header, snapshot };
+        if container.first_line().as_bytes() != first_line {
+            return Err(DAMAGED_PLAN_MESSAGE);
+        }
+        Ok(container)
+    }
+
+    /// The CRC only shows damage. A forged plan shows in its id, the SHA-256 of the file.
+    fn first_line(&self) -> String {
+        let crc = crc32c_append(crc32c(self.header), self.snapshot);
+        format!("{PLAN_MAGIC}{VERSION} {crc:08x}")
+    }
+
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        [self.first_line().as_bytes(), self.header, self.snapshot].join(&b'\n')
+    }
+
+    /// What the snapshot's file name will say once the plan is applied.
+    pub(super) fn snapshot_kind(&self) -> Result<FileKind, &'static str> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct SnapshotId {
+            end_offset: i64,
+            epoch: i32,
+        }
+
+        match serde_json::from_slice(self.header) {
+            Ok(SnapshotId { end_offset: end @ 0.., epoch: epoch @ 0.. }) => {
+                Ok(FileKind::Snapshot { snapshot_end: Offset(end), epoch: Epoch(epoch) })
+            }
+            _ => Err(DAMAGED_PLAN_MESSAGE),
+        }
+    }
+}
