@@ -51,8 +51,12 @@ impl RecordRef {
     #[inline]
     pub(crate) fn new(buffer: BufferId, position: Position) -> Option<Self> {
         let fits = position.0 < (1 << Self::POSITION_BITS) - 1 && buffer.0 >> 24 == 0;
+        if !fits {
+            return None;
+        }
+
         let bits = u64::from(buffer.0) << Self::POSITION_BITS | position.0;
-        std::num::NonZeroU64::MIN.checked_add(bits).filter(|_| fits).map(Self)
+        std::num::NonZeroU64::MIN.checked_add(bits).map(Self)
     }
 
     pub(crate) fn buffer(self) -> BufferId {

@@ -92,7 +92,8 @@ impl PipeReader {
 impl BufRead for PipeReader {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         if self.position >= self.chunk.len() {
-            (self.chunk, self.position) = (self.receive()?, 0);
+            self.chunk = self.receive()?;
+            self.position = 0;
         }
         Ok(&self.chunk[self.position..])
     }

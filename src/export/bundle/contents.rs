@@ -129,6 +129,7 @@ impl BundleContents {
             self.unformatted_and_first_dirs
                 .push([dir, &node.log_dirs[0]].map(|dir| normalize_path(&dir.path)));
         }
+
         let mut config_dir = node.bundled_config_dir().map(Path::to_owned);
         let lacks_identity =
             log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
@@ -136,9 +137,11 @@ impl BundleContents {
         let mut damaged = log.defects().stored().iter().flat_map(|defect| &defect.location.file);
         let needs_dir =
             lacks_identity || damaged.any(|file| file.ends_with("bootstrap.checkpoint"));
-        let dir = log
-            .dir()
-            .or_else(|| enclosing_metadata_dir(log.storage(), log.path()).filter(|_| needs_dir));
+        let mut dir = log.dir();
+        if dir.is_none() && needs_dir {
+            dir = enclosing_metadata_dir(log.storage(), log.path());
+        }
+
         match (dir, log.files().first()) {
             (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
             (None, Some(file)) if node.log_dirs.is_empty() => {
@@ -146,13 +149,14 @@ impl BundleContents {
             }
             _ => {}
         }
-        if let Some(parent) =
-            dir.and_then(|dir| log.storage().parent(dir)).filter(|_| node.log_dirs.is_empty())
+        if node.log_dirs.is_empty()
+            && let Some(parent) = dir.and_then(|dir| log.storage().parent(dir))
         {
             // Only its partitions may show that it is a log directory, and lacks its identity.
             let part = if lacks_identity { PartKind::LogDir } else { PartKind::TopLevelFiles };
             self.add(part, default_to_current_dir(&parent));
         }
+
         let Some(config) = &node.config else {
             let dirs = [Some(node.path().to_owned()), log.storage().parent(node.path())]
                 .into_iter()
@@ -164,10 +168,11 @@ impl BundleContents {
                 .ignored_input_errors
                 .extend(errors.filter(|error| !error.is_not_found() && !node.log_dirs.is_empty()));
         };
+
         self.nodes_with_config_count += 1;
-        let bundled_path = match config_dir.filter(|_| given_configs.contains(config)) {
-            Some(dir) => dir.join(BUNDLED_SERVER_PROPERTIES),
-            None => config.path.to_path_buf(),
+        let bundled_path = match config_dir {
+            Some(dir) if given_configs.contains(config) => dir.join(BUNDLED_SERVER_PROPERTIES),
+            _ => config.path.to_path_buf(),
         };
         self.source_path_by_part
             .insert((PartKind::Config, normalize_path(&bundled_path)), config.path.to_path_buf());
@@ -214,12 +219,16 @@ impl BundleContents {
         let common = parents.fold(first, |base, other| {
             base.ancestors().find(|dir| other.starts_with(dir)).unwrap_or(base)
         });
+
         let reserved = BUNDLE_TOP_FILES.map(|name| common.join(name));
         let is_taken = self
             .source_path_by_part
             .keys()
-            .any(|(_, path)| reserved.iter().any(|own| path.starts_with(own)));
-        common.parent().filter(|_| is_taken).unwrap_or(common).to_owned()
+            .any(|(_, path)| reserved.iter().any(|top_file| path.starts_with(top_file)));
+        match common.parent() {
+            Some(parent) if is_taken => parent.to_owned(),
+            _ => common.to_owned(),
+        }
     }
 }
 

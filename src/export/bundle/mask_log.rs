@@ -98,8 +98,8 @@ fn blank_batch(
     out[verified_range.clone()].copy_from_slice(&batch[verified_range]);
     // Kafka checks no CRC in bootstrap.checkpoint, and starts if this feature is there.
     const VERSION_FEATURE: &[u8] = b"metadata.version";
-    if let Some(start) =
-        memchr::memmem::find(batch, VERSION_FEATURE).filter(|_| file.kind == FileKind::Bootstrap)
+    if file.kind == FileKind::Bootstrap
+        && let Some(start) = memchr::memmem::find(batch, VERSION_FEATURE)
     {
         out[start..start + VERSION_FEATURE.len()].copy_from_slice(VERSION_FEATURE);
     }

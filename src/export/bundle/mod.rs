@@ -84,7 +84,9 @@ pub fn write_bundle(
     out: &mut dyn Write,
     progress: &dyn Progress,
 ) -> std::result::Result<BundleSummary, BundleError> {
-    if let Some(path) = contents.first_masked_input.as_deref().filter(|_| options.reveal) {
+    if options.reveal
+        && let Some(path) = contents.first_masked_input.as_deref()
+    {
         return Err(Error::io(
             io::Error::other("it is masked, so --reveal cannot make a backup of it"),
             path,

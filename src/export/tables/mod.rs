@@ -134,7 +134,9 @@ fn write_objects(table: &Table<'_>, fields: &[&Field], out: &mut dyn CellWriter)
         let Some(object) = cursor.seek(index as RowIndex) else { continue };
         let same_topic = topic.is_some() && topic == object.id().topic();
         topic = object.id().topic();
-        if let Some(topic) = object.topic().filter(|_| !same_topic && object.partition().is_some())
+        if !same_topic
+            && object.partition().is_some()
+            && let Some(topic) = object.topic()
         {
             object.records().prefetch_partitions([topic]);
         }

@@ -249,7 +249,7 @@ impl LeafBuffer {
     }
 
     fn push_text(&mut self, text: &[u8]) {
-        let is_same = |own: &&ByteArray| own.data() == text;
+        let is_same = |stored: &&ByteArray| stored.data() == text;
         if self.texts.get(self.text_count).filter(is_same).is_some() {
             self.begin_value().text_count += 1;
         } else {
@@ -268,17 +268,20 @@ impl LeafBuffer {
 
     fn expand_repeats(&mut self) {
         fn repeat_last<V: Copy>(values: &mut Vec<V>, count: usize) {
-            values.extend(
-                values.last().map(|last| std::iter::repeat_n(*last, count)).into_iter().flatten(),
-            );
+            if let Some(&last) = values.last() {
+                values.extend(std::iter::repeat_n(last, count));
+            }
         }
         let count = std::mem::take(&mut self.pending_repeats);
         if self.def_levels.len() == self.len {
             repeat_last(&mut self.def_levels, count);
-        } else if let Some(text) =
-            self.texts[..self.text_count].last().filter(|_| count > 0).cloned()
+        } else if count > 0
+            && let Some(text) = self.texts[..self.text_count].last().cloned()
         {
-            return (0..count).for_each(|_| self.push_text(text.data()));
+            for _ in 0..count {
+                self.push_text(text.data());
+            }
+            return;
         } else {
             repeat_last(&mut self.bools, count);
             repeat_last(&mut self.ints, count);

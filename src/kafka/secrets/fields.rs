@@ -28,16 +28,16 @@ fn is_hidden(
             None
         }
     };
-    let own = || text(&field.name).unwrap_or_default();
+    let value = || text(&field.name).unwrap_or_default();
     match (data.name(), field.name.as_str()) {
         ("ConfigRecord", "Value") => {
             let Some(Value::Int(kind)) = field_value(data, "ResourceType") else { return true };
             let resource_and_key =
                 i8::try_from(kind).ok().map(ConfigResourceType).zip(text("Name"));
-            resource_and_key.is_none_or(|(resource, key)| hides_config(resource, &key, &own()))
+            resource_and_key.is_none_or(|(resource, key)| hides_config(resource, &key, &value()))
         }
         ("BrokerStaticConfig", "Value") => {
-            text("Name").is_none_or(|key| hides_config(ConfigResourceType::BROKER, &key, &own()))
+            text("Name").is_none_or(|key| hides_config(ConfigResourceType::BROKER, &key, &value()))
         }
         (record, name) if secrets::is_builtin_field(record, name) => {
             secrets::is_secret_builtin_field(record, name)
@@ -59,7 +59,7 @@ fn is_hidden(
                     record,
                     name,
                     key.as_deref(),
-                    Some(&own()),
+                    Some(&value()),
                 )
         }
     }

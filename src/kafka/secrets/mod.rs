@@ -92,7 +92,11 @@ pub(crate) fn should_redact_raw_value(api_key: Option<i16>) -> bool {
 
 /// Whether Kafka stores secrets in records of this type.
 pub(crate) fn carries_secrets(api_key: i16) -> bool {
-    matches!(api_key, 0 | 4 | 11)
+    const REGISTER_BROKER_RECORD: i16 = 0;
+    const CONFIG_RECORD: i16 = 4;
+    const USER_SCRAM_CREDENTIAL_RECORD: i16 = 11;
+
+    matches!(api_key, REGISTER_BROKER_RECORD | CONFIG_RECORD | USER_SCRAM_CREDENTIAL_RECORD)
 }
 
 /// Whether a value must be hidden entirely even though a user-supplied schema decodes it. This is

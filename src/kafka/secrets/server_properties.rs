@@ -15,15 +15,18 @@ use std::sync::LazyLock;
 /// The configs whose values name listeners, hosts, directories and racks.
 static NAMING_KEY: LazyLock<Regex> = LazyLock::new(|| {
     regex(
-        r"listeners$|listener\.names?$|protocol\.map$|^controller\.quorum\.|log\.dirs?$|\.(rack|connect)$",
+        r"(?x) listeners$ | listener\.names?$ | protocol\.map$ | ^controller\.quorum\.
+            | log\.dirs?$ | \.(rack|connect)$",
     )
 });
 
 /// A path, a variable, a URL, a class, a Kafka version, or a standard name of TLS or SASL.
 static HARMLESS_TEXT: LazyLock<Regex> = LazyLock::new(|| {
     regex(
-        r"(?x) ^( / | \$\{ | [a-z]+:// | ([a-z][a-z0-9_]*\.){2,}[A-Z] | [0-9]\.[0-9.]{1,4}(-IV[0-9])?$
-            | TLS(v1[.0-3]*|_[A-Z0-9_]+)?$ | (?i:PKCS12|PEM|PLAIN|SCRAM-SHA-(256|512)|OAUTHBEARER)$ )",
+        r"(?x) ^( / | \$\{ | [a-z]+:// | ([a-z][a-z0-9_]*\.){2,}[A-Z]
+            | [0-9]\.[0-9.]{1,4}(-IV[0-9])?$
+            | TLS(v1[.0-3]*|_[A-Z0-9_]+)?$
+            | (?i:PKCS12|PEM|PLAIN|SCRAM-SHA-(256|512)|OAUTHBEARER)$ )",
     )
 });
 
@@ -48,16 +51,25 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let text = value.trim();
     let is_list = kind == Some(Type::List)
         || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
-    let is_valid = match kind.filter(|_| !text.starts_with("${")) {
-        _ if text.is_empty() => true,
-        _ if bundle_masks_config(ConfigResourceType::BROKER, key, value) => false,
-        // No check judges a value with a variable, so the mask has to show that there was one.
-        _ if text.contains("${")
-            && !NAMING_KEY.is_match(key)
-            && !text.split(',').map(str::trim).all(is_harmless) =>
-        {
-            return Some(format!("${{{REDACTED}}}"));
-        }
+
+    if text.is_empty() {
+        return Some(value.to_owned());
+    }
+    if bundle_masks_config(ConfigResourceType::BROKER, key, value) {
+        return Some(REDACTED.to_owned());
+    }
+
+    // No check judges a value with a variable, so the mask has to show that there was one.
+    if text.contains("${")
+        && !NAMING_KEY.is_match(key)
+        && !text.split(',').map(str::trim).all(is_harmless)
+    {
+        return Some(format!("${{{REDACTED}}}"));
+    }
+
+    // A variable can stand for a value of any type.
+    let expected_kind = if text.starts_with("${") { None } else { kind };
+    let is_valid = match expected_kind {
         Some(Type::Int | Type::Short | Type::Long | Type::Double) => {
             parse_java_double(text).is_some()
         }
@@ -112,10 +124,17 @@ fn is_principal(text: &str) -> bool {
 }
 
 fn has_config_key_syntax(key: &str) -> bool {
-    key.split_once('.').is_some_and(|(first, _)| first.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()))
+    let Some((first_word, _)) = key.split_once('.') else { return false };
+
+    // A line that lacks its `=` has the password in its key.
+    let ends_in_password = key
+        .split("password")
+        .skip(1)
+        .any(|rest| rest.starts_with(char::is_alphanumeric) && !rest.contains('.'));
+
+    first_word.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit())
         && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
-        // A line that lacks its `=` has the password in its key.
-        && !key.split("password").skip(1).any(|rest| rest.starts_with(char::is_alphanumeric) && !rest.contains('.'))
+        && !ends_in_password
 }
 
 #[cfg(test)]

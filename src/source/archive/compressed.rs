@@ -83,7 +83,9 @@ impl<R: BufRead> Read for Decompressor<R> {
             });
             // Tapes are padded with zeros, and a pipe's writer might never close it.
             let next = rest.as_mut().and_then(|rest| rest.fill_buf().ok()?.first().copied());
-            self.input_between_frames = rest.filter(|_| next.is_some_and(|byte| byte != 0));
+            if next.is_some_and(|byte| byte != 0) {
+                self.input_between_frames = rest;
+            }
         }
     }
 }

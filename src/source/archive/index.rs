@@ -18,6 +18,13 @@ const NAME_COPIES_IN_MEMORY: u64 = 4;
 /// Files up to this size are kept even for data topics, since one contains the topic id.
 const MAX_ALWAYS_RETAINED_SIZE: u64 = 4 << 10;
 
+/// A member that stands for another one.
+struct Link {
+    name: PathBuf,
+    target: PathBuf,
+    is_symbolic: bool,
+}
+
 impl Archive {
     /// Adds a member; false when there is no budget for more of them.
     fn try_add_member(
@@ -73,7 +80,7 @@ impl Archive {
                         tar.report_damage("too many links; the rest is ignored");
                         break;
                     }
-                    links.push((entry.name, target, is_symbolic));
+                    links.push(Link { name: entry.name, target, is_symbolic });
                     continue;
                 }
                 TarEntryKind::Unreadable(ref reason) => {
@@ -85,9 +92,11 @@ impl Archive {
                 {
                     MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into())
                 }
-                TarEntryKind::File => match contents.filter(|_| entry.sparse_regions.is_none()) {
-                    Some(contents) => borrow_member(contents, &entry),
-                    None => {
+                TarEntryKind::File => match contents {
+                    Some(contents) if entry.sparse_regions.is_none() => {
+                        borrow_member(contents, &entry)
+                    }
+                    _ => {
                         match self.buffer_member(&entry.name, entry.size, |consume| {
                             tar.read_and_describe_damage(&entry, consume)
                         }) {
@@ -153,9 +162,11 @@ impl Archive {
         const MIN_SIZE_TO_COMPRESS: u64 = 256 << 10;
         let is_snapshot =
             |name: &Path| name.extension().is_some_and(|extension| extension == "checkpoint");
-        let Some(dir) = name.parent().filter(|_| is_snapshot(name)) else {
+        if !is_snapshot(name) {
             return;
-        };
+        }
+        let Some(dir) = name.parent() else { return };
+
         let plain = self.members_in(dir).filter(|(name, member)| {
             matches!(member.data, MemberData::Plain { damage: None, .. })
                 && member.size >= MIN_SIZE_TO_COMPRESS
@@ -172,14 +183,14 @@ impl Archive {
     }
 
     /// Resolves links to their targets' contents.
-    fn resolve_links(&mut self, mut unresolved: Vec<(PathBuf, PathBuf, bool)>) {
+    fn resolve_links(&mut self, mut unresolved: Vec<Link>) {
         /// Limits the length of link chains.
         const MAX_LINK_DEPTH: usize = 4;
         for round in 0..=MAX_LINK_DEPTH {
             let mut left = Vec::new();
-            for (name, target, is_symbolic) in unresolved {
+            for Link { name, target, is_symbolic } in unresolved {
                 // Symlinks are relative to their directory, hard links to the archive root.
-                let dir = name.parent().filter(|_| is_symbolic && target.is_relative());
+                let dir = if is_symbolic && target.is_relative() { name.parent() } else { None };
                 let found = resolve_member_path(dir.unwrap_or(Path::new("")), &target);
                 let member = found.and_then(|found| self.members.get(&found));
                 if let Some(member) = member {
@@ -193,7 +204,7 @@ impl Archive {
                     );
                     self.try_add_member(name, 0, MemberData::Unreadable(message.into()), None);
                 } else {
-                    left.push((name, target, is_symbolic));
+                    left.push(Link { name, target, is_symbolic });
                 }
             }
             unresolved = left;

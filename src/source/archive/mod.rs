@@ -239,7 +239,8 @@ impl Archive {
         if self.format != ArchiveFormat::PipedFile
             && rest.iter().zip(BUNDLE_COMMENT).all(|(a, b)| a == b)
         {
-            (self.is_bundle, self.input_bytes_in_budget) = (true, 0);
+            self.is_bundle = true;
+            self.input_bytes_in_budget = 0;
         }
     }
 

@@ -157,7 +157,8 @@ impl<S: TarInput> TarReader<S> {
                     }
                 }));
             }
-            (self.unread_content, self.padding) = (0, 0);
+            self.expect_content(0);
+
             let mut block = [0; BLOCK_SIZE as usize];
             let read = fill(&mut self.stream, &mut block)?;
             self.tar_bytes_consumed = self.tar_bytes_consumed.saturating_add(read as u64);
@@ -172,7 +173,8 @@ impl<S: TarInput> TarReader<S> {
                 return Ok(None);
             }
             let header = Header::from_byte_slice(&block);
-            let (true, Ok(size)) = (is_header(&block), header.entry_size()) else {
+            let size = if is_header(&block) { header.entry_size().ok() } else { None };
+            let Some(size) = size else {
                 if !is_resyncing {
                     self.report_damage(
                         "a member header is missing: the data up to the next header is lost",
@@ -349,7 +351,8 @@ impl<S: TarInput> TarReader<S> {
             take(block.sparse());
             more = block.is_extended();
         }
-        let size = gnu.real_size().ok().filter(|_| is_complete);
+
+        let size = if is_complete { gnu.real_size().ok() } else { None };
         set_sparse_regions(entry, size, regions, self.unread_content);
         Ok(())
     }
@@ -386,14 +389,10 @@ impl<S: TarInput> TarReader<S> {
                 }
             }
         }
-        let is_complete = numbers.len() == wanted;
+
+        let size = if numbers.len() == wanted { size } else { None };
         let regions = numbers.into_iter().skip(1).tuples();
-        set_sparse_regions(
-            entry,
-            size.filter(|_| is_complete),
-            regions.collect(),
-            self.unread_content,
-        );
+        set_sparse_regions(entry, size, regions.collect(), self.unread_content);
         Ok(())
     }
 

@@ -155,7 +155,7 @@ fn summary_lines(
         "partition directory",
         "partition directories",
     );
-    let size = Storage::Disk.size(&args.out).filter(|_| args.out != Path::new(STDIN));
+    let size = if args.out == Path::new(STDIN) { None } else { Storage::Disk.size(&args.out) };
     let target = size.map_or_else(String::new, |size| {
         format!(" into {} ({:#})", args.out.display(), ByteSize(size))
     });

@@ -23,6 +23,7 @@ use crate::plan::Assessment;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::TableWriter;
 use crate::source::Storage;
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -54,7 +55,7 @@ pub(crate) struct ExportArgs {
     format: ExportFormat,
 
     /// Use this name in place of the cluster.id
-    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     cluster_id: Option<String>,
 
     /// A node's file, if it is not beside its log directory (repeatable)

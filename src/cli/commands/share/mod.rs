@@ -25,7 +25,8 @@ fn assess_redacting_crcs(
     let problems =
         causes.flat_map(|cause| std::iter::once(&mut cause.problem).chain(&mut cause.symptoms));
     for problem in problems.filter(|problem| problem.code == Code::CrcMismatch) {
-        (problem.expected, problem.found) = (None, None);
+        problem.expected = None;
+        problem.found = None;
     }
     Ok(assessed)
 }
