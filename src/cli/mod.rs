@@ -66,7 +66,8 @@ const LONG_VERSION: &str = concat!(
     "\nMirrorTopicStateChangeRecord and metadata.version 4.5-IV1",
 );
 
-fn command() -> clap::Command {
+/// The definitions of all commands and their arguments.
+pub fn command() -> clap::Command {
     Cli::command()
 }
 

@@ -2,11 +2,56 @@
 //! would die without a message, and leave the terminal in raw mode. Also catches Ctrl-C for
 //! commands that can stop in an orderly way.
 
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Whether Ctrl-C belongs to the prompt or the pager, and so must not end the process.
+static SURVIVES_SIGINT: AtomicBool = AtomicBool::new(false);
+
+/// Leaves Ctrl-C to a child process.
+pub(super) fn survive_sigint() {
+    SURVIVES_SIGINT.store(true, Ordering::Relaxed);
+    drop(signal_hook::flag::register(SIGINT, Arc::default()));
+}
+
+/// From now on, SIGINT, SIGTERM and SIGHUP remove unfinished output files before they take effect.
+pub(super) fn remove_partial_files_on_signal() -> std::io::Result<()> {
+    static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
+    if IS_INSTALLED.swap(true, Ordering::Relaxed) {
+        return Ok(());
+    }
+
+    let caught = [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| !is_ignored(*signal));
+    let mut signals = signal_hook::iterator::Signals::new(caught)?;
+    std::thread::Builder::new().spawn(move || {
+        for signal in &mut signals {
+            crate::export::remove_partial_files(|| {
+                if signal != SIGINT || !SURVIVES_SIGINT.load(Ordering::Relaxed) {
+                    let _ = signal_hook::low_level::emulate_default_handler(signal);
+                }
+            });
+        }
+    })?;
+    Ok(())
+}
+
+/// Whether the parent process has turned a signal off, as `nohup` does.
+#[expect(unsafe_code, reason = "signal-hook cannot read a signal's action")]
+fn is_ignored(signal: i32) -> bool {
+    // SAFETY: zeros are a valid `sigaction`, and without a new action the call only reads.
+    unsafe {
+        let mut action: libc::sigaction = std::mem::zeroed();
+        libc::sigaction(signal, std::ptr::null(), &raw mut action);
+        action.sa_sigaction == libc::SIG_IGN
+    }
+}
 
 /// Makes a signal set `flag`. If the flag is set already, the signal ends the process.
 pub(super) fn set_flag_on_signal(signal: i32, flag: &Arc<AtomicBool>) -> std::io::Result<()> {
+    if signal == SIGINT {
+        SURVIVES_SIGINT.store(true, Ordering::Relaxed);
+    }
     signal_hook::flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(flag))?;
     signal_hook::flag::register(signal, Arc::clone(flag)).map(drop)
 }
@@ -36,7 +81,7 @@ pub(super) fn install_crash_handlers() {
 
 fn exit_on_truncated_input() {
     static IS_EXITING: AtomicBool = AtomicBool::new(false);
-    if IS_EXITING.swap(true, std::sync::atomic::Ordering::SeqCst) {
+    if IS_EXITING.swap(true, Ordering::SeqCst) {
         // Another thread hit the same fault, and exits once it has restored the terminal.
         loop {
             std::thread::sleep(std::time::Duration::from_secs(1));

@@ -1,6 +1,7 @@
 //! Where results go: the console, a pager, a pipe that may close.
 
 pub(crate) mod console;
+pub(crate) mod guard;
 pub(crate) mod listing;
 pub(crate) mod messages;
 pub(crate) mod pager;

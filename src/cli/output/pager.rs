@@ -56,7 +56,7 @@ fn spawn_pager() -> Option<Child> {
     }
     let child = command.args(args).stdin(Stdio::piped()).spawn().ok()?;
     // Leave Ctrl-C to the pager; if we exited, it would be orphaned on the terminal.
-    drop(signal_hook::flag::register(signal_hook::consts::SIGINT, std::sync::Arc::default()));
+    crate::cli::signal::survive_sigint();
     Some(child)
 }
 

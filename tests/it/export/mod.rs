@@ -3,6 +3,7 @@
 #[cfg(feature = "cli")]
 mod bundle;
 mod file;
+mod guard;
 mod report;
 mod tables;
 

@@ -205,6 +205,7 @@ impl AuditArgs {
                 path.display()
             )));
         }
+        crate::cli::signal::remove_partial_files_on_signal()?;
         let text = to_baseline(report.all_selected_causes()).to_json().map_err(io::Error::from)?;
         let mut file =
             OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;

@@ -4,9 +4,9 @@ use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
-use crate::cli::commands::share::check_outside_inputs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
+use crate::cli::output::guard::OutputGuard;
 use crate::cli::output::progress::start_spinner;
 use crate::evidence::collect;
 use crate::export::{OutputFile, OutputOptions};
@@ -14,7 +14,6 @@ use crate::recover::{Note, RecoverOptions, RepairedCluster, SimplerRepair, Sourc
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::pages::recovery::recovery_page;
-use crate::source::Storage;
 use clap::Args;
 use serde::Serialize;
 use std::io::Write as _;
@@ -135,13 +134,11 @@ pub(crate) fn run(
         .iter()
         .for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
-        let nodes =
-            evidence.clusters.iter().chain(&backups.clusters).flat_map(|cluster| &cluster.nodes);
-        let dirs = nodes
-            .flat_map(|node| node.log_dirs.iter().map(|dir| &*dir.path).chain([node.log.path()]));
-        let inputs = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
-        let files = inputs.filter(|path| Storage::Disk.is_file(path));
-        check_outside_inputs(out, dirs.chain(files.map(PathBuf::as_path)))?;
+        let given = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
+        let mut guard = OutputGuard::new(given, global);
+        guard.protect_found(&evidence.clusters, &evidence.read_errors);
+        guard.protect_found(&backups.clusters, &backups.read_errors);
+        guard.admit(out)?;
         Ok(OutputFile::create(out, OutputOptions { overwrite: args.force, has_secrets: true })?)
     };
     let file = args.out.as_ref().map(create).transpose()?;

@@ -6,6 +6,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
+use crate::cli::output::guard::OutputGuard;
 use crate::cli::output::progress::TerminalProgress;
 use crate::export::bundle::{
     BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle,
@@ -73,13 +74,19 @@ pub(crate) fn run(
         .ignored_input_errors
         .iter()
         .for_each(|error| global.queue_note(format!("ignored {error}")));
+
+    let mut file = None;
     if !is_stream {
-        let archives =
-            args.paths.iter().map(PathBuf::as_path).filter(|path| Storage::Disk.is_file(path));
-        super::check_outside_inputs(&args.out, contents.inputs().chain(archives))?;
+        let mut guard = OutputGuard::new(args.paths.iter().chain(&args.server_properties), global);
+        for input in contents.inputs() {
+            guard.protect(input);
+        }
+        guard.protect_found([], &contents.ignored_input_errors);
+        guard.admit(&args.out)?;
+
+        let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
+        file = Some(OutputFile::create(&args.out, output)?);
     }
-    let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
-    let mut file = (!is_stream).then(|| OutputFile::create(&args.out, output)).transpose()?;
 
     let options = BundleOptions {
         reveal: global.reveal,

@@ -1,6 +1,6 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
-use super::{assess_redacting_crcs, check_outside_kafka_files};
+use super::{admit_output, assess_redacting_crcs};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
@@ -93,7 +93,7 @@ pub(crate) fn run(
         &args.server_properties,
         global,
     )?);
-    check_outside_kafka_files(&args.out, &assessed)?;
+    admit_output(&args.out, args.paths.iter().chain(&args.server_properties), &assessed, global)?;
     if assessed.clusters.len() > 1
         && (args.cluster_id.is_some() || !args.server_properties.is_empty())
     {
@@ -161,18 +161,17 @@ fn export_cluster(
         Storage::Disk.is_file(&args.out.join(table_dir(table, id, offset)).join(file_name))
     };
     let create = |table: &str| {
-        let dir = args.out.join(table_dir(table, id, offset));
+        let relative = table_dir(table, id, offset).join(file_name);
         if !args.force && exists(table) && !exists("clusters") {
             let reason = "is from an export that has not finished; if that was killed, add --force";
             return Err(Error::new(
                 ErrorKind::Usage(reason.to_owned()),
-                Location::file(dir.join(file_name)),
+                Location::file(args.out.join(relative)),
             ));
         }
-        std::fs::create_dir_all(&dir)
-            .map_err(|error| Error::new(ErrorKind::Io(error), Location::file(&*dir)))?;
-        OutputFile::create(
-            &dir.join(file_name),
+        OutputFile::create_below(
+            &args.out,
+            &relative,
             OutputOptions { overwrite: args.force, has_secrets: global.reveal },
         )
     };

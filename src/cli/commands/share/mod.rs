@@ -7,10 +7,9 @@ pub(crate) mod report;
 use super::check::{AssessedClusters, assess_paths};
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{Failure, usage_error};
+use crate::cli::exit_status::Failure;
+use crate::cli::output::guard::OutputGuard;
 use crate::diagnosis::DiagnoseOptions;
-use crate::evidence::Manifest;
-use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
 /// Judges the paths, and drops the CRCs of damaged batches: they would confirm a guessed password.
@@ -31,42 +30,15 @@ fn assess_redacting_crcs(
     Ok(assessed)
 }
 
-/// Refuses to write into a directory of Kafka: a broker does not start with an unknown directory
-/// among its partitions, and `--force` could replace an input.
-fn check_outside_kafka_files(out: &Path, assessed: &AssessedClusters) -> Result<(), Failure> {
-    let nodes = assessed.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
-    let inputs = nodes.flat_map(|node| {
-        let files = [
-            node.log.storage().archive().map(|archive| &**archive.path()),
-            node.config.as_ref().map(|file| &*file.path),
-        ];
-        let log_dirs = node.log_dirs.iter().map(|dir| &*dir.path);
-        log_dirs
-            .chain([node.log.dir().unwrap_or(node.log.path())])
-            .chain(files.into_iter().flatten())
-    });
-    check_outside_inputs(out, inputs)
-}
-
-pub(super) fn check_outside_inputs<'a>(
+/// Fails if `out` would change the `given` files, or anything that was assessed.
+fn admit_output<'a>(
     out: &Path,
-    mut inputs: impl Iterator<Item = &'a Path>,
+    given: impl IntoIterator<Item = &'a PathBuf>,
+    assessed: &AssessedClusters,
+    global: &'a GlobalArgs,
 ) -> Result<(), Failure> {
-    let absolute = std::path::absolute(out)?;
-    if Manifest::find_above(&Storage::Disk, &absolute).is_some() {
-        return Err(usage_error(
-            "--out is inside a bundle, which would then differ from its manifest",
-        ));
-    }
-    let existing =
-        absolute.ancestors().find(|path| Storage::Disk.size(path).is_some()).unwrap_or(&absolute);
-    let existing = Storage::Disk.canonical(existing);
-    let Some(input) = inputs.find(|input| existing.starts_with(Storage::Disk.canonical(input)))
-    else {
-        return Ok(());
-    };
-    Err(usage_error(format!(
-        "--out would change {}, which is an input: choose another place",
-        input.display()
-    )))
+    let mut guard = OutputGuard::new(given, global);
+    let clusters = assessed.clusters.iter().map(|assessment| &assessment.cluster);
+    guard.protect_found(clusters, &assessed.read_errors);
+    guard.admit(out)
 }

@@ -1,6 +1,6 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
-use super::{assess_redacting_crcs, check_outside_kafka_files};
+use super::{admit_output, assess_redacting_crcs};
 use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
@@ -101,7 +101,7 @@ pub(crate) fn run(
         console.out.write_all(report.to_html().as_bytes())?;
         return Ok(outcome);
     }
-    check_outside_kafka_files(&args.out, &assessed)?;
+    admit_output(&args.out, args.paths.iter().chain(&args.server_properties), &assessed, global)?;
     let mut file =
         OutputFile::create(&args.out, OutputOptions { overwrite: args.force, has_secrets: false })?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
