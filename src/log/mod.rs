@@ -77,6 +77,8 @@ pub struct LogOptions {
     pub archives: ArchiveCache,
     /// Maximum decompressed size of one batch's records, in bytes.
     pub max_batch_bytes: u64,
+    /// Maximum unpacked size of a gzip or zstd archive that expands more than 500-fold, in bytes.
+    pub max_unpacked_bytes: u64,
     /// Total memory budget for the first 1 MiB of compressed batches; each further byte on disk
     /// adds 128. A record costs its size, plus twice its size (at least 1000) for the image. The
     /// same applies to everything in a compressed archive.
@@ -157,6 +159,7 @@ impl LogOptions {
         let options = ArchiveOptions {
             mmap: self.mmap,
             initial_memory_budget: self.base_decompression_budget,
+            max_unpacked_bytes: self.max_unpacked_bytes,
             keep_member_policy: discovery::file_type::decide_member_retention,
         };
         let resolve = |path| Storage::for_path(path, &self.archives, options);
@@ -173,6 +176,7 @@ impl Default for LogOptions {
             mmap: true,
             archives: ArchiveCache::default(),
             max_batch_bytes: 32 << 20,
+            max_unpacked_bytes: 32 << 30,
             base_decompression_budget: 40 << 20,
             at: None,
             trust: TrustMode::default(),

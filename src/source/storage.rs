@@ -59,9 +59,12 @@ impl Storage {
                 container.ok_or_else(|| Error::io(error, path))?
             }
         };
-        let files = Self::Archive(
-            archives.load(container, options).map_err(|error| Error::io(error, container))?,
-        );
+
+        let archive =
+            archives.load(container, options).map_err(|error| Error::io(error, container))?;
+        archive.check_unpack_limit().map_err(|error| Error::io(error, container))?;
+
+        let files = Self::Archive(archive);
         if files.stat(path).is_none() {
             return Err(Error::io(
                 io::Error::new(io::ErrorKind::NotFound, "the archive has no such member"),
@@ -447,11 +450,18 @@ impl Overlay {
 #[derive(Clone, Debug, Default)]
 pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
 
-type CachedArchives = BTreeMap<PathBuf, (ArchiveFingerprint, Arc<Archive>)>;
+type CachedArchives = BTreeMap<PathBuf, (ArchiveVersion, Arc<Archive>)>;
 
 /// What makes a cached archive stale: its size and modification time, and the mapping and budget it
 /// was read with.
-type ArchiveFingerprint = (u64, Option<SystemTime>, bool, u64);
+#[derive(Debug, PartialEq, Eq)]
+struct ArchiveVersion {
+    size: u64,
+    modified: Option<SystemTime>,
+    mmap: bool,
+    initial_memory_budget: u64,
+    max_unpacked_bytes: u64,
+}
 
 /// Piped input can be read only once, so it is cached for the whole process.
 static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
@@ -468,8 +478,13 @@ impl ArchiveCache {
             return Ok(archive);
         }
         let metadata = path.metadata()?;
-        let version =
-            (metadata.len(), metadata.modified().ok(), options.mmap, options.initial_memory_budget);
+        let version = ArchiveVersion {
+            size: metadata.len(),
+            modified: metadata.modified().ok(),
+            mmap: options.mmap,
+            initial_memory_budget: options.initial_memory_budget,
+            max_unpacked_bytes: options.max_unpacked_bytes,
+        };
         let cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, archive)) = cache().get(path).filter(|(cached, _)| *cached == version) {
             return Ok(Arc::clone(archive));

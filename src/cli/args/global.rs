@@ -73,6 +73,11 @@ pub(crate) struct GlobalArgs {
     )]
     pub(crate) max_batch: u64,
 
+    /// Size limit for an archive that expands more than 500-fold
+    #[arg(long, global = true, value_name = "SIZE", default_value = "32G")]
+    #[arg(value_parser = parse_size)]
+    pub(crate) max_unpacked: u64,
+
     /// When to use colors; auto: on a terminal, unless NO_COLOR is set
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
     pub(crate) color: ColorWhen,
@@ -129,6 +134,7 @@ impl GlobalArgs {
             mmap: !self.no_mmap,
             archives: self.archives.clone(),
             max_batch_bytes: self.max_batch,
+            max_unpacked_bytes: self.max_unpacked,
             base_decompression_budget: if self.max_batch > defaults.max_batch_bytes {
                 self.max_batch.saturating_mul(8)
             } else {
@@ -289,6 +295,9 @@ impl GlobalArgs {
         }
         if self.max_batch != LogOptions::default().max_batch_bytes {
             add("--max-batch", Some(self.max_batch.to_string()));
+        }
+        if self.max_unpacked != LogOptions::default().max_unpacked_bytes {
+            add("--max-unpacked", Some(self.max_unpacked.to_string()));
         }
         if self.reveal {
             add("--reveal", None);

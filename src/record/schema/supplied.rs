@@ -48,6 +48,7 @@ impl SuppliedSchemas {
         let options = ArchiveOptions {
             mmap: false,
             initial_memory_budget: JAR_DECOMPRESSION_BUDGET,
+            max_unpacked_bytes: JAR_DECOMPRESSION_BUDGET,
             keep_member_policy: retain_if_json,
         };
         let files = Storage::for_path(path, &ArchiveCache::default(), options)?;

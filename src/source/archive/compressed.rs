@@ -6,6 +6,10 @@ use flate2::bufread::GzDecoder;
 use std::io::{self, BufRead, Read};
 use zstd::stream::read::Decoder as ZstdDecoder;
 
+/// Real data does not compress this well for long. Only runs of equal bytes do, such as the
+/// preallocated indexes of a running broker.
+const MAX_PLAUSIBLE_RATIO: u64 = 500;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Compression {
     Gzip,
@@ -41,6 +45,8 @@ pub(super) struct Decompressor<R: BufRead> {
     input_between_frames: Option<CountingReader<R>>,
     frame: Option<FrameDecoder<CountingReader<R>>>,
     compressed_position: u64,
+    unpacked_bytes: u64,
+    max_unpacked_bytes: u64,
 }
 
 enum FrameDecoder<R> {
@@ -49,14 +55,32 @@ enum FrameDecoder<R> {
 }
 
 impl<R: BufRead> Decompressor<R> {
-    pub(super) fn new(compression: Compression, input: R) -> Self {
+    pub(super) fn new(compression: Compression, input: R, max_unpacked_bytes: u64) -> Self {
         let input_between_frames = Some(count_bytes(input));
-        Self { compression, input_between_frames, frame: None, compressed_position: 0 }
+        Self {
+            compression,
+            input_between_frames,
+            frame: None,
+            compressed_position: 0,
+            unpacked_bytes: 0,
+            max_unpacked_bytes,
+        }
+    }
+
+    /// Whether the output is both too large and out of proportion to the input. Every read fails
+    /// from then on.
+    pub(super) fn is_over_limit(&self) -> bool {
+        let plausible_bytes = self.compressed_position.saturating_mul(MAX_PLAUSIBLE_RATIO);
+        self.unpacked_bytes > self.max_unpacked_bytes.max(plausible_bytes)
     }
 }
 
 impl<R: BufRead> Read for Decompressor<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        if self.is_over_limit() {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+
         loop {
             if let Some(input) = self.input_between_frames.take() {
                 self.frame = Some(match self.compression {
@@ -74,6 +98,7 @@ impl<R: BufRead> Read for Decompressor<R> {
             };
             let read = read.map_err(|error| self.compression.describe_error(error))?;
             self.compressed_position = input.archive_position();
+            self.unpacked_bytes = self.unpacked_bytes.saturating_add(read as u64);
             if read > 0 || out.is_empty() {
                 return Ok(read);
             }
@@ -90,7 +115,7 @@ impl<R: BufRead> Read for Decompressor<R> {
     }
 }
 
-impl<R: BufRead> TarInput for Decompressor<R> {
+impl<R: BufRead> TarInput for &mut Decompressor<R> {
     fn skip(&mut self, bytes: u64) -> io::Result<u64> {
         io::copy(&mut self.by_ref().take(bytes), &mut io::sink())
     }

@@ -20,6 +20,7 @@ use super::{Bytes, STDIN, read_or_map};
 use crate::base::error::Location;
 use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::text::ByteSize;
 use compressed::{Compression, Decompressor};
 use member::DeferredMember;
 pub(crate) use retain::{RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE};
@@ -58,6 +59,9 @@ pub(crate) struct Archive {
     input_bytes_in_budget: u64,
     /// The remaining budget for probing deflated members.
     member_probe_budget: MemoryBudget,
+    max_unpacked_bytes: u64,
+    /// Whether reading was given up because of `max_unpacked_bytes`.
+    is_over_unpack_limit: bool,
     keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
 }
 
@@ -68,6 +72,8 @@ pub(crate) struct ArchiveOptions {
     pub(crate) mmap: bool,
     /// The decompression budget in bytes for its first 1 MiB.
     pub(crate) initial_memory_budget: u64,
+    /// The unpacked size at which a stream that compresses implausibly well is given up.
+    pub(crate) max_unpacked_bytes: u64,
     /// Decides from its path and first bytes whether to keep a streamed member.
     pub(crate) keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
 }
@@ -126,7 +132,7 @@ impl ArchiveFormat {
         }
         if let Some(compression) = Compression::detect(bytes) {
             let mut head = Vec::new();
-            let decoder = Decompressor::new(compression, bytes);
+            let decoder = Decompressor::new(compression, bytes, u64::MAX);
             // On error, use what was decompressed so far.
             let _ = decoder.take(512).read_to_end(&mut head);
             let is_tar = is_tar(&head);
@@ -167,6 +173,8 @@ impl Archive {
             budget: MemoryBudget::new(options.initial_memory_budget),
             input_bytes_in_budget: INPUT_BYTES_IN_INITIAL_BUDGET,
             member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
+            max_unpacked_bytes: options.max_unpacked_bytes,
+            is_over_unpack_limit: false,
             keep_member_policy: options.keep_member_policy,
         }
     }
@@ -223,12 +231,29 @@ impl Archive {
         use ArchiveFormat::{CompressedFile, CompressedTar, PipedFile, Tar, Zip};
         match self.format {
             Tar => self.index_tar(TarReader::new(count_bytes(input), max_bytes), None),
-            CompressedTar(codec) => {
-                self.index_tar(TarReader::new(Decompressor::new(codec, input), max_bytes), None)
+            CompressedTar(codec) | CompressedFile(codec) => {
+                let mut stream = Decompressor::new(codec, input, self.max_unpacked_bytes);
+                if self.format == CompressedTar(codec) {
+                    self.index_tar(TarReader::new(&mut stream, max_bytes), None);
+                } else {
+                    self.index_single_file(name, &mut stream);
+                }
+                self.is_over_unpack_limit = stream.is_over_limit();
             }
-            CompressedFile(codec) => self.index_single_file(name, Decompressor::new(codec, input)),
             Zip | PipedFile => self.index_single_file(name, count_bytes(input)),
         }
+    }
+
+    /// Fails if reading was given up. What was read until then could pass for a damaged node.
+    pub(super) fn check_unpack_limit(&self) -> io::Result<()> {
+        if !self.is_over_unpack_limit {
+            return Ok(());
+        }
+        Err(io::Error::other(format!(
+            "it unpacks to more than {:#}, which is out of proportion to its size; if you trust \
+             it, allow more with --max-unpacked SIZE",
+            ByteSize(self.max_unpacked_bytes)
+        )))
     }
 
     /// A bundle has no topic data to earn budget with, so its first 1 MiB counts like any other.

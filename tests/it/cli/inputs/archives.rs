@@ -196,3 +196,33 @@ fn discarded_topic_data_leaves_room_for_the_metadata() {
     archive.extend(gzip(&metadata));
     assert_eq!(batches_in("node.tgz", &archive), batches_in("node.tar", &metadata));
 }
+
+#[test]
+fn archive_that_unpacks_out_of_proportion_needs_an_option() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut tar = tar::Builder::new(zstd::Encoder::new(Vec::new(), 1).unwrap());
+    let mut header = tar::Header::new_gnu();
+    let zeros = vec![0; 8 << 20];
+    header.set_size(zeros.len() as u64);
+    tar.append_data(&mut header, "zeros", &*zeros).unwrap();
+    let node = samples().join("demo/controller-3001");
+    tar.append_dir_all("node", &node).unwrap();
+    let bytes = tar.into_inner().unwrap().finish().unwrap();
+    let bomb = temp.path().join("bomb.tar.zst");
+    std::fs::write(&bomb, &bytes).unwrap();
+
+    for refused in [
+        kraftlens(["info", arg(&bomb), "--max-unpacked=1M"]),
+        kraftlens(["info", arg(temp.path()), "--max-unpacked=1M"]),
+        super::stdin::run_with_stdin(&["list", "topics", "-", "--max-unpacked=1M"], &bytes[..4096]),
+    ] {
+        assert_eq!(refused.status, 2);
+        assert!(refused.err.contains("--max-unpacked"), "{}", refused.err);
+    }
+    assert_eq!(kraftlens(["list", "topics", arg(&bomb), "--max-unpacked=16M"]).status, 0);
+
+    // Ordinary data may have any size.
+    pack(&node, temp.path(), "copy.zst");
+    let ordinary = temp.path().join("copy.zst");
+    assert_eq!(kraftlens(["list", "topics", arg(&ordinary), "--max-unpacked=1K"]).status, 0);
+}
