@@ -15,7 +15,8 @@ pub(crate) fn quote_csv_cell(text: &mut String, from: usize, kind: FieldType) {
     // apostrophe gets one too, so that removing one always restores the original.
     let formula = matches!(cell.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\'', ..])
         && cell.parse::<f64>().is_err();
-    let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b','));
+    // In many locales, spreadsheets begin a new cell at a semicolon.
+    let quoted = cell.bytes().any(|byte| matches!(byte, b'"' | b',' | b';'));
     let has_quotes =
         quoted && !matches!(kind, FieldType::Numbers | FieldType::Uuids) && cell.contains('"');
     if has_quotes {

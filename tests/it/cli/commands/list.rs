@@ -561,3 +561,13 @@ fn config_rows_include_definition() {
         "name,valueType,lastRelease\nmade.up,,\nmessage.format.version,STRING,3.9.2\n"
     );
 }
+
+/// A spreadsheet that also splits at semicolons would find a formula.
+#[test]
+fn csv_quotes_a_semicolon() {
+    use crate::support::builder;
+    let dir = tempfile::tempdir().unwrap();
+    builder::write(dir.path(), &[builder::topic("a;=1+1", builder::T)]);
+    let csv = kraftlens(["list", "topics", arg(dir.path()), "-o", "csv"]).out;
+    assert!(csv.contains("\"a;=1+1\""), "{csv}");
+}
