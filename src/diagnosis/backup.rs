@@ -5,7 +5,7 @@ use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::{counted, join_and};
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::is_secret_config;
+use crate::kafka::secrets::is_evident_secret;
 use serde::Serialize;
 
 /// How usable a copy is as a backup.
@@ -60,7 +60,7 @@ impl BackupStatus {
         let secrets = configs.filter(|(kind, (key, record))| {
             image
                 .config_value(**record)
-                .is_some_and(|value| is_secret_config(ConfigResourceType(*kind), key, &value))
+                .is_some_and(|value| is_evident_secret(ConfigResourceType(*kind), key, &value))
         });
         Self {
             complete_up_to: (!lacks_start && end >= Offset(0)).then_some(end),

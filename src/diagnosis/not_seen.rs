@@ -6,7 +6,7 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{bundle_masks_config, is_masked_or_from_provider};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::ReadDepth;
 use crate::predict::Outcome;
 use itertools::Itertools as _;
@@ -62,7 +62,7 @@ pub(super) fn find_evidence_gaps(
 fn unknown_config_keys(cluster: &Cluster) -> BTreeSet<&str> {
     // The only secret that a check reads is the login with the user who must be in super.users.
     let is_checked = |key: &str| {
-        !bundle_masks_config(ConfigResourceType::BROKER, key, "text")
+        !is_secret_config(ConfigResourceType::BROKER, key, "text")
             || key.ends_with(".plain.sasl.jaas.config")
     };
     let configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());

@@ -224,7 +224,7 @@ impl Masker<'_> {
                     if let Field::Present(value) = field.value {
                         self.mask_value(
                             value,
-                            is_secret || secrets::bundle_masks_field(&data, field.index),
+                            is_secret || secrets::should_redact_field(&data, field.index),
                         );
                     }
                 }

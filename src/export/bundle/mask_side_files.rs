@@ -3,7 +3,7 @@
 use crate::base::text::parse_properties;
 use crate::evidence::log_dirs::parse_offset_checkpoint;
 use crate::kafka::secrets::{REDACTED, mask_property};
-use crate::log::{ServerProperties, file_name, is_valid_side_file};
+use crate::log::{file_name, is_valid_side_file};
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -80,20 +80,6 @@ pub(super) fn mask_server_properties<'a>(
         properties.filter_map(|(key, value)| Some(property_line(key, &mask_property(key, value)?)));
     format!("# Masked by kraftlens: secrets and comments are left out.\n{}", lines.format(""))
         .into_bytes()
-}
-
-/// The files of a cluster for a report or an export. Masks of differing values are numbered, so
-/// that they still differ.
-pub(crate) fn masked_configs(files: &[ServerProperties]) -> Vec<ServerProperties> {
-    let mask = |(key, value): (&str, &str)| {
-        let mut masked = mask_property(key, value)?;
-        let variants = || files.iter().filter_map(|file| Some(file.get(key)?.trim())).unique();
-        if masked != value && variants().count() > 1 {
-            masked += &format!(" ({})", variants().position(|other| other == value.trim())? + 1);
-        }
-        Some((key.to_owned(), masked))
-    };
-    files.iter().map(|file| file.with_entries(file.entries().filter_map(mask).collect())).collect()
 }
 
 // Java: Properties.store.

@@ -10,7 +10,6 @@ mod mask_log;
 mod mask_side_files;
 
 pub use contents::BundleContents;
-pub(crate) use mask_side_files::masked_configs;
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;

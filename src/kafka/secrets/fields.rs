@@ -7,19 +7,6 @@ use crate::record::schema::Type;
 
 /// Whether to redact field `index` of `data`.
 pub(crate) fn should_redact_field(data: &Struct<'_>, index: usize) -> bool {
-    is_hidden(data, index, secrets::is_secret_config)
-}
-
-/// Whether a masked bundle leaves out field `index` of `data`.
-pub(crate) fn bundle_masks_field(data: &Struct<'_>, index: usize) -> bool {
-    is_hidden(data, index, secrets::bundle_masks_config)
-}
-
-fn is_hidden(
-    data: &Struct<'_>,
-    index: usize,
-    hides_config: fn(ConfigResourceType, &str, &str) -> bool,
-) -> bool {
     let Some(field) = data.layout().fields.get(index) else { return true };
     let text = |name| {
         if let Some(Value::Text(text)) = field_value(data, name) {
@@ -34,11 +21,12 @@ fn is_hidden(
             let Some(Value::Int(kind)) = field_value(data, "ResourceType") else { return true };
             let resource_and_key =
                 i8::try_from(kind).ok().map(ConfigResourceType).zip(text("Name"));
-            resource_and_key.is_none_or(|(resource, key)| hides_config(resource, &key, &value()))
+            resource_and_key
+                .is_none_or(|(resource, key)| secrets::is_secret_config(resource, &key, &value()))
         }
-        ("BrokerStaticConfig", "Value") => {
-            text("Name").is_none_or(|key| hides_config(ConfigResourceType::BROKER, &key, &value()))
-        }
+        ("BrokerStaticConfig", "Value") => text("Name").is_none_or(|key| {
+            secrets::is_secret_config(ConfigResourceType::BROKER, &key, &value())
+        }),
         (record, name) if secrets::is_builtin_field(record, name) => {
             secrets::is_secret_builtin_field(record, name)
         }

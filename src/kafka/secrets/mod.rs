@@ -10,8 +10,10 @@ mod name_heuristics;
 mod server_properties;
 mod values;
 
-pub(crate) use fields::{bundle_masks_field, field_value, should_redact_field};
-pub(crate) use server_properties::{mask_property, redact_free_text};
+pub(crate) use fields::{field_value, should_redact_field};
+pub(crate) use server_properties::{
+    is_secret_property, is_setting, mask_property, redact_free_text,
+};
 
 use super::codes::ConfigResourceType;
 use super::configs;
@@ -38,18 +40,32 @@ pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
     value.is_some_and(|value| value.contains("${") || value.contains(REDACTED))
 }
 
-/// Whether a masked bundle leaves out a config value. Nobody reads a bundle before passing it on,
-/// so this includes any text under a broker key that Kafka does not define.
-pub(crate) fn bundle_masks_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+/// Whether a config value is hidden, in every output. A plugin may call its password anything, so
+/// this includes any text under a broker key that Kafka does not define.
+pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     /// Kafka's authorizer and drafts define these, outside the broker's own list.
     const EXTRA_KNOWN_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
-    let is_known = configs::definition(resource, key).is_some() || EXTRA_KNOWN_KEYS.contains(&key);
-    let is_scalar = value.parse::<bool>().is_ok() || value.parse::<i64>().is_ok();
-    is_secret_config(resource, key, value)
-        || resource == ConfigResourceType::BROKER && !is_known && !is_scalar
+
+    if is_evident_secret(resource, key, value) {
+        return true;
+    }
+    resource == ConfigResourceType::BROKER
+        && is_text(value)
+        && configs::definition(resource, key).is_none()
+        && !EXTRA_KNOWN_KEYS.contains(&key)
 }
 
-/// Whether a config value is secret, because of its key or its content.
+/// Whether a value is more than a number, a boolean or nothing.
+fn is_text(value: &str) -> bool {
+    let value = value.trim();
+    let is_boolean = value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false");
+    // Not `f64`, which would accept a key of any number of digits.
+    let is_number = value.splitn(2, '.').all(|digits| digits.parse::<i64>().is_ok());
+    !(value.is_empty() || is_boolean || is_number)
+}
+
+/// Whether the key or the content of a config says that it is a secret. This is for problems
+/// about secrets; [`is_secret_config`] decides what is shown.
 ///
 /// Keys of type PASSWORD are secret on any resource, whether bare or prefixed with
 /// `listener.name.LISTENER.`, `listener.name.LISTENER.MECHANISM.` or
@@ -60,7 +76,7 @@ pub(crate) fn bundle_masks_config(resource: ConfigResourceType, key: &str, value
 ///
 /// Under any key, a value is secret if it contains a password in a URL or option, an Authorization
 /// header, or something that looks like a key or token.
-pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
+pub(crate) fn is_evident_secret(resource: ConfigResourceType, key: &str, value: &str) -> bool {
     is_secret_key(resource, key) || values::has_secret(value) || is_masked_value(value)
 }
 

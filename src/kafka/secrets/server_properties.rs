@@ -1,11 +1,11 @@
-//! What bundles, reports and exports keep of a `server.properties`.
+//! What any output may show of a `server.properties`.
 //!
 //! People write remarks after values, and a stray backslash joins lines. Java takes both as a part
 //! of the value. Neither can be recognized, so a value is kept only if it has the shape of its
 //! type. Any word could be a password, so a text is kept only if it is a path, a URL, a class, a
 //! word that Kafka knows, or a name that the checks compare with the metadata.
 
-use super::{REDACTED, bundle_masks_config};
+use super::{REDACTED, is_secret_config};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Type, parse_java_double};
 use itertools::Itertools as _;
@@ -34,12 +34,24 @@ fn regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the patterns are part of the program, and a test uses them")
 }
 
-/// The value to pass on. `None` for a line that is no setting: it may be a part of a secret that
-/// lacks its backslash.
+/// Whether a line is a config. Any other may be a part of a secret that lacks its backslash, so not
+/// even its key may be shown.
+pub(crate) fn is_setting(key: &str, value: &str) -> bool {
+    configs::definition(ConfigResourceType::BROKER, key).is_some()
+        || has_config_key_syntax(key) && !value.is_empty()
+}
+
+/// Whether a value from a `server.properties` is hidden: a bundle would mask at least a part of it.
+pub(crate) fn is_secret_property(key: &str, value: &str) -> bool {
+    is_secret_config(ConfigResourceType::BROKER, key, value)
+        || mask_property(key, value).as_deref() != Some(value)
+}
+
+/// The value for a masked bundle. `None` for a line that is no setting.
 pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let definition = configs::definition(ConfigResourceType::BROKER, key);
     let kind = definition.map(|config| config.kind);
-    if kind.is_none() && (!has_config_key_syntax(key) || value.is_empty()) {
+    if !is_setting(key, value) {
         return None;
     }
     let is_harmless = |text: &str| {
@@ -55,7 +67,7 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     if text.is_empty() {
         return Some(value.to_owned());
     }
-    if bundle_masks_config(ConfigResourceType::BROKER, key, value) {
+    if is_secret_config(ConfigResourceType::BROKER, key, value) {
         return Some(REDACTED.to_owned());
     }
 

@@ -52,11 +52,6 @@ impl ServerProperties {
         Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
     }
 
-    /// The same file with other keys and values.
-    pub(crate) fn with_entries(&self, properties: BTreeMap<String, String>) -> Self {
-        Self { path: Arc::clone(&self.path), properties }
-    }
-
     /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a
     /// masked entry is no path.
     pub(crate) fn log_dirs(&self) -> Option<Vec<&str>> {
@@ -115,8 +110,9 @@ impl ServerProperties {
     /// # Errors
     /// When the value is not a valid voter list.
     pub(crate) fn static_voters(&self) -> Result<Vec<i32>> {
-        parse_voter_ids(self.get(STATIC_VOTERS_KEY).unwrap_or_default()).map_err(|message| {
-            let message = format!("{STATIC_VOTERS_KEY}: {message}");
+        parse_voter_ids(self.get(STATIC_VOTERS_KEY).unwrap_or_default()).map_err(|_| {
+            // The entry is not quoted: a stray backslash may have joined a password to it.
+            let message = format!("{STATIC_VOTERS_KEY} must list each voter once, as ID@HOST:PORT");
             Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), &self.path)
         })
     }

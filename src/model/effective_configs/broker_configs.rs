@@ -6,7 +6,7 @@ use crate::base::text::{join_and, named};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
-use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::secrets::{self, REDACTED};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 use itertools::Itertools;
@@ -152,9 +152,11 @@ impl<'a> BrokerConfigs<'a> {
         }
         if self.properties_path(broker).is_some() {
             let files = self.brokers.values().filter_map(|other| other.file);
-            keys.extend(
-                files.flat_map(ServerProperties::entries).map(|(key, _)| key).map(Arc::from),
-            );
+            for (key, value) in files.flat_map(ServerProperties::entries) {
+                if secrets::is_setting(key, value) {
+                    keys.insert(key.into());
+                }
+            }
         }
         keys
     }
@@ -207,7 +209,7 @@ impl<'a> BrokerConfigs<'a> {
 
     /// Whether a setting's value must be hidden: it is a secret, or its key may be damaged.
     pub(crate) fn should_redact(&self, setting: &Setting) -> bool {
-        setting.value.as_ref().is_some_and(|value| is_secret_static_config(&setting.key, value))
+        setting.is_secret_on_broker()
             || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record))
     }
 
@@ -221,6 +223,25 @@ impl<'a> BrokerConfigs<'a> {
         ConfigValue::Text(normalized.unwrap_or_else(|| value.trim().to_owned()))
     }
 
+    /// Like [`Self::display_value`], but values that are hidden only as a precaution still differ:
+    /// the second one is `[redacted] (2)`. `hidden_values` collects those of one key.
+    fn comparable_value(&self, setting: &Setting, hidden_values: &mut Vec<String>) -> ConfigValue {
+        let shown = self.display_value(setting);
+        let value = setting.value.as_deref().unwrap_or_default().trim();
+        if shown != ConfigValue::Secret
+            || secrets::is_evident_secret(ConfigResourceType::BROKER, &setting.key, value)
+            || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record))
+        {
+            return shown;
+        }
+
+        let index = hidden_values.iter().take_while(|other| *other != value).count();
+        if index == hidden_values.len() {
+            hidden_values.push(value.to_owned());
+        }
+        if index == 0 { shown } else { ConfigValue::Text(format!("{REDACTED} ({})", index + 1)) }
+    }
+
     /// Compares every key that is set on any broker: those that differ first, and then by name.
     pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
         let keys: BTreeSet<_> = self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
@@ -231,13 +252,14 @@ impl<'a> BrokerConfigs<'a> {
 
     /// Compares one key between all brokers.
     pub(crate) fn compare(&self, key: Arc<str>) -> KeyComparison {
+        let mut hidden_values = Vec::new();
         let mut statics = Vec::new();
         let mut effective = Vec::new();
         let mut dynamic_overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &broker in self.brokers.keys() {
             let [per_broker, cluster_default, file, default] = self.layers(broker, &key);
             let static_value = match (&file.setting, &default.setting) {
-                (Some(setting), _) => self.display_value(setting),
+                (Some(setting), _) => self.comparable_value(setting, &mut hidden_values),
                 (None, _) if file.source != ConfigSource::File => ConfigValue::Unknown,
                 (None, default) => default
                     .as_ref()
@@ -250,7 +272,7 @@ impl<'a> BrokerConfigs<'a> {
             {
                 Some(dynamic) => {
                     dynamic_overrides.entry(dynamic.source).or_default().push(broker);
-                    effective.push((broker, self.display_value(&dynamic)));
+                    effective.push((broker, self.comparable_value(&dynamic, &mut hidden_values)));
                 }
                 None => effective.push((broker, static_value.clone())),
             }
@@ -323,6 +345,18 @@ fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<BrokersWith
             brokers.first().copied(),
         )
     })
+}
+
+impl Setting {
+    /// Whether the value of this broker config is hidden.
+    pub(crate) fn is_secret_on_broker(&self) -> bool {
+        let Some(value) = &self.value else { return false };
+        if self.source == ConfigSource::File {
+            secrets::is_secret_property(&self.key, value)
+        } else {
+            secrets::is_secret_static_config(&self.key, value)
+        }
+    }
 }
 
 impl KeyComparison {

@@ -8,7 +8,7 @@ use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{REDACTED, is_secret_static_config};
+use crate::kafka::secrets::{REDACTED, is_secret_property, is_secret_static_config};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::BrokerConfigs;
 use serde::Serialize;
@@ -54,8 +54,11 @@ impl ConfigProblem {
         key: &str,
         value: &str,
     ) -> Self {
-        let value =
-            if is_secret_static_config(key, value) { REDACTED } else { value.trim() }.to_owned();
+        let is_secret = match file {
+            Some(_) => is_secret_property(key, value),
+            None => is_secret_static_config(key, value),
+        };
+        let value = if is_secret { REDACTED } else { value.trim() }.to_owned();
         Self {
             node,
             file: file.map(str::to_owned),

@@ -113,6 +113,7 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
             .as_ref()
             .is_some_and(|value| is_secret_config(ConfigResourceType::TOPIC, key, value));
         let is_hidden = is_secret
+            || setting.source == ConfigSource::File && setting.is_secret_on_broker()
             || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
         if is_hidden && !ctx.tree().reveals_secrets() {
             REDACTED.to_owned()

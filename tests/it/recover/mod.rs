@@ -88,7 +88,7 @@ impl Drill {
     }
 
     /// Appends a batch to the metadata of the nodes whose names begin with `prefix`.
-    fn append(&self, prefix: &str, records: &[RecordBuilder]) {
+    pub(crate) fn append(&self, prefix: &str, records: &[RecordBuilder]) {
         for node in subdirs(self.root())
             .iter()
             .filter(|node| node.file_name().unwrap().to_str().unwrap().starts_with(prefix))

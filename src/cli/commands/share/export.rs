@@ -13,7 +13,6 @@ use crate::cli::exit_status::{
 use crate::cli::output::console::{Colorizer, Console};
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::Cause;
-use crate::export::bundle::masked_configs;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
@@ -191,7 +190,6 @@ fn export_cluster(
     let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
     let state = node.state().with_defects_from(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
-    let configs = if global.reveal { configs } else { masked_configs(&configs) };
     for kind in Kind::ALL {
         let derived = DerivedState::with_server_properties(&state, &configs).with_full_replay();
         write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;

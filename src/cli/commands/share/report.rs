@@ -9,7 +9,6 @@ use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::evidence::{Cluster, NodeIndex};
-use crate::export::bundle::masked_configs;
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
 use crate::render::describe_id_collisions;
@@ -77,8 +76,7 @@ pub(crate) fn run(
         let log = &assessment.cluster.best_node().log;
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
         let options = HistoryOptions { bounds: history_bounds, ..HistoryOptions::default() };
-        let server_properties =
-            masked_configs(&cluster.server_properties(&assessed.server_properties));
+        let server_properties = cluster.server_properties(&assessed.server_properties);
         clusters.push(ClusterReport {
             assessment,
             server_properties,

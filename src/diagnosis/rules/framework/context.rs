@@ -13,7 +13,7 @@ use crate::image::{Broker, Image, Partition, State, Topic};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
-use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_static_config};
+use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::availability::{MinIsrResolver, UncleanElectionPolicy};
@@ -138,13 +138,9 @@ impl<'a> Context<'a> {
         key: &str,
     ) -> Option<(Option<String>, Option<RecordRef>)> {
         let setting = self.configs.broker_settings(broker, key).into_iter().next()?;
-        let is_hidden = |value: &str| {
-            self.has_bad_crc(setting.record) || is_secret_static_config(&setting.key, value)
-        };
-        let value = setting
-            .value
-            .as_deref()
-            .map(|value| if is_hidden(value) { REDACTED } else { value.trim() });
+        let is_hidden = self.has_bad_crc(setting.record) || setting.is_secret_on_broker();
+        let value =
+            setting.value.as_deref().map(|value| if is_hidden { REDACTED } else { value.trim() });
         Some((value.map(str::to_owned), setting.record))
     }
 

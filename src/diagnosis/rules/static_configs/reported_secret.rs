@@ -1,5 +1,6 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::secrets::is_secret_static_config;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets::is_evident_secret;
 
 pub(crate) const RULE: Rule = rule!("reported-secret", Severity::Warning, Check::State(check), {
     title: "Secrets among the static configs that brokers report",
@@ -23,7 +24,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         {
             // A bundle also masks values that only might be secret, so then the key alone decides.
             let is_secret = |value: &str| {
-                is_secret_static_config(key, if setting.is_masked() { "" } else { value })
+                is_evident_secret(
+                    ConfigResourceType::BROKER,
+                    key,
+                    if setting.is_masked() { "" } else { value },
+                )
             };
             if setting.value.as_ref().is_some_and(|value| !value.is_empty() && is_secret(value)) {
                 let id = Id::StaticConfig(broker.id, key.clone());

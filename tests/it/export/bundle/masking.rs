@@ -162,9 +162,7 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
         // Files that Kafka did not write are never bundled.
         assert_eq!(contains(&exact, word), !word.contains("notes"), "{word}");
         assert!(!contains(&masked, word) && !contains(printed.as_bytes(), word), "{word} leaks");
-        // Like terminal output, the report and export show a dynamic config unless its key or value
-        // looks secret (SECURITY.md).
-        assert_eq!(contains(shared.as_bytes(), word), word.contains("unknown-key"), "{word}");
+        assert!(!contains(shared.as_bytes(), word), "{word}");
     }
     let codes = |answer: &kraftlens::Assessment| {
         let defects = answer.cluster.nodes[0].defects().stored().iter();

@@ -1,5 +1,7 @@
 //! Plants a canary secret in every place that is masked, and searches every output for it.
 
+mod every_output;
+
 use super::{arg, kraftlens, write_raw_segment};
 use crate::support::builder;
 use base64::Engine as _;
@@ -11,7 +13,7 @@ use std::path::Path;
 
 /// Each place has its own canary, so that a leak shows where it came from.
 const SCRAM: [&str; 3] = ["canary-salt-01", "canary-stored-02", "canary-server-03"];
-const SHOWN_WHEN_REVEALED: [(&str, &str); 16] = [
+const SHOWN_WHEN_REVEALED: [(&str, &str); 19] = [
     ("ssl.keystore.password", "canary-bare-04"),
     ("listener.name.ext.ssl.key.password", "canary-listener-05"),
     ("listener.name.ext.scram-sha-256.sasl.jaas.config", "canary-mechanism-06"),
@@ -29,9 +31,16 @@ const SHOWN_WHEN_REVEALED: [(&str, &str); 16] = [
     ("header", "Authorization: Bearer canary-bearer-22"),
     ("login", "Module required user=\"a\" password=\"canary-login-23\";"),
     ("metric.reporters", "x?password=canary-defined-24"),
+    // Nothing gives these away, except that Kafka does not define them.
+    ("s3.sk", "canary-plugin-26"),
+    ("plugin.auth", "admin canary-plugin-27"),
+    ("otel.exporter.otlp.headers", "x-team=canary-plugin-28"),
 ];
-const STATIC: [(&str, &str); 2] =
-    [("vendor.secret", "canary-static-13"), ("log.dirs", "ftp://u:canary-reported-25@host")];
+const STATIC: [(&str, &str); 3] = [
+    ("vendor.sk", "canary-static-29"),
+    ("vendor.secret", "canary-static-13"),
+    ("log.dirs", "ftp://u:canary-reported-25@host"),
+];
 /// Canaries in bytes that cannot be decoded. They appear only when the raw record value is printed.
 const UNDECODABLE: [&str; 3] = ["canary-undecodable-14", "canary-leftover-15", "canary-broken-16"];
 
@@ -129,105 +138,19 @@ pub(crate) fn canaries() -> Vec<&'static str> {
         .collect()
 }
 
-fn all_command_lines<'a>(path: &'a str, other: &'a str) -> Vec<Vec<&'a str>> {
-    const EVERYTHING: [&str; 8] = [
-        "/",
-        "/*",
-        "/*/*",
-        "/*/*/*",
-        "/*/*/*/*",
-        "/*/*/*/*/*",
-        "/problems/*",
-        "/static-configs/1/*",
-    ];
-    let mut all = vec![vec!["info", path], vec!["info", path, "--format", "json"], vec![path]];
-    for format in ["text", "json", "jsonl", "kafka"] {
-        for command in ["ls", "cat", "find", "tree"] {
-            let mut args = vec![command, path];
-            args.extend(EVERYTHING);
-            let is_csv = format == "kafka" && ["ls", "find"].contains(&command);
-            args.extend(["--format", if is_csv { "csv" } else { format }]);
-            all.push(args);
-        }
-    }
-    all.push(vec!["tree", path, "--format", "kafka-jsonl"]);
-    for format in ["text", "jsonl", "dump-log"] {
-        all.push(vec!["records", path, "--format", format]);
-    }
-    all.push(vec!["records", path, "--raw"]);
-    for format in ["text", "csv", "json", "jsonl"] {
-        for kind in
-            ["configs", "static-configs", "effective-configs", "scram", "brokers", "problems"]
-        {
-            all.push(vec!["list", kind, path, "--format", format]);
-        }
-    }
-    for (kind, column) in [("configs", "value"), ("scram", "salt"), ("scram", "storedKey")] {
-        all.push(vec!["list", kind, path, "--count-by", column]);
-    }
-    for (a, b) in [(path, other), (other, path)] {
-        for format in ["text", "json", "jsonl", "csv", "commands"] {
-            all.push(vec!["diff", a, b, "--format", format]);
-        }
-        all.push(vec!["diff", a, b, "-v"]);
-        all.push(vec!["diff", a, b, "--untrusted", "-v"]);
-        all.push(vec!["tree", a, "--untrusted", "-o", "lines"]);
-        all.push(vec!["records", a, "-o", "csv"]);
-    }
-    for object in ["config:BROKER:1", "broker:1", "config:BROKER:"] {
-        for format in ["text", "jsonl"] {
-            all.push(vec!["history", path, object, "--format", format]);
-        }
-    }
-    for format in ["text", "json", "jsonl", "csv", "junit"] {
-        for command in ["info", "audit", "verify"] {
-            all.push(vec![command, path, "-v", "--format", format]);
-        }
-    }
-    all
-}
-
 #[test]
-fn no_output_has_secrets_without_reveal() {
+fn numbers_booleans_and_known_keys_stay_visible() {
     let temp = tempfile::tempdir().unwrap();
-    write_secrets(temp.path());
-    let path = arg(temp.path());
-    let mut masked = String::new();
-    let mut revealed = String::new();
-    let other = tempfile::tempdir().unwrap();
-    let feature =
-        record("FeatureLevelRecord", 0).set("Name", "metadata.version").set("FeatureLevel", 25i16);
-    write_raw_segment(other.path(), &[feature.to_bytes().unwrap()]);
-    for args in all_command_lines(path, arg(other.path())) {
-        let ran = kraftlens(&args);
-        let output = ran.out + &ran.err;
-        for word in canaries() {
-            for encoding in encodings(word) {
-                assert!(!output.contains(&encoding), "{args:?} leaks {word} as {encoding}");
-            }
-        }
-        masked.push_str(&output);
-        let mut reveal_args = args.clone();
-        reveal_args.push("--reveal");
-        let ran = kraftlens(&reveal_args);
-        revealed.push_str(&ran.out);
-    }
-    assert!(masked.contains("[redacted]"));
-    // With --reveal the canaries do appear, which proves that they were planted.
-    let readable = SHOWN_WHEN_REVEALED
-        .iter()
-        .map(|(_, value)| canary(value))
-        .chain(STATIC.map(|(_, value)| canary(value)));
-    for word in readable {
-        assert!(revealed.contains(word), "{word} was never planted");
-    }
-    for word in UNDECODABLE {
-        let found = encodings(word).iter().any(|d| revealed.contains(d));
-        assert!(found, "{word} was never planted");
-    }
-    for word in SCRAM {
-        let hex: String = word.bytes().map(|b| format!("{b:02x}")).collect();
-        assert!(revealed.contains(&hex), "{word} was never planted");
+    let configs =
+        [("a.threads", "8"), ("b.ratio", "0.75"), ("c.on", "TRUE"), ("compression.type", "lz4")];
+    builder::write(
+        temp.path(),
+        &configs.map(|(key, value)| builder::config(4, "", key, Some(value))),
+    );
+
+    let listed = super::run_json(&["list", "configs", arg(temp.path())]);
+    for (index, (_, value)) in configs.into_iter().enumerate() {
+        assert_eq!(listed["rows"][index]["value"], value);
     }
 }
 
