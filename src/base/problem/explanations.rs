@@ -33,13 +33,12 @@ const KAFKA_TRUNCATES: &str = "\
     stops the node.";
 const KAFKA_STOPS_AT_BATCH: &str = "Kafka stops reading at this batch: no node starts on this log.";
 const SAVE_COPY: &str = "Save a copy of the metadata directory before the node starts.";
-const FETCH_FROM_LEADER: &str = "\
-    If the other controllers have a leader, move the metadata directory away and start the node: \
-    it copies the log. If they have none, start the other voters first, and never a voter with an \
-    empty directory.";
+const FIND_INTACT_COPY: &str = "\
+    Another node may have an intact copy, but the wrong order of starts can erase it. Run \
+    `kraftlens audit` on the directories of all nodes together, and follow its plan.";
 const NO_NODE_STARTS: &str =
     "No node starts with this record in its log, and a running node stops when it fetches it.";
-const START_SAME_RELEASE: &str = "Start the release that wrote the record.";
+const USE_SAME_RELEASE: &str = "Use the release that wrote the record.";
 const FORMATTING_WONT_HELP: &str =
     "All controllers have the record in their logs, so it does not help to format one of them.";
 const EARLIER_RECORD_MISSING: &str = "\
@@ -74,7 +73,7 @@ impl Code {
     pub(crate) fn help(self) -> Option<CodeHelp> {
         Some(match self {
             Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY)
-                .multi_controller_advice(FETCH_FROM_LEADER),
+                .multi_controller_advice(FIND_INTACT_COPY),
             Self::TruncatedBatch => help(
                 "The process or the machine stopped during a write, or the copy was taken from a \
                  running node.",
@@ -94,18 +93,18 @@ impl Code {
                 KAFKA_TRUNCATES,
                 SAVE_COPY,
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::UnsupportedMagic => help(
                 "The file is damaged, or it is not a metadata log.",
                 KAFKA_STOPS_AT_BATCH,
                 SAVE_COPY,
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::BadCompression
             | Self::BadRecordFrame
             | Self::RecordCountMismatch
             | Self::BadControlRecord => help(BYTES_CHANGED, KAFKA_STOPS_AT_BATCH, SAVE_COPY)
-                .multi_controller_advice(FETCH_FROM_LEADER),
+                .multi_controller_advice(FIND_INTACT_COPY),
             Self::BatchTooLarge => help(
                 "kraftlens limits decompression, because a small file could fill the memory.",
                 "Kafka has no such limit.",
@@ -113,7 +112,7 @@ impl Code {
             ),
             Self::UnexpectedRecordForm => {
                 help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY)
-                    .multi_controller_advice(FETCH_FROM_LEADER)
+                    .multi_controller_advice(FIND_INTACT_COPY)
             }
             Self::OffsetGap => help(
                 "A segment was deleted, truncated, or left out of the copy.",
@@ -121,7 +120,7 @@ impl Code {
                  the node hangs.",
                 SAVE_COPY,
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::OffsetOverlap => help(
                 "Segments from two copies are in one directory, or a segment has a wrong name.",
                 "Kafka refuses to start, reads the offsets twice, or reuses them for new records.",
@@ -132,7 +131,7 @@ impl Code {
                 "Kafka refuses to start, or reads the records at the wrong offsets.",
                 SAVE_COPY,
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::EpochDecreases => help(
                 "Epochs only increase, so two different logs were spliced together.",
                 "Kafka opens the log without an error.",
@@ -150,10 +149,10 @@ impl Code {
                 "Kafka checks only the file name, and silently loads what is there.",
                 "Do not delete older snapshots: one of them may hold more.",
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::NoHeader => {
                 help(BYTES_CHANGED, "The node stops while it loads the snapshot.", SAVE_COPY)
-                    .multi_controller_advice(FETCH_FROM_LEADER)
+                    .multi_controller_advice(FIND_INTACT_COPY)
             }
             Self::LoneSegment => help(
                 "The segment was opened by itself, and what was before it is in other files.",
@@ -166,7 +165,7 @@ impl Code {
                 REFUSES_TO_START,
                 "Look for the snapshots in the original directory.",
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::EmptyLog => help(
                 "The node has never had a leader, or it has lost its log.",
                 "Kafka starts with an empty log, and fetches the leader's.",
@@ -178,7 +177,7 @@ impl Code {
                 "Kafka silently starts with an empty state.",
                 SAVE_COPY,
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::SnapshotIdMismatch => help(
                 "The snapshot was renamed, or it is from another cluster.",
                 "Kafka uses the name. It may delete the whole log for a snapshot that seems to \
@@ -207,7 +206,7 @@ impl Code {
                  strays.",
                 SAVE_COPY,
             )
-            .multi_controller_advice(FETCH_FROM_LEADER),
+            .multi_controller_advice(FIND_INTACT_COPY),
             Self::SnapshotAhead => help(
                 "A follower that was far behind copies a snapshot from the leader. The only \
                  voter cannot: its log was truncated, or replaced by an older one.",
@@ -261,7 +260,7 @@ impl Code {
             Self::BadValueFrame | Self::BadRecord | Self::LeftoverBytes => help(
                 "The record is damaged, or a release wrote it in a nonstandard format.",
                 NO_NODE_STARTS,
-                START_SAME_RELEASE,
+                USE_SAME_RELEASE,
             )
             .multi_controller_advice(FORMATTING_WONT_HELP),
             Self::PreviewFrame => help(
@@ -272,7 +271,7 @@ impl Code {
             Self::UnknownRecordType | Self::UnknownRecordVersion => help(
                 "A newer or patched Kafka wrote the record.",
                 NO_NODE_STARTS,
-                "Start the release that wrote the record. To read it here, give its \
+                "Use the release that wrote the record. To read it here, give its \
                  kafka-metadata jar with --schema.",
             ),
             Self::UnknownTag => help(
@@ -358,7 +357,7 @@ impl Code {
             Self::UnsupportedLevel => help(
                 "A newer release set the level, or it is too old for Kafka 4.x.",
                 "A controller stops at this record when its release does not support the level.",
-                "Start a release that supports the level.",
+                "Use a release that supports the level.",
             ),
             Self::UnrepresentableState => help(
                 "The state has objects that came with a higher metadata.version, as after a \
@@ -371,7 +370,7 @@ impl Code {
                 "A development build wrote the record.",
                 "A controller of a released Kafka stops at this record, and so does a broker \
                  that cannot decode it.",
-                "Start the build that wrote it.",
+                "Use the build that wrote it.",
             ),
             Self::SharedDirectoryId => help(
                 "The disk of one broker was copied to another one, with its meta.properties.",
@@ -476,8 +475,7 @@ impl Code {
                  to end too early.",
                 "The broker recreates the replica empty, and copies the data from the leader. If \
                  it had the only complete copy, its records are lost.",
-                "Restore the directory or its segments before the broker starts. If other \
-                 brokers have the data, start them first.",
+                "Restore the directory or its segments before the broker starts.",
             ),
             Self::MissingSegments => help(
                 "Segment files were deleted or emptied, often to free space. A topic that was \
@@ -625,7 +623,7 @@ impl Code {
             Self::EmptyVoter => help(
                 "The voter has a new disk, or its metadata directory was removed.",
                 "It votes for any candidate, also for one that lacks committed records.",
-                "Start it only after the other voters have elected a leader.",
+                "Keep it stopped while the other voters have no leader.",
             ),
             Self::StandaloneVoter => help(
                 "The node was formatted with --standalone, which is only for the first voter of \
@@ -649,7 +647,7 @@ impl Code {
             Self::DuplicateNodeId => help(
                 "A disk was cloned, or two nodes were formatted with the same node.id.",
                 "The controllers refuse the second node with an id.",
-                "Find out whose disk each is, and start only one node with that id.",
+                "Find out whose disk each is. Only one node may run with that id.",
             ),
             Self::TwoMetadataLogs => help(
                 "metadata.log.dir was changed, and the old metadata directory stayed.",
@@ -675,8 +673,8 @@ impl Code {
                 "The same records are cut into other batches on this node than on the leader.",
                 "The node stops at its first fetch, because the batch that it gets begins before \
                  its own end.",
-                "Once the others have a leader, move the metadata directory away and start the \
-                 node.",
+                "Keep the node stopped while the others have no leader. It needs a new copy of \
+                 the metadata directory.",
             ),
             Self::Rule(_) => return None,
         })

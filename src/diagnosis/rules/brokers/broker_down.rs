@@ -13,8 +13,9 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
          continue with fewer copies, and refuse producers with acks=all when fewer than \
          min.insync.replicas are left.",
     advice:
-        "Start the brokers with their existing disks. Nothing needs to be reassigned. Do not \
-         unregister or format a broker that offline partitions depend on.",
+        "The brokers have to return with their existing disks. `kraftlens audit` on the \
+         directories of all nodes says whether that is safe, and in which order. Nothing needs to \
+         be reassigned. Do not unregister or format a broker that offline partitions depend on.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
 });
 

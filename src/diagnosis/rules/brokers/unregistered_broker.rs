@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHEC
          replica, a member of the ISR, or even the leader. Kafka does not take an unregistered \
          broker out of partitions.",
     advice:
-        "Start the broker with its disk: it registers again. If it is gone, move its replicas to \
-         other brokers with kafka-reassign-partitions.sh.",
+        "The broker registers again if it returns with its disk. If it is gone, move its \
+         replicas to other brokers with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
 

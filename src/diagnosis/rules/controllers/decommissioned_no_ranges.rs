@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = rule!("decommissioned-no-ranges",
          ranges of the others, or opens them. Kafka reads a feature that is not listed as 0 to 0, \
          so this registration blocks every upgrade while stock Kafka leads.",
     advice:
-        "Let only patched controllers lead while you upgrade. Or start the controller once, so \
-         that it registers again, and decommission it with a patched Kafka.",
+        "Let only patched controllers lead while you upgrade. If the controller registers again, \
+         decommission it with a patched Kafka.",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
 });
 

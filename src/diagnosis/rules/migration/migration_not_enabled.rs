@@ -14,8 +14,8 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
     advice:
         "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they \
          keep working. Stop the controllers, empty their metadata log directories, format them \
-         again with the cluster id that ZooKeeper has, and start them with \
-         zookeeper.metadata.migration.enable=true and zookeeper.connect.",
+         again with the cluster id that ZooKeeper has, and set \
+         zookeeper.metadata.migration.enable=true and zookeeper.connect before their first start.",
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
 });
 

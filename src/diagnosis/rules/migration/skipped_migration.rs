@@ -8,7 +8,7 @@ pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHEC
          to POST_MIGRATION. Here one of these steps is missing.",
     advice:
         "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the \
-         cluster. Check what ZooKeeper has, and start the migration again with controllers that \
+         cluster. Check what ZooKeeper has, and repeat the migration with controllers that \
          are formatted for it.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
 });

@@ -9,9 +9,10 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
         "Clients cannot read or write them, and starting a broker is not enough. Partitions that \
          only need a broker to come back are reported under broker-down.",
     advice:
-        "Start a broker that is in the ISR or the ELR of the partition. Only when none of them \
-         comes back, elect a leader from the rest in an unclean election: records that it lacks \
-         are lost.",
+        "A broker that is in the ISR or the ELR of the partition has to return. `kraftlens \
+         audit` on the directories of all nodes says whether that is safe, and in which order. \
+         Only when none of them comes back, elect a leader from the rest in an unclean election: \
+         records that it lacks are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
     server_log_messages: &["Cannot trigger unclean leader election for offline partition"],
 });

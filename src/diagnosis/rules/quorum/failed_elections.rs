@@ -9,11 +9,12 @@ pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check
          the log. Many epochs without such a record mean that this controller could not reach a \
          majority, or their leader, for a long time.",
     advice:
-        "Start the other voters. If they are up, check their logs for connection errors: host \
-         names and ports of controller.quorum.voters, certificates, or authentication. \
-         Controllers cannot log in to each other with SCRAM when none of them leads, because the \
-         users are in the metadata log: use SASL/PLAIN or TLS client certificates on the \
-         controller listener. Do not format, and do not delete quorum-state.",
+        "A majority of the voters has to run. `kraftlens audit` on the directories of all nodes \
+         says whether that is safe, and in which order. If they are up, check their logs for \
+         connection errors: host names and ports of controller.quorum.voters, certificates, or \
+         authentication. Controllers cannot log in to each other with SCRAM when none of them \
+         leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
+         certificates on the controller listener. Do not format, and do not delete quorum-state.",
     kafka_references: "QuorumState, CandidateState, KIP-900",
     server_log_messages: &[
         "Starting voters are VoterSet(voters={})",

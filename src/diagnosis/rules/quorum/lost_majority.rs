@@ -9,7 +9,8 @@ pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::Sta
         "Stopping a combined node also stops a voter. Without a majority of the voters there is \
          no active controller: no partition gets a new leader, and no broker can start. The log \
          just ends, as after a shutdown, but the files of this node show that it was not stopped.",
-    advice: "Start the nodes that are down, with their disks. Nothing needs to be repaired.",
+    advice: "The nodes that are down have to return with their disks. `kraftlens audit` on the \
+         directories of all nodes says whether that is safe, and in which order.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
     server_log_messages: &[
         "we still don't know the high water mark",

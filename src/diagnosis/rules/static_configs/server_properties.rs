@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
          options. Types, ranges and the usual mistakes in listeners, roles and voters are found, \
          but not all that Kafka refuses.",
     advice:
-        "Correct the file and start the node again. Do not format anything, and do not delete \
+        "Correct the file. Do not format anything, and do not delete \
          quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
     server_log_messages: &[

@@ -9,7 +9,7 @@ pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Che
          refused until it supports them. In a static quorum it asks for votes, as long as its own \
          file has it in controller.quorum.voters.",
     advice:
-        "Leave the node off. To make it a voter again, start it and add it with \
+        "Leave the node off. To make it a voter again, add it with \
          kafka-metadata-quorum.sh; in a static quorum change controller.quorum.voters on every \
          node.",
     kafka_references: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",

@@ -13,11 +13,10 @@ pub(crate) const RULE: Rule = rule!("replaced-voter-directory",
          disk was replaced, formatted again, or put into the wrong machine.",
     advice:
         "If the directory.id belongs to another voter, put the disks back into their machines. \
-         Otherwise start the other voters first. While they have a leader, remove the old voter \
-         and add this node with kafka-metadata-quorum.sh. Without a leader both commands time \
-         out. If the missing voters never come back, stop this node, copy its metadata directory, \
-         write the directory.id of the voter into meta.properties, and start it: that is a last \
-         resort.",
+         Otherwise, while the other voters have a leader, remove the old voter and add this node \
+         with kafka-metadata-quorum.sh. Without a leader both commands time out. If the missing \
+         voters never come back, run `kraftlens audit` on the directories of all nodes together, \
+         and follow its plan.",
     kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
     server_log_messages: &["sent a voter key*match the local key", "INVALID_VOTER_KEY"],
 });

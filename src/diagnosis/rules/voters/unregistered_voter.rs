@@ -10,9 +10,9 @@ pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Che
          has not has been down since, or cannot reach the active controller. The quorum may have \
          lost a member without anybody noticing, and in a static quorum upgrades are refused.",
     advice:
-        "Start the controller, or check its log to see why it does not register. If it will not \
-         come back, take it out of the voters: with kafka-metadata-quorum.sh, or in a static \
-         quorum from controller.quorum.voters in the file of every node.",
+        "Check whether the controller runs, and read its log to see why it does not register. If \
+         it will not come back, take it out of the voters: with kafka-metadata-quorum.sh, or in a \
+         static quorum from controller.quorum.voters in the file of every node.",
     kafka_references: "ControllerRegistrationManager, QuorumFeatures",
     server_log_messages: &["has not registered, and may not support this feature"],
 });

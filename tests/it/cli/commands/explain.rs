@@ -83,3 +83,20 @@ fn pasted_text_may_be_folded_and_unknown_text_is_refused() {
         unknown.err
     );
 }
+
+/// Whether a start loses data depends on the files of all nodes, which only a plan has seen.
+#[test]
+fn no_advice_orders_a_start() {
+    let imperative =
+        regex::Regex::new(r"(?i)(^|[.,:;] |\b(and|or|then|otherwise) )start (?<object>\w+)")
+            .unwrap();
+    let all = crate::cli::run_json(&["explain"]);
+    for group in ["rules", "reading"] {
+        for explanation in crate::cli::items(&all[group]) {
+            let advice = explanation["advice"].as_str().unwrap();
+            for order in imperative.captures_iter(advice) {
+                assert_eq!(&order["object"], "no", "{}: {advice}", explanation["id"]);
+            }
+        }
+    }
+}
