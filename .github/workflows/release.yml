@@ -1,4 +1,5 @@
 # A tag like v0.1.0 becomes a draft release with archives, Debian packages, container images and checksums.
+# The image for amd64 and arm64 is also pushed to the registry of the repository that runs this.
 name: release
 on:
   push:
@@ -47,7 +48,9 @@ jobs:
         if: runner.os == 'Linux'
         run: |
           files=$(echo target/artifacts/kraftlens-*-"$TARGET")
-          docker build -f .ci/Containerfile -t kraftlens "$files"
+          docker build -f .ci/Containerfile -t kraftlens \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --label "org.opencontainers.image.revision=$GITHUB_SHA" "$files"
           chmod -R go= sample-snapshots/demo
           docker run --rm --user "$(id -u)" -v "$PWD/sample-snapshots/demo:/data:ro" kraftlens info /data
           docker save kraftlens | gzip -n >"$files.image.tar.gz"
@@ -66,10 +69,27 @@ jobs:
     runs-on: ubuntu-24.04
     permissions:
       contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
     steps:
       - uses: actions/download-artifact@v4
         with:
           merge-multiple: true
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag kraftlens*
-        env:
-          GH_TOKEN: ${{ github.token }}
+      - name: Push the tested images under one name
+        run: |
+          # A registry takes only lowercase names.
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for cpu in x86_64 aarch64; do
+            docker load --input kraftlens-*-"$cpu"-unknown-linux-musl.image.tar.gz
+            docker tag kraftlens "$image-$cpu"
+            docker push "$image-$cpu"
+          done
+          docker buildx imagetools create --tag "$image" "$image-x86_64" "$image-aarch64"
+          docker run --rm --pull always "$image" --version
+          echo "IMAGE=$image" >>"$GITHUB_ENV"
+      - name: Draft the release
+        run: |
+          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag \
+            --notes "The container image for amd64 and arm64 is \`$IMAGE\`." kraftlens*
