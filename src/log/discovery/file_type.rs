@@ -197,7 +197,7 @@ fn classify_text(bytes: &[u8]) -> Option<FileContent> {
         "a quorum-state file"
     } else if has("topic_id:") && has("version:") {
         "a partition.metadata file"
-    } else if has("cluster.id") && (has("node.id") || has("broker.id") || has("version")) {
+    } else if is_meta_properties(&text) {
         "a meta.properties file (the node's identity)"
     } else if lines.next() == Some("0")
         && lines.next().is_some_and(|n| n.trim().parse::<u32>().is_ok())
@@ -207,6 +207,14 @@ fn classify_text(bytes: &[u8]) -> Option<FileContent> {
     } else {
         "a text file"
     }))
+}
+
+/// Whether a text sets the keys of a meta.properties file. Notes and logs only mention them.
+fn is_meta_properties(text: &str) -> bool {
+    let settings = text.lines().filter_map(|line| line.split_once(['=', ':']));
+    let keys: Vec<&str> = settings.map(|(key, _)| key.trim()).collect();
+    keys.contains(&"cluster.id")
+        && keys.iter().any(|key| matches!(*key, "node.id" | "broker.id" | "version"))
 }
 
 fn classify_index(bytes: &[u8]) -> Option<FileContent> {

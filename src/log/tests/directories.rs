@@ -199,6 +199,7 @@ fn non_metadata_files_are_described() {
             "a meta.properties file (the node's identity)",
         ),
         (b"hello\n".to_vec(), "a text file"),
+        (b"Check the cluster.id and node.id=1.\n".to_vec(), "a text file"),
         (Vec::new(), "an empty file"),
     ] {
         for name in ["00000000000000000000.log", "00000000000000000009-0000000001.checkpoint", "x"]
