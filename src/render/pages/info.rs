@@ -1,5 +1,6 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
+use super::cluster_names::{cluster_label, describe_id_collisions};
 use super::plan::{fix_rows, loss_on_start_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
@@ -7,7 +8,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Scope, Situation};
 use crate::evidence::log_dirs::is_or_was_controller;
-use crate::evidence::{ClusterRelation, IdCollision, Node, strip_common_prefix};
+use crate::evidence::{IdCollision, Node};
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::plan::Assessment;
@@ -140,63 +141,6 @@ impl Page {
     pub(crate) fn optional_line(&mut self, text: Option<String>, tone: Option<Tone>) {
         text.into_iter().for_each(|text| self.line(text, tone));
     }
-}
-
-/// The path of the copy that stands for a cluster, without what all paths have in common.
-pub(crate) fn cluster_label(assessment: &Assessment, all: &[Assessment]) -> String {
-    node_label(assessment.cluster.best_node(), all)
-}
-
-fn node_label(node: &Node, all: &[Assessment]) -> String {
-    strip_common_prefix(
-        node.path(),
-        all.iter().flat_map(|assessment| &assessment.cluster.nodes).map(|node| node.path()),
-    )
-}
-
-/// What clusters that share an id or a beginning have to do with each other, in sentences.
-pub(crate) fn describe_id_collisions(
-    all: &[Assessment],
-    collisions: &[IdCollision],
-) -> Vec<String> {
-    let nodes = |cluster: usize| {
-        join_and(all[cluster].cluster.nodes.iter().map(|node| node_label(node, all)))
-    };
-    let with = |relation| collisions.iter().filter(move |pair| pair.relation == relation);
-    let clusters = |relation| {
-        let indexes: BTreeSet<usize> =
-            with(relation).flat_map(|pair| [pair.older, pair.newer]).collect();
-        (!indexes.is_empty())
-            .then(|| join_and(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
-    };
-    let replaced = with(ClusterRelation::Replaced).map(|pair| {
-        let newer = nodes(pair.newer);
-        let older = nodes(pair.older);
-        format!(
-            "{newer}: the current cluster. {older}: an older one with the same cluster.id. Do \
-             not start it beside the others."
-        )
-    });
-    let formatted = with(ClusterRelation::Reformatted).map(|pair| {
-        format!(
-            "{}: the current node. {}: the same node before it was formatted again.",
-            nodes(pair.newer),
-            nodes(pair.older)
-        )
-    });
-    let clones = clusters(ClusterRelation::Cloned).map(|names| {
-        format!(
-            "{names} begin with the same records: a copy was started as a separate cluster. Do \
-             not start them side by side."
-        )
-    });
-    let strangers = clusters(ClusterRelation::Unrelated).map(|names| {
-        format!(
-            "{names} have only their cluster.id in common, so Kafka cannot notice when a node \
-             reaches the wrong cluster."
-        )
-    });
-    replaced.chain(formatted).chain(clones).chain(strangers).collect()
 }
 
 /// The second line of the page, and the steps that are not in it.

@@ -1,6 +1,7 @@
 //! The pages that the command line and the browser both show.
 
 pub(crate) mod change;
+pub(crate) mod cluster_names;
 pub(crate) mod compare_and_verify;
 pub(crate) mod details;
 pub(crate) mod info;
