@@ -443,10 +443,12 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     let is_by_release =
         |defect: &&Defect| matches!(defect.code, Code::UnsupportedLevel | Code::DraftVersion);
     if let Some(defect) = all().find(is_by_release) {
-        let description = format!(
-            "stops as a controller at {} unless its release supports it",
-            describe_offset(defect)
-        );
+        let place = describe_offset(defect);
+        let description = if defect.code == Code::DraftVersion {
+            format!("must know the draft format at {place}, like the build that wrote it")
+        } else {
+            format!("stops as a controller at {place} unless its release supports it")
+        };
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, description));
     }
     if let Some(defect) = all()
