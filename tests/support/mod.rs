@@ -78,6 +78,11 @@ pub(crate) fn is_large(sample: &Path) -> bool {
     sample.starts_with(samples().join("kafka-4.3.1-dynamic/controller-3001"))
 }
 
+/// Whether a directory is a partition with messages, like `orders-0`.
+pub(crate) fn is_data_partition(dir: &Path) -> bool {
+    dir.join("partition.metadata").exists() && !dir.ends_with("__cluster_metadata-0")
+}
+
 /// [`trees`] without the large sample, for tests of the output's structure, where it would only add
 /// time.
 pub(crate) fn small_trees() -> Vec<Golden> {

@@ -6,6 +6,7 @@ mod follow;
 mod generated_docs;
 pub(crate) mod inputs;
 mod json_schemas;
+mod sample_directories;
 mod samples;
 pub(crate) mod secrets;
 

@@ -339,7 +339,10 @@ fn clusters_table_flags_damaged_and_incomplete_states() {
 fn clusters_are_never_mixed_up() {
     let out = tempdir().unwrap();
     // Refused: a log without meta.properties, and two clusters with the same id.
-    assert_eq!(run(&samples().join("transactions"), out.path(), &[]).status, 2);
+    let without_id = tempdir().unwrap();
+    copy_dir(&samples().join("transactions"), without_id.path());
+    fs::remove_file(without_id.path().join("meta.properties")).unwrap();
+    assert_eq!(run(without_id.path(), out.path(), &[]).status, 2);
     let same_id = samples().join("kafka-3.9.2-static");
     assert_eq!(run(&samples().join("kafka-3.3.2-static"), out.path(), &[arg(&same_id)]).status, 2);
     assert_eq!(run(&demo(), out.path(), &[arg(&same_id), "--cluster-id", "c"]).status, 2);

@@ -1,23 +1,24 @@
 //! The samples and goldens are complete and unmodified, and correspond to each other.
 
-use crate::support::{files, samples, trees, walk};
+use crate::support::{files, is_data_partition, samples, trees, walk};
 use std::path::{Path, PathBuf};
 
-/// The files that Kafka wrote. The demo has a script instead of goldens.
+/// The samples with goldens. The demo has a script instead, and the broken cluster has a drill.
 fn written_by_kafka() -> impl Iterator<Item = PathBuf> {
-    walk(&samples()).into_iter().filter(|path| !path.starts_with(samples().join("demo")))
+    walk(&samples())
+        .into_iter()
+        .filter(|path| !path.starts_with(samples().join("demo")))
+        .filter(|path| !path.starts_with(samples().join("broken")))
 }
 
 fn is_metadata(path: &Path) -> bool {
     let name = path.file_name().unwrap().to_str().unwrap();
     let dir = path.parent().unwrap();
-    let partition = dir.join("partition.metadata");
-    // Only the metadata partition and hand-made directories count: directories like `orders-0` hold
-    // user data.
-    let user_data = partition.exists() && !dir.ends_with("__cluster_metadata-0");
     let second_bootstrap =
         name == "bootstrap.checkpoint" && dir.join(".kafka_cleanshutdown").exists();
-    (name.ends_with(".log") || name.ends_with(".checkpoint")) && !user_data && !second_bootstrap
+    (name.ends_with(".log") || name.ends_with(".checkpoint"))
+        && !is_data_partition(dir)
+        && !second_bootstrap
 }
 
 #[test]
@@ -44,11 +45,18 @@ fn dumps_use_relative_file_names() {
     }
 }
 
+/// Whether this is the meta.properties that gives a made-up sample its cluster id.
+fn is_hand_written(path: &Path) -> bool {
+    let name = path.strip_prefix(samples()).unwrap().to_str().unwrap();
+    path.ends_with("meta.properties") && !name.starts_with("kafka-")
+}
+
 /// A checkout that translates line ends or drops a file makes every other comparison meaningless.
 #[test]
 fn sample_sizes_are_unchanged() {
     let bytes: u64 = written_by_kafka()
         .filter(|path| !path.ends_with("README.md"))
+        .filter(|path| !is_hand_written(path))
         .map(|path| path.metadata().unwrap().len())
         .sum();
     assert_eq!(bytes, 2_245_938);

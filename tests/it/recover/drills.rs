@@ -106,6 +106,17 @@ fn check_row(row: &Value) {
 }
 
 #[test]
+fn broken_sample_gets_the_plan_that_kafka_has_judged() {
+    let row = rows().into_iter().find(|row| row["drill"] == "corrupt-batch-single").unwrap();
+    let sample = crate::support::samples().join("broken");
+
+    let plan = crate::cli::run_json(&["recover", arg(&sample)]);
+
+    assert_eq!(plan["planId"], row["plan"]);
+    assert_eq!(row["verdict"], "whole");
+}
+
+#[test]
 fn plans_are_those_that_kafka_has_judged() {
     use rayon::prelude::*;
     let rows = rows();

@@ -66,6 +66,7 @@ fn state_dirs() -> Vec<PathBuf> {
         .map(|file| file.parent().unwrap())
         // Skip the partition directories of a broker's other topics.
         .filter(|dir| is_metadata(dir) || !dir.to_str().unwrap().contains("/broker-"))
+        .filter(|dir| !crate::support::is_data_partition(dir))
         .map(|dir| match dir.parent() {
             // Use the node's directory, because meta.properties is beside the metadata directory.
             Some(node) if is_metadata(dir) => node.into(),
