@@ -61,7 +61,8 @@ struct Cli {
 const LONG_VERSION: &str = concat!(
     env!("CARGO_PKG_VERSION"),
     env!("KRAFTLENS_COMMIT"),
-    "\nreads metadata of Apache Kafka 3.3 to 4.5 (metadata.version 3.3-IV3 to 4.5-IV1)",
+    "\nreads metadata of Apache Kafka 3.3 to 4.4, and the drafts of 4.5",
+    "\n(metadata.version 3.3-IV3 to 4.5-IV1)",
     "\ndrafts that may still change: RegisterBrokerRecord version 5 (static configs),",
     "\nMirrorTopicStateChangeRecord and metadata.version 4.5-IV1",
 );

@@ -19,6 +19,7 @@ const FOREGROUND: [u8; 3] = [0xe6, 0xed, 0xf3];
 const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
     ("overview", DEMO, (120, 36), ""),
     ("timeline", DEMO, (120, 28), "2/rolling<Enter><Esc> "),
+    ("time-travel", DEMO, (120, 28), "2/rolling<Enter><Esc>:12:48<Enter>"),
     ("configs", DEMO, (100, 24), "5j"),
     ("nodes", DEMO, (110, 30), "4G"),
     ("topics", DEMO, (150, 28), "3/orders<Enter><Esc>"),

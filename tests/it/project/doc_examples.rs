@@ -27,7 +27,7 @@ fn split_command_line(line: &str) -> Vec<String> {
 
 #[test]
 fn readme_shows_real_output() {
-    check("README.md", ("node1", "tests/cases/brokers/cluster-stopped/one-broker-down"), 3);
+    check("README.md", ("sample-snapshots/", "sample-snapshots/"), 2);
 }
 
 #[test]

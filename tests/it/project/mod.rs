@@ -3,6 +3,8 @@
 mod case_index;
 #[cfg(feature = "cli")]
 pub(crate) mod demo_sample;
+#[cfg(feature = "cli")]
+mod doc_commands;
 pub(crate) mod doc_examples;
 mod doc_references;
 pub(crate) mod fuzz;
