@@ -109,7 +109,8 @@ pub fn diagnose(
 
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &outcome);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
-        evidence_gaps.push("the records that Kafka does not load, which `verify` reads".to_owned());
+        evidence_gaps
+            .push("older records that Kafka does not load (`verify` reads them)".to_owned());
     }
     let audited_state = audit.audited_state().clone();
     let baselined_count = audit.baselined_count;

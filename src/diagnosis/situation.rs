@@ -175,8 +175,8 @@ impl Situation {
                 "Formatted, but never started: there is no cluster state here yet.".to_owned()
             }
             Self::BootstrapFileOnly => {
-                "This file has only what formatting asked for. The node's state is in \
-                 __cluster_metadata-0."
+                "This file has only the initial settings from kafka-storage.sh. The node's state \
+                 is in __cluster_metadata-0."
                     .to_owned()
             }
             Self::AwaitingLeader => {

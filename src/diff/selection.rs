@@ -46,7 +46,8 @@ impl FromStr for SelectionTerm {
             }
             _ => {
                 return Err(format!(
-                    "{text} has no object of a cluster; `kraftlens help objects` lists them"
+                    "{text} does not select any object of a cluster; `kraftlens help objects` \
+                     lists them"
                 ));
             }
         }

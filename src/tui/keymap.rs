@@ -188,8 +188,20 @@ pub(crate) const BINDINGS: &[Binding] = {
             "the previous panel",
         ),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
-        bind(Go, &[K::Char('q')], C::Close, "quit", "close what is on top; in a main view: quit"),
-        bind(Go, &[K::Char('?')], C::Help, "help", "the keys that work here; again: all keys"),
+        bind(
+            Go,
+            &[K::Char('q')],
+            C::Close,
+            "quit",
+            "close what is on top, or quit from a main view",
+        ),
+        bind(
+            Go,
+            &[K::Char('?')],
+            C::Help,
+            "help",
+            "show the keys that work here; press again for all keys",
+        ),
         bind(
             Go,
             &[K::Char('C')],
@@ -214,7 +226,7 @@ pub(crate) const BINDINGS: &[Binding] = {
         ),
         bind(Go, &[K::Ctrl('z')], C::Suspend, "suspend", "suspend to the shell (resume with fg)"),
         bind(Go, &[K::Ctrl('c')], C::Quit, "quit", "quit"),
-        bind(Selection, &[K::Enter], C::Open, "open", "open it; on an event: go to that moment"),
+        bind(Selection, &[K::Enter], C::Open, "open", "open it, or go to the moment of an event"),
         bind(
             Selection,
             &[K::Char('d')],
@@ -257,7 +269,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char('Y')],
             C::CopyValue,
             "copy",
-            "copy its details; inside them: the selected value",
+            "copy its details, or the value selected in them",
         ),
         bind(
             List,
@@ -268,7 +280,13 @@ pub(crate) const BINDINGS: &[Binding] = {
         ),
         bind(List, &[K::Char('n')], C::NextMatch, "next", "next match"),
         bind(List, &[K::Char('N')], C::PreviousMatch, "previous", "previous match"),
-        bind(List, &[K::Char('s')], C::Sort, "sort", "sort by a column; again: reverse"),
+        bind(
+            List,
+            &[K::Char('s')],
+            C::Sort,
+            "sort",
+            "sort by a column; choose it again to reverse",
+        ),
         bind(
             List,
             &[K::Char('a')],
@@ -314,7 +332,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char('F')],
             C::ToggleFollow,
             "follow",
-            "follow a running node's log; again: stop",
+            "follow a running node's log; press again to stop",
         ),
         bind(Move, &[K::Down, K::Char('j')], C::Down, "down", "one line down"),
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),
@@ -348,7 +366,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Backspace, K::Ctrl('h')],
             C::Edit(I::DeletePrevChar),
             "",
-            "delete; on an empty line: cancel",
+            "delete a character, or cancel on an empty line",
         ),
         bind(
             Typing,

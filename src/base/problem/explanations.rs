@@ -140,7 +140,8 @@ impl Code {
             .multi_controller_advice(COMPARE_COPIES),
             Self::SegmentNameMismatch => help(
                 "The file was renamed, or copied under the name of another one.",
-                "Kafka uses the name. It refuses to start when the offsets are too far from it.",
+                "Kafka takes the first offset from the file name. It refuses to start if the \
+                 offsets in the file are too far from that.",
                 "Rename the file after its first offset, or move it away if that name is taken.",
             ),
             Self::NoFooter => help(
@@ -180,8 +181,8 @@ impl Code {
             .multi_controller_advice(FIND_INTACT_COPY),
             Self::SnapshotIdMismatch => help(
                 "The snapshot was renamed, or it is from another cluster.",
-                "Kafka uses the name. It may delete the whole log for a snapshot that seems to \
-                 be ahead.",
+                "Kafka takes the end offset from the file name. It may delete the whole log for \
+                 a snapshot that seems to be ahead.",
                 "Move the snapshot away before the node starts, unless the log begins where it \
                  ends.",
             ),
@@ -193,7 +194,7 @@ impl Code {
             )
             .multi_controller_advice("Compare with the snapshot of another controller."),
             Self::SnapshotDiffersFromLog => help(
-                "The snapshot lacks objects that the log has, or has others.",
+                "The snapshot does not have the same objects as the log at that offset.",
                 "Kafka starts from the snapshot. Brokers treat the partitions of missing topics \
                  as strays.",
                 "Move the snapshot away before the node starts, if the log has everything.",
@@ -226,8 +227,8 @@ impl Code {
                 "Run kraftlens as the user that Kafka runs as, or with sudo.",
             ),
             Self::LeaderChangeMismatch => help(
-                "An epoch has one leader, and begins with its record. Parts of two logs were put \
-                 together, or a node led that was not elected.",
+                "Each epoch has one leader, and begins with a record that names it. Parts of two \
+                 logs were put together, or a node led that was not elected.",
                 "Kafka does not check it at start.",
                 CHECK_MIXED_COPIES,
             )
@@ -421,7 +422,7 @@ impl Code {
                  belongs to.",
             ),
             Self::UnexpectedDirectory => help(
-                "Somebody made a directory in the log directory.",
+                "Somebody created a directory in the log directory that is not a partition.",
                 "Kafka refuses to start while it is there.",
                 "Move it out of the log directory.",
             ),
@@ -555,8 +556,8 @@ impl Code {
                  file was copied in.",
                 "Unless it runs as root, Kafka takes the log directory offline. If the metadata \
                  is on that disk, it stops.",
-                "Give the log directory and all in it back to Kafka's user with chown -R. Delete \
-                 nothing.",
+                "Give the log directory and everything in it back to Kafka's user with chown -R. \
+                 Delete nothing.",
             ),
             Self::PartlyAppliedPlan => help(
                 "`kraftlens apply` has not been run on every node, or it was undone on some.",
@@ -670,7 +671,8 @@ impl Code {
                  node starts.",
             ),
             Self::LogEndsInsideBatch => help(
-                "The same records are cut into other batches on this node than on the leader.",
+                "This node has the same records as the leader, but its batches begin at \
+                 different offsets.",
                 "The node stops at its first fetch, because the batch that it gets begins before \
                  its own end.",
                 "Keep the node stopped while the others have no leader. It needs a new copy of \

@@ -152,7 +152,7 @@ impl MomentSpec {
                         format!("just before {}: {cause}", Utc(first.start.time))
                     }
                     ProblemOnset::BeforeLog(first) => {
-                        format!("this was so from the start: {}", first.title())
+                        format!("the problem is older than the log: {}", first.title())
                     }
                 };
                 let offset = history.last_healthy_offset(&log);

@@ -41,9 +41,9 @@ impl SelectionArgs {
         match terms
             .find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?)))
         {
-            Some((text, reason)) => {
-                Err(usage_error(format!("--only: {text} would never differ: {reason}")))
-            }
+            Some((text, reason)) => Err(usage_error(format!(
+                "--only: {text} can never show a difference, because {reason}"
+            ))),
             None => self.check_names_exist(&images, |_| false),
         }
     }

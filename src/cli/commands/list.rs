@@ -213,7 +213,7 @@ fn refused_thread_count_note(state: &State, files: &[ServerProperties]) -> Optio
     let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
     let refused =
         problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;
-    Some(format!("{}, and drops the dynamic configs beside it", refused.summary))
+    Some(format!("{}, and ignores the other dynamic configs of the same scope", refused.summary))
 }
 
 /// Says where static configs come from, unless all brokers reported theirs.

@@ -65,7 +65,7 @@ pub(crate) struct PreflightArgs {
     #[arg(long, value_enum, value_name = "VARIANT")]
     kafka: Option<KafkaVariantArg>,
 
-    /// Show each feature, who decides, and every node that blocks
+    /// Show each feature, the deciding controller, and all blocking nodes
     #[arg(short, long)]
     verbose: bool,
 

@@ -89,14 +89,25 @@ impl Cause {
     /// The summary, with the nodes that it is about if the cluster has others.
     pub(crate) fn title(&self, cluster: &Cluster) -> String {
         let summary = &self.problem.summary;
-        match self.nodes.as_slice() {
-            _ if self.summary_names_nodes => summary.clone(),
-            _ if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) => {
-                summary.clone()
-            }
-            nodes if nodes.len() == cluster.nodes.len() => format!("on every node, {summary}"),
-            nodes => format!("on {}, {summary}", cluster.node_names(nodes)),
+        if self.summary_names_nodes {
+            return summary.clone();
         }
+        if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) {
+            return summary.clone();
+        }
+        if self.nodes.len() == cluster.nodes.len() {
+            return format!("on every node, {summary}");
+        }
+
+        // A summary whose subject is the node does not need to be introduced with it.
+        let names = cluster.node_names(&self.nodes);
+        for role in ["node", "broker", "controller"] {
+            let subject = format!("{} ", names.replacen("node", role, 1));
+            if summary.starts_with(&subject) {
+                return summary.clone();
+            }
+        }
+        format!("on {names}, {summary}")
     }
 
     /// The title as a sentence, followed by the number of offline partitions if it causes any.

@@ -115,7 +115,7 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
                     Code::SplitBrain,
                     format!("split brain: {winning_names} and {names} {how}"),
                 )
-                .fix(Fix::new(action).when("if the other side matters more"))
+                .fix(Fix::new(action).when("if you would rather keep the other side"))
             }
             ForkKind::Reformatted => {
                 let were = singular_or_plural(&other, "was", "were");

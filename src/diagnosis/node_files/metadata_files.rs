@@ -68,7 +68,9 @@ pub(crate) fn check_files(
         && has_only_empty_files(&node.log)
     {
         let summary =
-            "every file in the metadata directory is empty, so this copy is useless".to_owned();
+            "every file in the metadata directory is empty, so nothing can be restored from this \
+             copy"
+                .to_owned();
         let fix = Fix::new("find another copy; do not repair these files");
         let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();

@@ -188,10 +188,9 @@ impl ClusterEvent {
         let mut details = Vec::from_iter(release);
         match &self.kind {
             Kind::Election { no_leader_ms, .. } => {
-                details.extend(
-                    no_leader_ms
-                        .map(|ms| format!("there was none for up to {}", rounded_duration(ms))),
-                );
+                details.extend(no_leader_ms.map(|ms| {
+                    format!("the quorum had no leader for up to {}", rounded_duration(ms))
+                }));
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}

@@ -70,7 +70,7 @@ pub(crate) fn listener_error(
     if !maps_only_to_protocols(file) {
         return Some((
             PROTOCOL_MAP,
-            format!("an entry of {PROTOCOL_MAP} ends in none of {}", PROTOCOLS.join(", ")),
+            format!("an entry of {PROTOCOL_MAP} does not end in one of {}", PROTOCOLS.join(", ")),
         ));
     }
     let mapped = names(PROTOCOL_MAP)
@@ -103,7 +103,7 @@ pub(crate) fn listener_error(
         }
         return Some((
             LISTENERS,
-            format!("{LISTENERS} and {CONTROLLER_NAMES} do not fit process.roles"),
+            format!("{LISTENERS} and {CONTROLLER_NAMES} do not match process.roles"),
         ));
     }
 

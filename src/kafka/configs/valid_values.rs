@@ -136,7 +136,7 @@ fn empty_entry_error(definition: &ConfigKey, value: &str, release: Release) -> O
     let reason = match value.trim() {
         "" if is_required => "it must not be empty",
         list if list.contains(',') && list.split(',').any(|entry| entry.trim().is_empty()) => {
-            "it has a comma too many"
+            "it has an extra comma"
         }
         _ => return None,
     };

@@ -133,7 +133,7 @@ pub fn parse_voter_ids(text: &str) -> std::result::Result<Vec<i32>, String> {
             .filter(|id| *id >= 0)
             .ok_or_else(|| format!("{entry:?} is neither ID nor ID@HOST:PORT"))?;
         if ids.contains(&id) {
-            return Err(format!("{id} comes twice"));
+            return Err(format!("{id} is listed twice"));
         }
         ids.push(id);
     }

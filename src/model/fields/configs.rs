@@ -133,7 +133,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
     Field::text(
         "most",
-        "the most common value, and its brokers; static unless only dynamic ones differ",
+        "the most common static value and its brokers; the dynamic value if the static ones agree",
     )
     .default_column()
     .derive_from_state(|o, d, to| {
@@ -154,7 +154,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
         }),
     Field::time(
         "since",
-        "when the last of the other brokers changed to its value, if the log shows it",
+        "when a broker last changed to one of the other values, if the log shows it",
     )
     .default_column()
     .derive_from_state(|o, d, to| {

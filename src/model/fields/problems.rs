@@ -59,7 +59,7 @@ pub(super) static PROBLEM: &[Field] = &[
     ),
     Field::text("kafka", "what Kafka does with it")
         .read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
-    Field::text("effect", "the same as a fixed value, if it affects a node's start")
+    Field::text("effect", "a stable code for what Kafka does, if it affects a node's start")
         .read_defect(|p, to| to.put(p.startup_effect.map(|effect| effect.name()))),
     Field::new("details", T::Fields, "", "further facts for people").read_problem(|p, to| {
         to.put_all(

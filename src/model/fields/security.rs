@@ -64,13 +64,14 @@ pub(super) static SCRAM: &[Field] = &[
         .derive(|o, to| {
             to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))
         }),
-    Field::text("setWith", "format (kafka-storage.sh, whose later runs change nothing) or alter")
-        .default_column()
-        .derive(|o, to| {
-            to.put(
-                is_bootstrap_record(o).map(|is_format| if is_format { "format" } else { "alter" }),
-            )
-        }),
+    Field::text(
+        "setWith",
+        "how it was set: format (by the first run of kafka-storage.sh) or alter",
+    )
+    .default_column()
+    .derive(|o, to| {
+        to.put(is_bootstrap_record(o).map(|is_format| if is_format { "format" } else { "alter" }))
+    }),
     Field::text("salt", "secret").read(|o, to| write_secret(scram(o).map(|r| r.salt), to)),
     Field::text("storedKey", "secret")
         .read(|o, to| write_secret(scram(o).map(|r| r.stored_key), to)),

@@ -161,14 +161,14 @@ impl ControllerLifecycle {
             (ControllerState::RoleUnknown | ControllerState::NotAVoter, form) => match form {
                 FeatureRangeRewrite::Original => format!("blocks {blocked}"),
                 FeatureRangeRewrite::Permissive => {
-                    "blocks nothing: it claims every level".to_owned()
+                    "blocks nothing, because it claims to support every level".to_owned()
                 }
                 FeatureRangeRewrite::Missing => "blocks every upgrade".to_owned(),
             },
             (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => {
                 match (form, &levels) {
                     (FeatureRangeRewrite::Original, _) => {
-                        format!("blocked {blocked}; on stock Kafka it still does")
+                        format!("blocks {blocked}, unless Kafka is patched")
                     }
                     (FeatureRangeRewrite::Permissive, Some(levels)) => {
                         format!("blocked {levels}; now blocks nothing")
@@ -188,7 +188,7 @@ impl ControllerLifecycle {
     pub(crate) fn cleanup_advice(&self) -> Option<&'static str> {
         Some(match self.state {
             ControllerState::DecommissionedVoter => {
-                "Restart it so that it counts again, or remove it from the voters."
+                "Restart it so that upgrades check it again, or remove it from the voters."
             }
             ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",
             ControllerState::Decommissioned => {

@@ -82,7 +82,7 @@ named! {
         MoveReplicas = "replicas to move back",
         ElectLeaders = "leaders to elect",
         Voters = "voters",
-        UnregisterNodes = "nodes that were not there",
+        UnregisterNodes = "nodes that were added since",
         LowerFeatures = "feature levels to lower",
         Unrestorable = "what cannot be restored",
     }

@@ -183,10 +183,10 @@ impl Adviser<'_> {
                 RemedyAction::IntermediateUpgrade { release, needs_node_upgrade } => {
                     if *needs_node_upgrade {
                         fixes.push(Fix::new(format!(
-                            "upgrade all nodes to Kafka {release}, and no further"
+                            "upgrade all nodes to Kafka {release}, not to a later release"
                         )));
                     }
-                    let raise = format!("raise {METADATA_VERSION} to that of Kafka {release}");
+                    let raise = format!("raise {METADATA_VERSION} to the level of Kafka {release}");
                     fixes.push(self.fix_with_command(
                         raise,
                         AdminCommand::UpgradeMetadataVersion { release: release.to_string() },
@@ -248,7 +248,7 @@ impl Adviser<'_> {
         let fixes = first.iter().filter_map(|node| node.id()).map(|id| match task {
             NodeTask::UnregisterBroker => {
                 let remove = match self.count_replicas(id) {
-                    0 => "remove it (no replica is there)".to_owned(),
+                    0 => "remove it (it has no replicas)".to_owned(),
                     replicas => format!(
                         "move {} away and remove it",
                         counted(replicas, "replica", "replicas")

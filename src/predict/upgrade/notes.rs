@@ -103,7 +103,9 @@ pub(crate) fn collect_notes(
         if change.level == 0 && change.kind == UpgradeType::Upgrade {
             add(
                 "tool-refuses",
-                format!("kafka-features.sh refuses {feature}=0 as an upgrade: use its downgrade"),
+                format!(
+                    "kafka-features.sh refuses {feature}=0 as an upgrade: use its downgrade command"
+                ),
             );
         }
         if feature == METADATA_VERSION

@@ -179,7 +179,7 @@ impl Tree<'_> {
         };
         if matches!(object.id(), Id::Controller(id) | Id::Voter(id) if is_decommissioned_voter(*id))
         {
-            return StatusMark::Error.with_text("decommissioned, yet a voter");
+            return StatusMark::Error.with_text("decommissioned, but still a voter");
         }
         match object.data() {
             ObjectData::Partition(_, partition) => partition_annotation(partition),

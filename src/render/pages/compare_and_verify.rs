@@ -131,7 +131,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
         )),
         (None, Some(second)) => {
             parts.push(match state_changing_records(&node.log, second).count() as u64 {
-                0 => "no change that is only here".to_owned(),
+                0 => "it has no change that the other copies lack".to_owned(),
                 count => format!(
                     "{} that no other copy has",
                     counted(Thousands(count), "change", "changes")

@@ -215,7 +215,7 @@ impl<'a> DetailsBuilder<'_, 'a> {
         });
         if let Some((since, partition)) = times.max_by_key(|(since, _)| since.offset) {
             self.last_changes
-                .push((since, format!("the latest change of a partition ({})", partition.id())));
+                .push((since, format!("partition {} changed most recently", partition.id())));
         }
     }
 
@@ -300,8 +300,11 @@ impl<'a> DetailsBuilder<'_, 'a> {
         let mut rows: Vec<Row> = exact.into_iter().take(MAX_CHANGES).map(row).collect();
         if let Some(since) = hidden.iter().map(|(since, _)| *since).max_by_key(|since| since.offset)
         {
-            let what =
-                if rows.is_empty() { "everything; the files do not say when" } else { "the rest" };
+            let what = if rows.is_empty() {
+                "the files do not show when any of this was set"
+            } else {
+                "the rest"
+            };
             if rows.len() < MAX_CHANGES {
                 rows.push(row((since, what.to_owned())).with_tone(Tone::Dim));
             }

@@ -396,8 +396,8 @@ impl PreflightPageBuilder<'_> {
         let source = match cluster.active_controller.source {
             RangeSource::Given => "according to --release",
             RangeSource::Registration => "according to its registration",
-            RangeSource::Controllers => "like the newest registered controller",
-            RangeSource::Brokers => "like the newest broker",
+            RangeSource::Controllers => "assumed from the newest registered controller",
+            RangeSource::Brokers => "assumed from the newest broker",
             RangeSource::NewestRelease => "the newest known release",
         };
         let leader = leader.as_deref().unwrap_or("an unknown controller");

@@ -70,7 +70,10 @@ pub(crate) fn outage_per_broker_page(
         let QuorumOutcome { all: voters, majority, .. } = &first.quorum;
         let text = match voters.len() {
             0 => "unknown: the log names no voters".to_owned(),
-            1 => format!("{}, the only voter: without it no metadata changes", join_and(voters)),
+            1 => format!(
+                "{}, the only voter: the metadata cannot change without it",
+                join_and(voters)
+            ),
             _ if voters.len() > *majority => {
                 format!("any one of {} can be switched off", join_and(voters))
             }
@@ -221,9 +224,10 @@ fn quorum_row(voters: &QuorumOutcome) -> Row {
             Row::new("quorum", format!("{counts}; it elects a new leader"))
         }
         Some(true) => Row::new("quorum", counts),
-        Some(false) => {
-            Row::new("quorum", format!("{counts}: no metadata changes until a majority is back"))
-                .with_tone(Tone::Error)
-        }
+        Some(false) => Row::new(
+            "quorum",
+            format!("{counts}: the metadata cannot change until a majority is back"),
+        )
+        .with_tone(Tone::Error),
     }
 }

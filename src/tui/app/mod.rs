@@ -464,7 +464,8 @@ impl Model {
         let (view, _) = browser.active_view_mut();
         view.begin_filter();
         let Some(filter) = view.filter() else {
-            self.status_message = Some("nothing to filter here; : finds any object".to_owned());
+            self.status_message =
+                Some("nothing to filter here; press : to find any object".to_owned());
             return;
         };
         self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) };

@@ -171,7 +171,7 @@ impl TimeTravel {
             was_readable: true,
         });
         self.spawn_log_poller(executor);
-        "following the log; F stops"
+        "following the log; press F to stop"
     }
 
     pub(crate) fn spawn_log_poller(&mut self, executor: &Executor) {

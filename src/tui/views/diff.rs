@@ -130,8 +130,11 @@ impl DiffSource {
         let notes: String =
             notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
         let rows = lines.iter().take(MAX_LISTED_CHANGES).map(|line| to_row(line, reveal)).collect();
-        let empty =
-            if is_damaged { "Nothing that can be read differs." } else { "Nothing differs." };
+        let empty = if is_damaged {
+            "No differences were found in what could be read."
+        } else {
+            "Nothing differs."
+        };
         Some(
             Listing::new(rows, empty)
                 .with_summary(format!("{}{notes} {description}", Thousands(totals.changes))),

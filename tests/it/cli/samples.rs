@@ -152,7 +152,7 @@ fn planned_facts_can_be_read() {
         ),
         (
             vec!["ls", arg(&marked.join("marked-live-voter")), "/quorum/voters"],
-            vec!["3003  decommissioned, yet a voter\n"],
+            vec!["3003  decommissioned, but still a voter\n"],
         ),
         (
             vec!["info", "-v", arg(&configs)],

@@ -200,8 +200,9 @@ pub(crate) fn run(
     }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
-        global
-            .queue_note(format!("left out {count} that may be due to this; --untrusted shows all"));
+        global.queue_note(format!(
+            "left out {count} that the damage may have caused; --untrusted shows them"
+        ));
     }
     Ok(outcome)
 }

@@ -94,7 +94,10 @@ pub(super) fn run(
         }
         outcome.has_failed = true;
     } else if is_empty {
-        writeln!(console.err, "kraftlens: none of its changes is selected")?;
+        writeln!(
+            console.err,
+            "kraftlens: the object has changes, but your options select none of them"
+        )?;
     }
     Ok(outcome)
 }

@@ -24,9 +24,9 @@ const MAX_SHOWN_WARNINGS: usize = 5;
 /// Pack the evidence of some nodes into one small file
 ///
 /// The bundle is a tar.gz with the metadata, the identity and offset files, server.properties, and
-/// a summary of each partition directory. It never has a message. Every command reads it, and
-/// `verify` checks it against its manifest. The nodes may be running, and their volumes may be
-/// read-only.
+/// a summary of each partition directory. It contains no messages of topics. Every command reads
+/// it, and `verify` checks it against its manifest. The nodes may be running, and their volumes may
+/// be read-only.
 ///
 /// Secrets and damaged bytes are masked, but the names of topics, users and hosts stay. With
 /// --reveal the metadata is copied exactly. Only that is a backup, and only that can be the source

@@ -76,7 +76,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     {
         violations.set_summary_template(SummaryTemplate::WithNames(
             "broker",
-            "{is down|are down, and none of them by a controlled shutdown}",
+            "{is down|are down, and none of them was shut down cleanly}",
         ));
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
@@ -98,7 +98,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
     add_fixes(context, &ids, offline, violations);
     if let Some(first) = stalled.first() {
-        let kind = ConsequenceKind::Custom("moves that wait");
+        let kind = ConsequenceKind::Custom("stalled moves");
         violations.add_consequence(kind, stalled.len() as u64, Some(first.partition_name.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
         violations

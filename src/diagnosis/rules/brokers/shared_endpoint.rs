@@ -71,7 +71,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             if let Some((address, (other, _))) =
                 owners.claim_and_find_conflict((voter.id.0, set.record), addresses)
             {
-                let detail = format!("at {address}, as voter {other}");
+                let detail = format!("at {address}, which voter {other} uses too");
                 violations.add(Id::Voter(voter.id.0), set.record, detail);
                 shared = Some(address);
             }

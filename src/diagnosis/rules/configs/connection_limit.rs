@@ -57,7 +57,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                     "{key}={limit} locks the nodes out: after a restart no broker comes up"
                 ));
                 let detail = format!(
-                    "{limit} {}; the nodes alone need {needed} or more",
+                    "{limit} {}; the cluster's own nodes need at least {needed}",
                     context.format_since(record)
                 );
                 violations.add(Id::Config(resource.clone(), key.clone()), record, detail);

@@ -73,8 +73,8 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             "broker {broker} refuses {key}={requested} at its next start{unless}"
         ));
         let detail = format!(
-            "{requested}, but broker {broker} starts with {start}; it drops the configs beside \
-             it, too"
+            "{requested}, but broker {broker} starts with {start}; it then ignores the other \
+             dynamic configs of the same scope too"
         );
         violations.add(id, setting.record, detail);
         violations.add_fix(format!(

@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Ch
         "A controller that leads is a voter and in use, but patched Kafka ignores it when it \
          decides on an upgrade: a level may be finalized that this voter cannot read.",
     advice:
-        "Do not raise any feature. Restart the controller: it then registers again and counts \
-         again. To retire it, remove it from the quorum first.",
+        "Do not raise any feature. Restart the controller: it then registers again, and Kafka \
+         checks it before upgrades. To retire it, remove it from the quorum first.",
     kafka_references: "LeaderChangeMessage, KAFKA-20395",
 });
 

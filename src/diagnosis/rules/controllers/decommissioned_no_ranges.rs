@@ -7,9 +7,9 @@ pub(crate) const RULE: Rule = rule!("decommissioned-no-ranges",
         "decommissioned controller(s) {lists|list} no supported features",
     ),
     meaning:
-        "No known patch writes the feature __decommissioned_controller alone: it keeps the \
-         ranges of the others, or opens them. Kafka reads a feature that is not listed as 0 to 0, \
-         so this registration blocks every upgrade while stock Kafka leads.",
+        "Every known patch keeps or widens the ranges of the other features when it adds \
+         __decommissioned_controller. Kafka reads a feature that is not listed as 0 to 0, so this \
+         registration blocks every upgrade while stock Kafka leads.",
     advice:
         "Let only patched controllers lead while you upgrade. If the controller registers again, \
          decommission it with a patched Kafka.",

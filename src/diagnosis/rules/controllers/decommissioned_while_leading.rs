@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-while-leading",
          patched Kafka refuses to, so something else wrote it.",
     advice:
         "Do not raise any feature before you have restarted the controller: it then registers \
-         again and counts again. Find out what wrote the record.",
+         again, and Kafka checks it before upgrades. Find out what wrote the record.",
     kafka_references: "LeaderChangeMessage, KAFKA-20395",
 });
 

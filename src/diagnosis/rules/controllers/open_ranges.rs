@@ -6,9 +6,9 @@ pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::Sta
         "controller", "{claims|claim} to support every level, but {is|are} not decommissioned",
     ),
     meaning:
-        "No software registers ranges up to 32767. Somebody opened them so that a controller \
-         that has left no longer blocks upgrades, but nothing records why. A controller that is \
-         still in use would accept a level that it cannot read.",
+        "No software registers ranges up to 32767. Somebody widened them so that a controller \
+         that has left no longer blocks upgrades, but did not decommission it. A controller that \
+         is still in use would accept a level that it cannot read.",
     advice:
         "If the controller runs, restart it: it registers what it supports. If it has left, \
          decommission it with a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
@@ -28,7 +28,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let when = if can_unregister_controllers(context) {
         IF_NODE_GONE
     } else {
-        "if it has left (patched Kafka)"
+        "if it is retired and Kafka is patched"
     };
     violations.add_fix_per_object(when, |id| retire_controller_fix(context, id));
 }

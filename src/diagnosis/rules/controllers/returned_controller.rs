@@ -23,11 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let began = context.describe_decommission(decommission);
         let cleared = context.format_at(end);
-        violations.add(
-            Id::Controller(id),
-            end,
-            format!("{began}, cleared {cleared} by its registration"),
-        );
+        violations.add(Id::Controller(id), end, format!("{began}, and registered again {cleared}"));
     }
     let when = "if that was not intended";
     violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");

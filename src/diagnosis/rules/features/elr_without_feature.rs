@@ -8,7 +8,8 @@ pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CH
     ),
     meaning:
         "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes \
-         that start from it do not know who may lead without loss, others still do.",
+         that start from that snapshot no longer know which replicas can lead without loss, while \
+         the other nodes still know.",
     advice:
         "Bring the partitions back into their ISR before a controller restarts, or turn the \
          feature on again.",

@@ -4,8 +4,8 @@ pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check
     title: "Registrations that list a feature twice",
     summary: SummaryTemplate::WithCount("registration(s) {lists|list} a feature more than once"),
     meaning:
-        "Kafka makes a map of the list, in which the last entry of a name counts; a reader that \
-         takes the first sees another range. No release writes such a list by itself.",
+        "Kafka uses the last entry for each feature, so a tool that uses the first one sees a \
+         different range. No release writes such a list by itself.",
     advice:
         "Restart the node: it registers again. If a controller has left, find out whether its \
          registration was written by hand.",

@@ -176,7 +176,7 @@ impl<'a> PartitionContext<'a> {
     // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
     pub(crate) fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
-        let text = format!("{min} wanted by {}", source.label());
+        let text = format!("{min} required by {}", source.label());
         let topic_min_isr = (source == ConfigSource::Topic).then_some(min);
         match self.context.min_isr.resolve(topic_min_isr, -1) {
             (other, source) if other != min => {

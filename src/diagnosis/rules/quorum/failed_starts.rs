@@ -6,8 +6,8 @@ pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::S
     summary: SummaryTemplate::WithCount("node(s) {was|were} started repeatedly and never came up"),
     meaning:
         "The only voter is elected once at each start, so its epochs count its starts. In three \
-         or more in a row the controller never became active, or the broker of the same node \
-         never registered. A broker gives up after initial.broker.registration.timeout.ms (a \
+         or more consecutive starts the controller never became active, or the broker of the same \
+         node never registered. A broker gives up after initial.broker.registration.timeout.ms (a \
          minute), and stops the process.",
     advice: "Read the first error in the node's server log. Another restart will not help.",
     kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",

@@ -8,8 +8,9 @@ pub(crate) const RULE: Rule = rule!("leader-without-followers",
     ),
     meaning:
         "A candidate connects to the voters for their votes, but they must connect to the leader \
-         to fetch. If only the first works, the leader resigns after a few seconds and is elected \
-         again. It never becomes the active controller, and nothing is committed.",
+         to fetch. If connections only work from the candidate to the voters, the leader resigns \
+         after a few seconds and is elected again. It never becomes the active controller, and \
+         nothing is committed.",
     advice:
         "Check that the other voters can connect to the leader: its address, the firewall, \
          certificates and authentication. Do not format, and do not delete quorum-state.",
@@ -50,7 +51,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
          follows it"
     ));
     let detail = format!(
-        "{} elections up to epoch {}, and no record from any winner",
+        "{} elections up to epoch {}, but none of the leaders wrote a record",
         elections.len(),
         last.epoch
     );

@@ -6,11 +6,11 @@ pub(crate) const RULE: Rule = rule!("invalid-scram", Severity::Warning, Check::S
     summary: SummaryTemplate::WithCount("SCRAM credential(s) {is|are} weak or unusable"),
     meaning:
         "Kafka accepts no fewer than 4096 iterations: with fewer, passwords are guessed faster \
-         from a copy of this log. No password fits keys that do not have 32 bytes with SHA-256, \
-         or 64 with SHA-512. Nobody can log in with an unknown mechanism, and no tool lists it. A \
-         broker that starts stops reading credentials at the first such one, so other users \
-         cannot log in there either. The next snapshot writes the mechanism as 0, which merges a \
-         user's unknown credentials.",
+         from a copy of this log. A key must have 32 bytes for SHA-256 and 64 bytes for SHA-512, \
+         or no password matches it. Nobody can log in with an unknown mechanism, and no tool \
+         lists it. A broker that starts stops reading credentials at the first unknown mechanism, \
+         so other users cannot log in there either. The next snapshot writes the mechanism as 0, \
+         which merges a user's unknown credentials.",
     advice:
         "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512 and \
          4096 iterations or more. Nothing removes a credential with an unknown mechanism.",
@@ -33,7 +33,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let length = [credential.stored_key.len(), credential.server_key.len()]
                 .into_iter()
                 .find(|n| *n != needed)?;
-            Some(format!("a key has {length} bytes instead of {needed}, so no password fits"))
+            Some(format!(
+                "a key has {length} bytes instead of {needed}, so no password can match it"
+            ))
         };
         let unusable = match ScramMechanism(*mechanism) {
             ScramMechanism::SHA_256 => wrong_length(32),

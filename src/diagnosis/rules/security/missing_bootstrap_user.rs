@@ -2,9 +2,9 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::State;
 
 pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning, CHECK, {
-    title: "SCRAM users that formatting asked for, but that do not exist",
+    title: "SCRAM users that were given to --add-scram, but do not exist",
     summary: SummaryTemplate::WithCount(
-        "SCRAM user(s) that formatting asked for {does|do} not exist",
+        "SCRAM user(s) given to --add-scram {does|do} not exist",
     ),
     meaning:
         "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user \
@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_auth_record(change));
         if !image.scram().contains_key(key) && !deleted.any(is_user) {
             violations.set_summary_if_one(format!(
-                "formatting asked for the SCRAM user {user}, who does not exist"
+                "the SCRAM user {user} was given to --add-scram, but does not exist"
             ));
             violations.add(
                 Id::Scram(*mechanism, user.clone()),

@@ -38,7 +38,7 @@ pub(super) fn report_outliers(
     let Some((count, common)) = counts.max() else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
         let detail = format!(
-            "{}; {} {common}",
+            "it is {}, but {} {common}",
             value.as_deref().unwrap_or("not set"),
             format_others_have(count)
         );
@@ -48,7 +48,7 @@ pub(super) fn report_outliers(
 
 /// The subject of "... have this value".
 pub(super) fn format_others_have(count: usize) -> String {
-    if count == 1 { "another broker has".to_owned() } else { format!("{count} others have") }
+    if count == 1 { "another broker uses".to_owned() } else { format!("{count} other brokers use") }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

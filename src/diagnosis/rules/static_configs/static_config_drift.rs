@@ -87,7 +87,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value)))
             {
                 let detail = format!(
-                    "{value}; {} {}",
+                    "it is {value}, but {} {}",
                     format_others_have(common.brokers.len()),
                     common.value
                 );

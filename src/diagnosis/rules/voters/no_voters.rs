@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = rule!("no-voters", Severity::Error, Check::State(c
         "With kraft.version 1 the voters come only from the log, and it lists none, so the node \
          waits forever. Setting controller.quorum.voters does not help, because it is ignored.",
     advice:
-        "Use the metadata of another controller. If none has voters, the last set is in an older \
-         copy or snapshot: `kraftlens history` shows those that this log had.",
+        "Use the metadata of another controller. If no controller has voters, look for them in \
+         an older copy or snapshot. `kraftlens history` shows the voters that this log once had.",
     kafka_references: "KRaftControlRecordStateMachine, KIP-853",
 });
 

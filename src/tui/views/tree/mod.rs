@@ -173,7 +173,7 @@ impl View for TreeView {
                 self.should_put_selection_at_top = true;
             }
             Command::NextMatch | Command::PreviousMatch if self.query.filter.is_empty() => {
-                return Response::Message("no filter: / sets one".to_owned());
+                return Response::Message("no filter is set: press / to set one".to_owned());
             }
             Command::NextMatch | Command::PreviousMatch => {
                 let mut matches = (cursor + 1..len)
