@@ -160,8 +160,8 @@ impl FuzzDriver {
             let mut model = Model::new(LoadingState::default(), settings(Executor::Inline), (0, 0));
             model.update(Action::Loaded(Box::new(Ok(loaded.clone()))));
             if let Some(browser) = model.browser {
-                (loaded.diagnosis, loaded.event_history) =
-                    (browser.ctx.diagnosis, browser.ctx.event_history);
+                loaded.diagnosis = browser.ctx.diagnosis;
+                loaded.event_history = browser.ctx.event_history;
             }
             loaded_states.push(loaded);
         }

@@ -216,7 +216,8 @@ impl GlobalArgs {
         merged.assume_compatible |= command_args.assume_compatible;
         merged.deep |= command_args.deep;
         if command_args.untrusted || command_args.as_kafka {
-            (merged.untrusted, merged.as_kafka) = (command_args.untrusted, command_args.as_kafka);
+            merged.untrusted = command_args.untrusted;
+            merged.as_kafka = command_args.as_kafka;
         }
         merged
     }

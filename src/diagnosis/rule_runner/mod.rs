@@ -142,8 +142,9 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     if let Some(earlier) = earlier {
         let earlier = audit_in_one_pass(&Arc::new(earlier), options);
         if earlier.shutdown_and_prior_state.is_some() {
-            (audit.rule_problems, audit.baselined_count, audit.shutdown_and_prior_state) =
-                (earlier.rule_problems, earlier.baselined_count, earlier.shutdown_and_prior_state);
+            audit.rule_problems = earlier.rule_problems;
+            audit.baselined_count = earlier.baselined_count;
+            audit.shutdown_and_prior_state = earlier.shutdown_and_prior_state;
         }
         return audit;
     }

@@ -32,15 +32,14 @@ impl Log {
         let file = self.file(path)?;
         let batch = self.batch(self.batch_index_at(file, position)?)?;
         let is_batch_start = position == batch.position();
-        let record = match (batch.is_decompressed(), is_batch_start) {
-            (true, true) => {
-                location.offset.and_then(|offset| self.find_decompressed_record(&batch, offset))
-            }
-            (false, false) => {
-                let record = RecordRef::new(file.buffer, position);
-                record.and_then(|record| self.record(record))
-            }
-            _ => None,
+        let record = if batch.is_decompressed() && is_batch_start {
+            // A compressed record has no position of its own, so only its offset identifies it.
+            location.offset.and_then(|offset| self.find_decompressed_record(&batch, offset))
+        } else if batch.is_decompressed() || is_batch_start {
+            None
+        } else {
+            let record = RecordRef::new(file.buffer, position);
+            record.and_then(|record| self.record(record))
         };
         Some((batch, record))
     }

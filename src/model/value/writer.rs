@@ -267,12 +267,10 @@ fn quote_if_json(
 
 #[inline]
 fn write_bool(flag: bool, is_machine_readable: bool, out: &mut String) -> &mut String {
-    match (is_machine_readable, flag) {
-        (true, true) => out.add("true"),
-        (true, false) => out.add("false"),
-        (false, true) => out.add("yes"),
-        (false, false) => out.add("no"),
+    if is_machine_readable {
+        return out.add(if flag { "true" } else { "false" });
     }
+    out.add(if flag { "yes" } else { "no" })
 }
 
 #[inline]

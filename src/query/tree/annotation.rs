@@ -273,11 +273,11 @@ fn partition_annotation(partition: &Partition) -> Annotation {
     let leader = format!("leader {}", partition.leader());
     let isr = partition.isr_count();
     let replicas = partition.replica_count();
-    match (partition.is_under_replicated(), partition.is_reassigning()) {
-        (true, _) => {
-            StatusMark::Warning.with_text(format!("{leader}, {isr} of {replicas} in sync"))
-        }
-        (false, true) => Annotation::plain(format!("{leader}, reassigning")),
-        (false, false) => Annotation::plain(leader),
+    if partition.is_under_replicated() {
+        StatusMark::Warning.with_text(format!("{leader}, {isr} of {replicas} in sync"))
+    } else if partition.is_reassigning() {
+        Annotation::plain(format!("{leader}, reassigning"))
+    } else {
+        Annotation::plain(leader)
     }
 }

@@ -190,7 +190,8 @@ impl TableWriter<'_> {
                 return Ok(());
             }
             text.print(&std::mem::take(&mut buffers), from == 0, out)?;
-            (from, bytes) = (end, 0);
+            from = end;
+            bytes = 0;
             Ok(())
         })?;
         match self.format {

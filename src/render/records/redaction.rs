@@ -40,11 +40,13 @@ pub(crate) fn redacts_entire_value(
     api_key: Option<i16>,
     value: &[u8],
 ) -> bool {
-    match (has_valid_crc, secrets::should_redact_raw_value(api_key)) {
-        (true, false) => false,
-        (false, true) => true,
-        (true, true) | (false, false) => !decodes_completely(value),
+    let may_hold_secret = secrets::should_redact_raw_value(api_key);
+    if has_valid_crc {
+        return may_hold_secret && !decodes_completely(value);
     }
+
+    // With a bad CRC, the type may be the damaged part.
+    may_hold_secret || !decodes_completely(value)
 }
 
 /// Whether to redact bytes outside any field: unknown tags, leftover bytes and undecodable values.

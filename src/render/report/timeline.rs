@@ -132,16 +132,17 @@ impl Timeline {
             };
             match spans.last_mut().filter(is_same_outage) {
                 Some(last) => {
-                    (last.interval.end, last.interval.is_ongoing) =
-                        (interval.end, interval.is_ongoing);
+                    last.interval.end = interval.end;
+                    last.interval.is_ongoing = interval.is_ongoing;
                     if severity > last.severity
                         || matches!(
                             last.interval.kind,
                             IntervalKind::Broker { state: BrokerPhase::ShuttingDown, .. }
                         )
                     {
-                        (last.severity, last.title, last.interval.kind) =
-                            (severity, span.title, span.interval.kind);
+                        last.severity = severity;
+                        last.title = span.title;
+                        last.interval.kind = span.interval.kind;
                     }
                 }
                 None => spans.push(span),
@@ -244,7 +245,8 @@ impl Timeline {
                     && right >= bar.left
             }) {
                 Some(bar) => {
-                    (bar.left, bar.right) = (bar.left.min(left), bar.right.max(right));
+                    bar.left = bar.left.min(left);
+                    bar.right = bar.right.max(right);
                     bar.interval_count += 1;
                     bar.longest =
                         std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);

@@ -149,7 +149,8 @@ impl Browser {
                 .map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
         }
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
-            (self.history_task, self.end_of_log_diagnosis) = (None, None);
+            self.history_task = None;
+            self.end_of_log_diagnosis = None;
         }
         let is_current = |(offset, _): &(Offset, _)| {
             *offset == ctx.log_position.offset && self.time_travel.following.is_none()
@@ -184,8 +185,8 @@ impl Browser {
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
         match self.time_travel.take_update(&self.ctx.executor)? {
             StateUpdate::NoOpsOnly(state, _) => {
-                (self.ctx.state, self.ctx.log_position) =
-                    (state, self.time_travel.log_position.clone());
+                self.ctx.state = state;
+                self.ctx.log_position = self.time_travel.log_position.clone();
                 None
             }
             StateUpdate::Changed { loaded, .. } => {
@@ -352,7 +353,10 @@ impl Browser {
     /// Goes to a target. Returns a status message.
     pub(crate) fn go(&mut self, target: Target) -> Option<String> {
         match target {
-            Target::Details => (self.are_details_expanded, self.focus) = (true, Focus::Detail),
+            Target::Details => {
+                self.are_details_expanded = true;
+                self.focus = Focus::Detail;
+            }
             Target::Screen(id) => self.show_main_screen(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
@@ -434,8 +438,9 @@ impl Browser {
     }
 
     pub(crate) fn close_details(&mut self) {
-        (self.focus, self.are_details_expanded, self.detail_section) =
-            (Focus::View, false, Section::Summary);
+        self.focus = Focus::View;
+        self.are_details_expanded = false;
+        self.detail_section = Section::Summary;
     }
 
     /// The node that the selection is or describes.
@@ -499,8 +504,9 @@ impl Browser {
             (true, Section::Summary) => self.close_details(),
             (true, _) => self.detail_section = Section::Summary,
             (false, _) => {
-                (self.detail_section, self.are_details_expanded, self.focus) =
-                    (section, true, Focus::Detail)
+                self.detail_section = section;
+                self.are_details_expanded = true;
+                self.focus = Focus::Detail;
             }
         }
         None

@@ -335,7 +335,8 @@ impl Model {
                 match line_delta(command, help::page_height(self.size)) {
                     Some(by) => *top = top.saturating_add_signed(by),
                     None if command == Command::Help && !*shows_all_keys => {
-                        (*top, *shows_all_keys) = (0, true)
+                        *top = 0;
+                        *shows_all_keys = true;
                     }
                     None => self.mode = Mode::Panes,
                 }

@@ -32,7 +32,8 @@ impl Model {
         match command {
             _ if command == Command::Accept || cancels_input(command, line) => {
                 let response = view.end_filter(command == Command::Accept);
-                (self.status_message, self.mode) = (browser.apply_response(response), Mode::Panes);
+                self.status_message = browser.apply_response(response);
+                self.mode = Mode::Panes;
             }
             Command::Edit(request) => {
                 line.handle(request);
@@ -84,7 +85,8 @@ impl Model {
             Command::Complete => match browser.complete_prompt_line(line.value()) {
                 Some(completion) => {
                     self.prompt_search.start(&completion.text, &browser.ctx);
-                    (*line, *hint) = (Input::new(completion.text), completion.candidates_hint);
+                    *line = Input::new(completion.text);
+                    *hint = completion.candidates_hint;
                 }
                 None => *hint = Some("no match".to_owned()),
             },
@@ -103,11 +105,13 @@ impl Model {
                 };
                 let earlier =
                     self.prompt_history.get(self.prompt_history.len() - *history_steps_back);
-                (*line, *hint) = (Input::new(earlier.cloned().unwrap_or_default()), None);
+                *line = Input::new(earlier.cloned().unwrap_or_default());
+                *hint = None;
             }
             Command::Edit(request) => {
                 line.handle(request);
-                (*hint, *history_steps_back) = (None, 0);
+                *hint = None;
+                *history_steps_back = 0;
                 self.prompt_search.start(line.value(), &browser.ctx);
             }
             _ => {}

@@ -129,8 +129,8 @@ impl TimeTravel {
             }
             // What changed last stays on the bar.
             StateUpdate::NoOpsOnly(_, log_position) => {
-                (self.log_position.offset, self.log_position.time) =
-                    (log_position.offset, log_position.time)
+                self.log_position.offset = log_position.offset;
+                self.log_position.time = log_position.time;
             }
             StateUpdate::ReadabilityChanged { .. } => {}
             StateUpdate::Failed(_) => self.following = None,
@@ -141,7 +141,8 @@ impl TimeTravel {
             match update {
                 // Offsets of the old log no longer apply.
                 StateUpdate::Changed { range_after_log_replaced: Some(_), .. } => {
-                    (following.start_offset, following.change_count) = (self.log_position.offset, 0)
+                    following.start_offset = self.log_position.offset;
+                    following.change_count = 0;
                 }
                 // Records that existed before following began are not new.
                 StateUpdate::Changed { .. }
@@ -289,7 +290,10 @@ fn apply_moves(
                     None => blocked = Some("no earlier state is available"),
                 }
             }
-            Destination::Offset(offset) => (target, last) = (*offset, StepSize::Batch),
+            Destination::Offset(offset) => {
+                target = *offset;
+                last = StepSize::Batch;
+            }
             Destination::LastHealthy => {
                 last = StepSize::Batch;
                 match find_last_healthy(timeline.log(), progress) {

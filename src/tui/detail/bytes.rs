@@ -172,8 +172,9 @@ impl HexView {
         let room = height.saturating_sub(2);
         let left = room.saturating_sub(self.fields.len());
         let rows = all.min(left.max(room / 2)).max(1);
-        (self.bytes_per_line, self.byte_lines, self.field_lines) =
-            (bytes_per_line, rows, room.saturating_sub(rows));
+        self.bytes_per_line = bytes_per_line;
+        self.byte_lines = rows;
+        self.field_lines = room.saturating_sub(rows);
         self.field_cursor.resize(self.fields.len(), self.field_lines);
         let row = self.selected_byte / bytes_per_line;
         let lowest = row.saturating_sub(rows - 1);

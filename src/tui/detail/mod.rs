@@ -161,8 +161,10 @@ impl DetailPane {
         size: (usize, usize),
     ) {
         if self.current_section.replace(section) != Some(section) {
-            (self.page_view, self.hex_view, self.page_task, self.is_cursor_initialized) =
-                (PageView::default(), None, None, false);
+            self.page_view = PageView::default();
+            self.hex_view = None;
+            self.page_task = None;
+            self.is_cursor_initialized = false;
             self.pre_snapshot_lookup_task = None;
             self.load(section, ctx);
         }
@@ -181,7 +183,8 @@ impl DetailPane {
         }
         if let Some((page, set_at)) = take_if_finished(&mut self.pre_snapshot_lookup_task) {
             let list = self.page_view.list;
-            (self.page_view, self.exact_origin_offset) = (PageView::new(page), set_at);
+            self.page_view = PageView::new(page);
+            self.exact_origin_offset = set_at;
             self.page_view.list = list;
         }
         self.page_view.resize(size);

@@ -148,7 +148,9 @@ impl ListView {
     }
 
     fn invalidate(&mut self) {
-        (self.is_stale, self.requested_revision, self.task) = (true, None, None);
+        self.is_stale = true;
+        self.requested_revision = None;
+        self.task = None;
     }
 
     fn row_at_line(&self, line: usize) -> Option<&ListRow> {
@@ -255,7 +257,8 @@ impl View for ListView {
         }
         if let Some(listing) = take_if_finished(&mut self.task) {
             let subject = self.selected_first_cell();
-            (self.listing, self.is_stale) = (listing, false);
+            self.listing = listing;
+            self.is_stale = false;
             self.grid.reset_widths();
             self.apply_filter(subject);
         }

@@ -161,7 +161,8 @@ impl Grid {
         }
         for (_, column, width) in &mut visible {
             let more = column.max_cell_width.saturating_sub(*width).min(remaining);
-            (*width, remaining) = (*width + more, remaining - more);
+            *width = *width + more;
+            remaining = remaining - more;
         }
         visible
     }

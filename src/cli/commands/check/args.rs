@@ -181,10 +181,12 @@ impl AuditArgs {
                 .map(|code| explain::check_code_exists(code).map(|()| code.clone()))
                 .collect()
         };
-        (filter.only_codes, filter.ignored_codes) = (check(&self.rule)?, check(&self.ignore)?);
+        filter.only_codes = check(&self.rule)?;
+        filter.ignored_codes = check(&self.ignore)?;
         filter.baseline =
             self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
-        (rules.now, rules.baseline) = (self.now, filter.baseline.clone());
+        rules.now = self.now;
+        rules.baseline = filter.baseline.clone();
         rules.overrides.active_controller_release = self.release;
         rules.overrides.static_voters =
             self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));

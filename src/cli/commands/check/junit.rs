@@ -16,7 +16,7 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
             && !filter.ignored_codes.contains(code.as_str())
     };
     let has_rules = filter.scopes.is_empty() || filter.scopes.contains(&Scope::State);
-    let rules = if has_rules { &RULES[..] } else { &[] };
+    let rules = if has_rules { RULES } else { &[] };
     let rules = rules.iter().map(|rule| Code::Rule(rule.code)).filter(is_wanted);
 
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;

@@ -78,7 +78,8 @@ impl RecordsView {
             Column::text("value"),
             Column::number("epoch"),
         ]);
-        (self.resume_above, self.resume_below) = (Some(position), Some(position));
+        self.resume_above = Some(position);
+        self.resume_below = Some(position);
     }
 
     /// Reads more rows where there may soon be too few. Returns whether there was anything to do.
@@ -348,7 +349,8 @@ impl View for RecordsView {
         let noop = log.batch_of_record(record_ref).zip(log.record(record_ref));
         self.filter.shows_noops |=
             noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
-        (self.filter.matcher, self.pre_filter_position) = (Matcher::default(), None);
+        self.filter.matcher = Matcher::default();
+        self.pre_filter_position = None;
         if let Some(position) = RecordPosition::find(log, record_ref) {
             self.go_to(position);
         }
@@ -357,7 +359,8 @@ impl View for RecordsView {
     fn on_state_changed(&mut self, ctx: &Context) {
         (self.pre_filter_position, self.topic_names, self.topic_names_task) = Default::default();
         let log = log(ctx);
-        (self.filter.secrets, self.last_seen_batch_count) = (ctx.secrets, log.batch_count());
+        self.filter.secrets = ctx.secrets;
+        self.last_seen_batch_count = log.batch_count();
         let here = Some(ctx.log_position.offset);
         let has_moved = std::mem::replace(&mut self.last_state_offset, here) != here;
         let wanted = if has_moved {

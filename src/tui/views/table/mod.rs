@@ -436,7 +436,9 @@ impl View for TableView {
     fn on_state_changed(&mut self, ctx: &Context) {
         // Handles of rows mean nothing in another state.
         self.saved_selection = self.selection_to_restore(ctx);
-        (self.result, self.task, self.pre_filter_row) = (None, None, None);
+        self.result = None;
+        self.task = None;
+        self.pre_filter_row = None;
         self.visible_rows.clear();
         self.needs_query = true;
     }

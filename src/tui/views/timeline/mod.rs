@@ -343,11 +343,13 @@ impl View for TimelineView {
                 self.move_to_column(window.column_at(time) as isize + 1);
             }
             (Command::ZoomIn, Some((window, time)), _) => {
-                (self.zoom_level, self.center_ms) =
-                    (self.zoom_level + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS), time);
+                self.zoom_level =
+                    self.zoom_level + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS);
+                self.center_ms = time;
             }
             (Command::ZoomOut, Some((_, time)), _) => {
-                (self.zoom_level, self.center_ms) = (self.zoom_level.saturating_sub(1), time)
+                self.zoom_level = self.zoom_level.saturating_sub(1);
+                self.center_ms = time;
             }
             _ if self.list.try_handle_movement(command, height) => self.cursor_ms_and_line = None,
             _ => {}
@@ -374,8 +376,10 @@ impl View for TimelineView {
                 .offset_to_select
                 .or(selected.map(|row| row.start.offset))
                 .or(Some(ctx.log_position.offset));
-            (self.history, self.fold_toggled_rows, self.details, self.listed_and_unfolded) =
-                (ctx.event_history.clone(), HashSet::new(), None, Vec::new());
+            self.history = ctx.event_history.clone();
+            self.fold_toggled_rows = HashSet::new();
+            self.details = None;
+            self.listed_and_unfolded = Vec::new();
             self.top_level_count =
                 self.history.as_ref().map_or(0, |history| history.top_level_events().count());
             self.rebuild_listed_rows();

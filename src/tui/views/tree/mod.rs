@@ -54,8 +54,9 @@ impl TreeView {
 
     /// Has the rows listed again, and a node selected.
     fn relist_and_select(&mut self, node: Node) {
-        (self.pending_selection, self.task, self.should_select_next_match) =
-            (Some(node), None, false);
+        self.pending_selection = Some(node);
+        self.task = None;
+        self.should_select_next_match = false;
     }
 
     /// Opens the selected directory. Returns whether that shows more.
@@ -215,7 +216,9 @@ impl View for TreeView {
             if std::mem::take(&mut self.should_put_selection_at_top) {
                 self.list.select_at_top(listed.row_to_select);
             }
-            (self.listed, self.pending_selection, self.is_stale) = (listed, None, false);
+            self.listed = listed;
+            self.pending_selection = None;
+            self.is_stale = false;
         }
         self.list.resize(self.listed.rows.len(), height);
     }
